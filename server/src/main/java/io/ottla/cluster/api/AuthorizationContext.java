@@ -53,7 +53,7 @@ public record AuthorizationContext(Permissions rights, Action action) {
 
   /** Returns a member of the group without the topics that this permit does not cover there. */
   public Member shown(String cluster, String group, Member member) {
-    return member.withOnly(topic -> coversTopicIn(cluster, topic, group));
+    return member.filterTopics(topic -> coversTopicIn(cluster, topic, group));
   }
 
   /** Returns a refusal if the action is not allowed on anything in this cluster. */
@@ -96,7 +96,7 @@ public record AuthorizationContext(Permissions rights, Action action) {
   }
 
   private static Optional<String> named(String group) {
-    return Group.isOfOneAlone(group) ? Optional.empty() : Optional.of(group);
+    return Group.isImplicit(group) ? Optional.empty() : Optional.of(group);
   }
 
   private ServiceError forbidden(String place) {

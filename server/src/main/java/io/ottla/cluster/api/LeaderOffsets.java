@@ -59,7 +59,7 @@ public record LeaderOffsets(
   }
 
   @Override
-  public OptionalLong endOfEpoch(TopicPartition partition, int leaderEpoch) {
+  public OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
     return leader(partition)
         .flatMap(r -> r.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
         .map(end -> OptionalLong.of(end.endOffset()))

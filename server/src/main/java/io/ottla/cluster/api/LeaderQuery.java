@@ -3,13 +3,13 @@ package io.ottla.cluster.api;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.replication.rpc.RpcRequest;
 import io.ottla.state.group.model.GroupTable;
+import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionConfig;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReplica;
-import io.ottla.state.partition.StoreTransactions;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.queue.QueueCommand.QueueRules;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -68,7 +68,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
       implements LeaderQuery<List<Optional<A>>> {
     @Override
     public List<Optional<A>> of(LeaderReplica led) {
-      return keys.stream().map(key -> led.lookAtQueue(key, rules, clockMs, question::of)).toList();
+      return keys.stream().map(key -> led.queryQueue(key, rules, clockMs, question::of)).toList();
     }
 
     @Override
@@ -101,12 +101,12 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   record ReportTransactions(boolean needsProof) implements LeaderQuery<TransactionReport> {
     @Override
     public TransactionReport of(LeaderReplica led) {
-      StoreTransactions all = led.transactions();
+      DataGroupTransactions all = led.transactions();
       return new TransactionReport(
           all.isUsed(),
-          all.promises().owedBytes(),
-          all.table().withOpen(),
-          all.open().all().stream()
+          all.outbox().pendingBytes(),
+          all.table().withOpenTransaction(),
+          all.openTransactions().all().stream()
               .collect(
                   Collectors.toMap(one -> one.producer().producerId(), OpenTransaction::writes)));
     }
@@ -127,7 +127,9 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
     @Override
     public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
       PartitionReplica replica = led.partition(id.topicId(), id.partition()).orElse(null);
-      return replica == null ? Optional.empty() : replica.readWithout(undecided, offset, maxBytes);
+      return replica == null
+          ? Optional.empty()
+          : replica.readExcluding(undecided, offset, maxBytes);
     }
   }
 
@@ -159,7 +161,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   record IdsBelow(PartitionId id, long endOffset) implements LeaderQuery<List<IdWindow.Snapshot>> {
     @Override
     public List<IdWindow.Snapshot> of(LeaderReplica led) {
-      return led.idsBelow(id, endOffset);
+      return led.eventIdsBelow(id, endOffset);
     }
   }
 
@@ -183,7 +185,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   record LatestTime(PartitionId id) implements ReaderQuestion<OffsetLookup> {
     @Override
     public OffsetLookup of(LeaderReplica led) throws IOException {
-      return led.reader().latestTimestamp(id.topicId(), id.partition());
+      return led.reader().offsetOfMaxTimestamp(id.topicId(), id.partition());
     }
   }
 
@@ -191,7 +193,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuestion<OptionalLong> {
     @Override
     public OptionalLong of(LeaderReplica led) throws IOException {
-      return led.reader().offsetNear(id.topicId(), id.partition(), timestampMs);
+      return led.reader().approximateOffset(id.topicId(), id.partition(), timestampMs);
     }
   }
 
@@ -216,7 +218,7 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
       implements ReaderQuestion<Optional<PartitionReader.Range>> {
     @Override
     public Optional<PartitionReader.Range> of(LeaderReplica led) {
-      return led.reader().damageAt(id.topicId(), id.partition(), offset);
+      return led.reader().corruptRangeAt(id.topicId(), id.partition(), offset);
     }
   }
 }

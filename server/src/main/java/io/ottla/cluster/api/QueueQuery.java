@@ -14,7 +14,7 @@ import java.util.List;
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface QueueQuery<T> {
-  T of(QueueState.Moment state);
+  T of(QueueState.View state);
 
   /**
    * Returns whether the answer only guides a worker, so that it needs no proof. The entry decides.
@@ -26,39 +26,39 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("due_events")
   record DueEvents(long enough) implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.Moment state) {
-      return state.dueEvents(enough);
+    public Long of(QueueState.View state) {
+      return state.estimateDueEvents(enough);
     }
   }
 
   @JsonTypeName("time_until_due")
   record UntilDueMs() implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.Moment state) {
-      return state.untilDueMs();
+    public Long of(QueueState.View state) {
+      return state.timeUntilDueMs();
     }
   }
 
   @JsonTypeName("holds_lease")
   record HoldsLease(long lease) implements QueueQuery<Boolean> {
     @Override
-    public Boolean of(QueueState.Moment state) {
-      return state.holds(lease);
+    public Boolean of(QueueState.View state) {
+      return state.hasLease(lease);
     }
   }
 
   @JsonTypeName("awaits_ack")
   record AwaitsAck(Ack ack) implements QueueQuery<Boolean> {
     @Override
-    public Boolean of(QueueState.Moment state) {
-      return state.awaits(ack);
+    public Boolean of(QueueState.View state) {
+      return state.isAwaitingAck(ack);
     }
   }
 
   @JsonTypeName("first_overdue")
   record FirstOverdue() implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.Moment state) {
+    public Long of(QueueState.View state) {
       return state.firstOverdue();
     }
   }
@@ -66,7 +66,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("first_unfinished")
   record FirstUnfinished() implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.Moment state) {
+    public Long of(QueueState.View state) {
       return state.firstUnfinished();
     }
   }
@@ -74,15 +74,15 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("dead_letters")
   record DeadFrom(long offset) implements QueueQuery<List<DeliveryRange>> {
     @Override
-    public List<DeliveryRange> of(QueueState.Moment state) {
-      return state.deadFrom(offset);
+    public List<DeliveryRange> of(QueueState.View state) {
+      return state.deadLettersFrom(offset);
     }
   }
 
   @JsonTypeName("count_events")
   record CountEvents() implements QueueQuery<QueueCounts> {
     @Override
-    public QueueCounts of(QueueState.Moment state) {
+    public QueueCounts of(QueueState.View state) {
       return state.counts();
     }
   }

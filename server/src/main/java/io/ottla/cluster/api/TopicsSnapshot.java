@@ -39,7 +39,7 @@ public final class TopicsSnapshot implements ExistingTopics {
 
   private static long digest(ClusterView view, boolean certain) {
     long digest = certain ? 1 : 2;
-    for (Topic topic : view.restoring()) {
+    for (Topic topic : view.restoringTopics()) {
       digest = 31 * digest + topic.id().hashCode();
     }
     for (Topic topic : view.topics()) {
@@ -52,14 +52,14 @@ public final class TopicsSnapshot implements ExistingTopics {
   }
 
   @Override
-  public Optional<TopicLayout> named(String name) {
+  public Optional<TopicLayout> findByName(String name) {
     return view.topic(name).map(TopicsSnapshot::layout);
   }
 
   /** Also finds a topic that is being restored, so that its restored commits stay. */
   @Override
-  public Optional<TopicLayout> withId(UUID id) {
-    return view.topic(id).or(() -> view.restoring(id)).map(TopicsSnapshot::layout);
+  public Optional<TopicLayout> findById(UUID id) {
+    return view.topic(id).or(() -> view.restoringTopic(id)).map(TopicsSnapshot::layout);
   }
 
   private static TopicLayout layout(Topic topic) {
@@ -72,7 +72,7 @@ public final class TopicsSnapshot implements ExistingTopics {
   }
 
   @Override
-  public boolean certain() {
+  public boolean isAuthoritative() {
     return certain;
   }
 

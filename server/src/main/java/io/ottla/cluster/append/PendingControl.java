@@ -104,8 +104,8 @@ final class PendingControl extends PendingItem {
             .filter(
                 one ->
                     one instanceof CommandResult.NotAppended
-                        || one instanceof CommandResult.Worked
-                        || one instanceof CommandResult.Ruled)
+                        || one instanceof CommandResult.QueueOutcome
+                        || one instanceof CommandResult.TransactionOutcome)
             .findFirst()
             .orElse(CommandResult.DONE));
   }

@@ -74,13 +74,13 @@ final class DataGroupService extends LeaderService {
     int runs = append.delays().size();
     if (runs > 0
         && !(cluster.hasMemoryForDelays(runs)
-            && led.queues().hasRoomForDelays(append.topicId(), append.partition(), runs))) {
+            && led.queues().hasCapacityForDelays(append.topicId(), append.partition(), runs))) {
       return Optional.of(
           new CommandResult.NotAppended(
               CommandResult.Reason.TOO_MANY_DELAYED, "too many events are delayed"));
     }
-    return append.claim().orElse(null) instanceof SequenceDedupToken claim
-            && !led.hasRoomFor(append.topicId(), append.partition(), claim.producer())
+    return append.dedupToken().orElse(null) instanceof SequenceDedupToken claim
+            && !led.hasCapacityFor(append.topicId(), append.partition(), claim.producer())
         ? Optional.of(
             new CommandResult.NotAppended(
                 CommandResult.Reason.TOO_MANY_PRODUCERS,

@@ -142,7 +142,7 @@ final class MetadataFeed extends LeaderService {
         next = MetadataCodec.decodeView(whole);
       }
       for (Entry entry : changes.entries()) {
-        next = MetadataStateMachine.after(next, entry);
+        next = MetadataStateMachine.applyToView(next, entry);
       }
       publish.accept(next);
       return true;

@@ -185,7 +185,7 @@ final class RemotePartitionReader implements PartitionReader {
     if (offset < known.startOffset() || offset > known.endOffset()) {
       return new PartitionRead.OutOfRange(known.startOffset(), known.endOffset());
     }
-    long stableOffset = known.stableEnd();
+    long stableOffset = known.lastStableOffset();
     if (offset >= stableOffset) {
       return new PartitionRead.Batches(ByteBuffer.allocate(0), known.startOffset(), stableOffset);
     }
@@ -233,7 +233,7 @@ final class RemotePartitionReader implements PartitionReader {
   @Override
   public Optional<Range> stableRange(UUID topicId, int partition) {
     return summary(topicId, partition)
-        .map(known -> new Range(known.startOffset(), known.stableEnd()));
+        .map(known -> new Range(known.startOffset(), known.lastStableOffset()));
   }
 
   @Override
@@ -289,7 +289,7 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public Optional<Range> damageAt(UUID topicId, int partition, long offset) {
+  public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
     try {
       return ask(new DamageAt(new PartitionId(topicId, partition), offset));
     } catch (IOException e) {
@@ -303,12 +303,13 @@ final class RemotePartitionReader implements PartitionReader {
   }
 
   @Override
-  public OffsetLookup latestTimestamp(UUID topicId, int partition) throws IOException {
+  public OffsetLookup offsetOfMaxTimestamp(UUID topicId, int partition) throws IOException {
     return ask(new LatestTime(new PartitionId(topicId, partition)));
   }
 
   @Override
-  public OptionalLong offsetNear(UUID topicId, int partition, long timestampMs) throws IOException {
+  public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs)
+      throws IOException {
     return ask(new OffsetNear(new PartitionId(topicId, partition), timestampMs));
   }
 

@@ -9,7 +9,7 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Producer;
 import io.ottla.state.partition.DataCommand;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.LeaderReplica;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -103,12 +103,12 @@ public final class ProducerExpiry {
    */
   static void forgetKafkaProducers(ServingCluster cluster, Duration idle) {
     GuardedClock clock = cluster.clock();
-    ForgetKafkaProducers command = new ForgetKafkaProducers(clock.millis() - idle.toMillis());
+    ExpireKafkaProducers command = new ExpireKafkaProducers(clock.millis() - idle.toMillis());
     if (clock.ageMs(command.idleBeforeMs()) < idle.toMillis()) {
       return;
     }
     for (DataGroup group : cluster.dataGroups()) {
-      if (group.ledHere().filter(led -> led.wouldForget(command)).isPresent()) {
+      if (group.ledHere().filter(led -> led.wouldExpire(command)).isPresent()) {
         group.accumulator().submitAndAwait(List.of(command));
       }
     }

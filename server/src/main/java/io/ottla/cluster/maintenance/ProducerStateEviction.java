@@ -2,7 +2,7 @@ package io.ottla.cluster.maintenance;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.state.partition.DataCommand.ShortenProducers;
+import io.ottla.state.partition.DataCommand.EvictSequences;
 import io.ottla.state.producer.ProducerMemory;
 import java.time.Duration;
 import java.time.InstantSource;
@@ -50,19 +50,19 @@ public final class ProducerStateEviction {
 
   /** Checks the memory once, and has sequences forgotten if it is short. */
   public void sweep() {
-    if (!memory.isTight()) {
+    if (!memory.isUnderPressure()) {
       keep = ALL_KEPT;
       return;
     }
     ProducerExpiry.forgetKafkaProducers(cluster, KAFKA_IDLE);
-    submit(new ShortenProducers(clock.millis() - IDLE.toMillis(), LEAST_KEPT));
+    submit(new EvictSequences(clock.millis() - IDLE.toMillis(), LEAST_KEPT));
     if (memory.isFull()) {
       keep = Math.max(LEAST_KEPT, keep / 2);
-      if (submit(new ShortenProducers(Long.MAX_VALUE, keep))) {
+      if (submit(new EvictSequences(Long.MAX_VALUE, keep))) {
         LOG.warn(
             "memory for producers was short: cluster={} heldBytes={} sequencesKept={}",
             cluster.name(),
-            memory.heldBytes(),
+            memory.usedBytes(),
             keep);
       }
     }
@@ -72,10 +72,10 @@ public final class ProducerStateEviction {
    * Submits the command to the groups whose leader would forget something. Returns whether there
    * was such a group.
    */
-  private boolean submit(ShortenProducers command) {
+  private boolean submit(EvictSequences command) {
     boolean any = false;
     for (DataGroup group : cluster.dataGroups()) {
-      if (group.ledHere().filter(led -> led.wouldForget(command)).isPresent()) {
+      if (group.ledHere().filter(led -> led.wouldEvict(command)).isPresent()) {
         group.accumulator().submitAndAwait(List.of(command));
         any = true;
       }

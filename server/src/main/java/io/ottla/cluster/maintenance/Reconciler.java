@@ -173,7 +173,7 @@ public final class Reconciler implements AutoCloseable {
 
   private void abandonLostRestore() {
     // In this order: a restore runs here before the view has it.
-    Optional<Topic> restoring = cluster.view().restoring().stream().findAny();
+    Optional<Topic> restoring = cluster.view().restoringTopics().stream().findAny();
     if (restoring.isPresent() && cluster.isAdministeredHere() && !cluster.isRestoredHere()) {
       var answer =
           cluster.submit(new MetadataCommand.AbandonRestore(restoring.get().id()), PATIENCE);
@@ -212,8 +212,9 @@ public final class Reconciler implements AutoCloseable {
     // This reads the view last, and goes alone. So the group gets commands of older views only
     // before
     // its split, and those of newer views only after it.
-    commands = splitStep(group.number(), led.get().seeds()).map(List::of).orElse(commands);
-    if (led.get().queues().wantsEntry(cluster.clock().millis())) {
+    commands =
+        splitStep(group.number(), led.get().splitCheckpoints()).map(List::of).orElse(commands);
+    if (led.get().queues().hasElapsedDelays(cluster.clock().millis())) {
       group.accumulator().submitAndAwait(List.of());
     }
     for (int from = 0; from < commands.size(); from += COMMANDS_PER_ENTRY) {
@@ -236,14 +237,16 @@ public final class Reconciler implements AutoCloseable {
   private Optional<DataCommand> splitStep(int group, SplitCheckpoints seeds) {
     ClusterView view = cluster.view();
     ClusterIdentity identity = view.identity().orElseThrow();
-    int size = identity.dataGroups();
-    if (group > identity.parents() || seeds.size() >= size) {
-      return seeds.areOf(size) && cluster.hasFinishedSplit(size)
-          ? Optional.of(new DataCommand.DropSeeds(size))
+    int size = identity.dataGroupCount();
+    if (group > identity.parentCount() || seeds.groupCount() >= size) {
+      return seeds.isAvailableFor(size) && cluster.hasFinishedSplit(size)
+          ? Optional.of(new DataCommand.DropSplitCheckpoints(size))
           : Optional.empty();
     }
     SortedMap<Integer, List<PartitionId>> children = new TreeMap<>();
-    for (int child = group + identity.parents(); child <= size; child += identity.parents()) {
+    for (int child = group + identity.parentCount();
+        child <= size;
+        child += identity.parentCount()) {
       children.put(child, new ArrayList<>());
     }
     for (Topic topic : view.topics()) {
@@ -296,7 +299,7 @@ public final class Reconciler implements AutoCloseable {
       int group, Map<PartitionId, PartitionConfig> present, ClusterView view) {
     List<DataCommand> commands = new ArrayList<>();
     Set<PartitionId> wanted = new HashSet<>();
-    for (Topic topic : view.restoring()) {
+    for (Topic topic : view.restoringTopics()) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
         wanted.add(new PartitionId(topic.id(), partition));
       }
@@ -305,7 +308,7 @@ public final class Reconciler implements AutoCloseable {
       PartitionConfig config = PartitionConfig.of(topic.config());
       for (int partition = 0; partition < topic.partitions(); partition++) {
         PartitionId id = new PartitionId(topic.id(), partition);
-        if (view.identity().orElseThrow().parents() > 0
+        if (view.identity().orElseThrow().parentCount() > 0
             || topic.groupOfPartition().get(partition) == group) {
           wanted.add(id); // one of a child is handed over, and never dropped
         }

@@ -105,7 +105,7 @@ public final class RetentionSweeper {
     // The end comes first, so that a record that is appended after it stays.
     Optional<PartitionReader.Range> range = reader.range(id.topicId(), id.partition());
     List<SegmentSummary> segments = reader.segments(id.topicId(), id.partition());
-    return config.retained() && range.isPresent()
+    return config.retentionEnabled() && range.isPresent()
         ? new Retention(config.retentionMs(), config.retentionBytes())
             .newStartOffset(segments, range.get().endOffset(), ageMs)
         : OptionalLong.empty();

@@ -78,7 +78,8 @@ public final class ControllerClient {
    */
   public void split(ClusterIdentity larger) throws IOException, InterruptedException {
     var begin =
-        new TopologyCommand.BeginSplit(larger.clusterId(), larger.parents(), larger.dataGroups());
+        new TopologyCommand.BeginSplit(
+            larger.clusterId(), larger.parentCount(), larger.dataGroupCount());
     Optional<String> objection = placement.get().objection(begin);
     if (objection.isPresent()) {
       throw new CommandRefusedException(objection.get());

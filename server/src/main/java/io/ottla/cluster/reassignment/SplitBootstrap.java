@@ -64,8 +64,10 @@ record SplitBootstrap(Disk disk, BrokerDirectories homes, ReassignmentContext ho
     for (GroupSpec group : ClusterLayout.groups(cluster)) {
       if (group.memberBrokerIds().contains(broker)) {
         int parentGroup = cluster.parentOf(group.number());
-        SplitCheckpoints seeds = host.seeds(parent, parentGroup, cluster.dataGroups());
-        first.put(group, seeds.plant(disk, parentGroup, homes.directory(parent), group, directory));
+        SplitCheckpoints seeds = host.seeds(parent, parentGroup, cluster.dataGroupCount());
+        first.put(
+            group,
+            seeds.bootstrapChild(disk, parentGroup, homes.directory(parent), group, directory));
       }
     }
     ReplicaBootstrap.write(disk, directory, broker, first);

@@ -202,7 +202,7 @@ public final class Broker {
    */
   private void setAsideUnknown(PartitionDirectories directories) {
     try {
-      directories.setAsideUnknown(parts -> context.setAside(id(), parts));
+      directories.quarantineUnowned(parts -> context.setAside(id(), parts));
     } catch (IOException | RuntimeException | Error e) {
       LOG.warn("directories that are nobody's stay: broker={} directory={}", id(), directory, e);
     }

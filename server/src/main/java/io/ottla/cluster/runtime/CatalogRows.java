@@ -160,7 +160,7 @@ final class CatalogRows {
       Optional<CommittedOffset> commit = group.offset(partition);
       OptionalLong offset =
           commit.isPresent()
-              ? OptionalLong.of(bounds.stillIs(partition, commit.get()))
+              ? OptionalLong.of(bounds.validatedOffset(partition, commit.get()))
               : OptionalLong.empty();
       rows.add(
           new ConsumerGroupRow(

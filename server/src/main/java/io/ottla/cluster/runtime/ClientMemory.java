@@ -140,7 +140,7 @@ final class ClientMemory implements GroupMemoryLimit {
     }
     long readers = groupsThatRead(cluster, growth.topic());
     return readers == 0
-            || hasRoomFor(readers * growth.partitions() * GroupMemoryLimit.PARTITION_BYTES)
+            || hasCapacityFor(readers * growth.partitions() * GroupMemoryLimit.PARTITION_BYTES)
         ? Optional.empty()
         : Optional.of(
             refusal(
@@ -179,12 +179,12 @@ final class ClientMemory implements GroupMemoryLimit {
   }
 
   @Override
-  public boolean hasRoomFor(long bytes) {
+  public boolean hasCapacityFor(long bytes) {
     return groupBytes() + MOST_REPLICAS * (decidedGroupBytes.get() + bytes) <= budget.groupBytes();
   }
 
   @Override
-  public void decided(long bytes) {
+  public void addPendingBytes(long bytes) {
     decidedGroupBytes.addAndGet(bytes);
   }
 
@@ -216,7 +216,7 @@ final class ClientMemory implements GroupMemoryLimit {
   }
 
   @Override
-  public boolean isCrowded() {
+  public boolean isUnderPressure() {
     return consumers() > budget.consumers() / 2 || groupBytes() > budget.groupBytes() / 2;
   }
 
@@ -240,7 +240,7 @@ final class ClientMemory implements GroupMemoryLimit {
     long replicas = 0;
     for (ServingCluster cluster : clusters) {
       long partitions = 0;
-      for (Topic topic : cluster.view().restoring()) {
+      for (Topic topic : cluster.view().restoringTopics()) {
         partitions += topic.partitions();
       }
       for (Topic topic : cluster.view().topics()) {

@@ -294,12 +294,12 @@ public final class Cluster implements ServingCluster {
   @Override
   public double queueMemoryUsed(int moreRuns) {
     long replicas = mode.localReplicasPerGroup();
-    return producerMemory().usedByQueues(replicas * moreRuns * QueueTable.RUN_BYTES);
+    return producerMemory().queueUtilization(replicas * moreRuns * QueueTable.RANGE_BYTES);
   }
 
   @Override
   public int mostIds() {
-    return producerMemory().mostIds();
+    return producerMemory().maxIds();
   }
 
   @Override
@@ -360,7 +360,7 @@ public final class Cluster implements ServingCluster {
   @Override
   public ClusterDataGroup dataGroup(Topic topic, int partition) {
     Topic now =
-        identity().parents() == 0
+        identity().parentCount() == 0
             ? topic
             : view().topic(topic.id()).filter(known -> known.hasPartition(partition)).orElse(topic);
     return dataGroup(now.groupOfPartition().get(partition));
@@ -368,7 +368,7 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public int coordinators() {
-    return identity().coordinators();
+    return identity().coordinatorCount();
   }
 
   @Override

@@ -135,7 +135,7 @@ final class MetadataGroup {
       case MetadataCommand.InitializeCluster _,
           MetadataCommand.CreateTopic _,
           MetadataCommand.DeleteTopic _,
-          MetadataCommand.ForgetConsumer _,
+          MetadataCommand.UnregisterConsumer _,
           MetadataCommand.AllocateProducerIds _,
           MetadataCommand.ExpireProducers _,
           MetadataCommand.BeginRestore _,

@@ -161,8 +161,8 @@ final class MetadataRecovery implements AutoCloseable {
 
   private static LongStream loneConsumers(LeaderReplica led) {
     return led.groups().groups().stream()
-        .filter(Group::isOfOneAlone)
-        .map(group -> group.name().substring(Group.LONE_PREFIX.length()))
+        .filter(Group::isImplicit)
+        .map(group -> group.name().substring(Group.IMPLICIT_PREFIX.length()))
         .filter(digits -> digits.matches("\\d{1,18}"))
         .mapToLong(Long::parseLong);
   }
@@ -222,9 +222,9 @@ final class MetadataRecovery implements AutoCloseable {
     PartitionReplica any = partitions.getFirst().replica();
     String name = "set-aside-" + id.toString().substring(0, 8) + "-" + any.topicName();
     TopicConfig config =
-        TopicConfig.withRetention(-1)
+        TopicConfig.defaults(-1)
             .withCleanupPolicy(CleanupPolicy.COMPACT)
-            .withMaxRecordBytes(TopicConfig.MAX_MAX_RECORD_BYTES);
+            .withMaxRecordBytes(TopicConfig.MAX_RECORD_BYTES_LIMIT);
     for (StoredPartition each : partitions) {
       config = keepingMore(config, each.replica().config());
     }
@@ -263,7 +263,7 @@ final class MetadataRecovery implements AutoCloseable {
   /** Returns settings that remove only what both would remove. Either may be the newer one. */
   static TopicConfig keepingMore(TopicConfig listed, PartitionConfig held) {
     boolean compacts = listed.compacted() && held.compacted();
-    if (!listed.retained() || !held.retained()) {
+    if (!listed.retentionEnabled() || !held.retentionEnabled()) {
       return compacts
           ? listed.withCleanupPolicy(CleanupPolicy.COMPACT)
           : listed

@@ -133,7 +133,7 @@ final class MultiNodeBrokers implements ReassignmentContext {
             listed ->
                 new AgreedHomes(
                     view.appliedIndex(),
-                    listed.dataGroups() < own.dataGroups() ? listed : own,
+                    listed.dataGroupCount() < own.dataGroupCount() ? listed : own,
                     view.topology()));
   }
 
@@ -196,7 +196,10 @@ final class MultiNodeBrokers implements ReassignmentContext {
     while (System.nanoTime() - deadlineNanos < 0) {
       Optional<RaftBroker> raft = parent.raft();
       Optional<SplitCheckpoints> seeds =
-          parent.store(group).map(DataGroupStateMachine::seeds).filter(found -> found.areOf(size));
+          parent
+              .store(group)
+              .map(DataGroupStateMachine::splitCheckpoints)
+              .filter(found -> found.isAvailableFor(size));
       if (raft.isPresent() && seeds.isPresent()) {
         raft.get().preventReplayThrough(group, seeds.get().index());
         return seeds.get();

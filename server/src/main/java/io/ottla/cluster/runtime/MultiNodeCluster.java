@@ -89,7 +89,7 @@ final class MultiNodeCluster implements ClusterMode {
     if (cluster
             .view()
             .identity()
-            .filter(known -> known.dataGroups() < members.identity().dataGroups())
+            .filter(known -> known.dataGroupCount() < members.identity().dataGroupCount())
             .isPresent()
         && components.network().group(0).leadership().isPresent()) {
       var _ = cluster.submit(new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT);
@@ -106,7 +106,7 @@ final class MultiNodeCluster implements ClusterMode {
    * Adds the brokers and the data groups of a split, unless they are known. Their homes start them.
    */
   void splitInto(ClusterIdentity larger) {
-    if (larger.dataGroups() > members.identity().dataGroups()) {
+    if (larger.dataGroupCount() > members.identity().dataGroupCount()) {
       components.directories().splitInto(larger, ClusterLayout.groups(larger));
       extend(larger, larger.brokers().stream().map(components.newBroker()).toList());
       brokers.moves().nudge();
@@ -272,7 +272,7 @@ final class MultiNodeCluster implements ClusterMode {
     return agreed.topology().splitOf(cluster.id()).isEmpty()
         && agreed
             .cluster(cluster.id())
-            .filter(listed -> listed.identity().dataGroups() >= size)
+            .filter(listed -> listed.identity().dataGroupCount() >= size)
             .isPresent();
   }
 
@@ -307,22 +307,22 @@ final class MultiNodeCluster implements ClusterMode {
       PartitionListener local, PartitionWaiters waiters, RemoteDataGroup remote)
       implements PartitionListener {
     @Override
-    public void queueChanged(UUID topicId, int partition) {
-      local.queueChanged(topicId, partition);
+    public void onQueueChange(UUID topicId, int partition) {
+      local.onQueueChange(topicId, partition);
       waiters.wake(topicId, partition);
       remote.changed(new PartitionId(topicId, partition));
     }
 
     @Override
-    public void appended(UUID topicId, int partition, long endOffset) {
-      local.appended(topicId, partition, endOffset);
+    public void onAppend(UUID topicId, int partition, long endOffset) {
+      local.onAppend(topicId, partition, endOffset);
       remote.changed(new PartitionId(topicId, partition));
     }
 
     @Override
-    public void dropped(UUID topicId, int partition) {
+    public void onDrop(UUID topicId, int partition) {
       remote.dropped(new PartitionId(topicId, partition));
-      local.dropped(topicId, partition);
+      local.onDrop(topicId, partition);
     }
   }
 }

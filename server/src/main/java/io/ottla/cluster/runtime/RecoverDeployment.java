@@ -229,7 +229,7 @@ public final class RecoverDeployment implements AutoCloseable {
     List<GroupSpec> all = ClusterLayout.groups(cluster);
     List<GroupSpec> own =
         all.stream().filter(group -> group.memberBrokerIds().contains(broker)).toList();
-    return cluster.inCells() && !own.isEmpty() ? own : all;
+    return cluster.usesCells() && !own.isEmpty() ? own : all;
   }
 
   private ServiceResult<List<String>> recoverIfNeeded(
@@ -286,7 +286,7 @@ public final class RecoverDeployment implements AutoCloseable {
         file,
         groups,
         groups.get(group),
-        broker -> PartitionDirectories.groups(disk, broker));
+        broker -> PartitionDirectories.readOwners(disk, broker));
   }
 
   private static String title(ClusterFile file, int group) {

@@ -42,7 +42,7 @@ final class SingleNodeCluster implements ClusterMode {
    */
   private void publish(ClusterView view) {
     ClusterIdentity identity = view.identity().orElse(members.identity());
-    if (identity.dataGroups() > members.identity().dataGroups()) {
+    if (identity.dataGroupCount() > members.identity().dataGroupCount()) {
       components.directories().splitInto(identity, ClusterLayout.groups(identity));
       throw new IllegalStateException("a running single-node cluster cannot be split");
     }

@@ -9,7 +9,7 @@ record StoreListener(PartitionWaiters waiters, UUID offsetsTopicId, CatalogWrite
     implements PartitionListener {
 
   @Override
-  public void appended(UUID topicId, int partition, long endOffset) {
+  public void onAppend(UUID topicId, int partition, long endOffset) {
     waiters.wake(topicId, partition);
     if (topicId.equals(offsetsTopicId)) {
       catalogWriter.nudge();
@@ -17,7 +17,7 @@ record StoreListener(PartitionWaiters waiters, UUID offsetsTopicId, CatalogWrite
   }
 
   @Override
-  public void dropped(UUID topicId, int partition) {
+  public void onDrop(UUID topicId, int partition) {
     waiters.wake(topicId, partition);
   }
 }

@@ -62,7 +62,7 @@ record ClusterJson(
         cluster.partitions(),
         retentionHours,
         retentionHours,
-        TopicConfig.withRetention(cluster.retentionHours()).retentionMs(),
+        TopicConfig.defaults(cluster.retentionHours()).retentionMs(),
         cluster.brokers().stream().map(BrokerJson::of).toList(),
         cluster.kafka(),
         Instant.ofEpochMilli(cluster.createdAtMs()),

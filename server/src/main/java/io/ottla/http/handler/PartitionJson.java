@@ -50,7 +50,7 @@ record PartitionJson(
                                 Optional.of(
                                     new AwaitedJson(
                                         one.id().name(),
-                                        Instant.ofEpochMilli(one.id().sinceMs()))))))
+                                        Instant.ofEpochMilli(one.id().phaseStartMs()))))))
         .min(Comparator.comparing(one -> one.stableOffset().orElseThrow()))
         .orElse(this);
   }

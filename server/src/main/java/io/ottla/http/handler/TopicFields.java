@@ -53,7 +53,7 @@ final class TopicFields {
     double value = fields.number(given).orElseThrow();
     double hours =
         given.equals("retention_ms") && value != -1 ? value / TopicConfig.MS_PER_HOUR : value;
-    if (!TopicConfig.isRetention(hours)) {
+    if (!TopicConfig.isValidRetention(hours)) {
       throw fields.invalid(given, TopicConfig.RETENTION_RULE);
     }
     return OptionalDouble.of(hours);
@@ -74,7 +74,7 @@ final class TopicFields {
   }
 
   static OptionalInt maxRecordBytes(Fields fields) throws InvalidJsonException {
-    return fields.integer("max_record_bytes", 1, TopicConfig.MAX_MAX_RECORD_BYTES);
+    return fields.integer("max_record_bytes", 1, TopicConfig.MAX_RECORD_BYTES_LIMIT);
   }
 
   static Optional<Compression> compression(Fields fields) throws InvalidJsonException {

@@ -196,7 +196,7 @@ public final class TransactionRoutes {
                       new OpenJson(
                           one.id().name(),
                           cluster.name(),
-                          Instant.ofEpochMilli(one.id().sinceMs()),
+                          Instant.ofEpochMilli(one.id().phaseStartMs()),
                           one.id().timeoutMs(),
                           one.partitions())));
     }

@@ -50,7 +50,7 @@ public final class OldestBatches {
     boolean isAgain = before != null && before.isOf(topicId, batch);
     if (before != null
         && isAgain
-        && BatchSequence.after(before.sequence().first(), -batch.first()) >= HALF) {
+        && BatchSequence.increment(before.sequence().first(), -batch.first()) >= HALF) {
       return false;
     }
     if (before == null && lowest.size() == MOST) {

@@ -80,14 +80,14 @@ public final class Clusters {
     int partitions = request.partitions().orElse(Math.min(DEFAULT_PARTITIONS, mostPartitions));
     double retentionHours = request.retentionHours().orElse(DEFAULT_RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {
-      return invalid("name", "name must match " + Names.CLUSTER_FORM);
+      return invalid("name", "name must match " + Names.CLUSTER_REGEX);
     }
     if (brokers < 1 || brokers > deployment.mostBrokers()) {
       return invalid("num_brokers", "num_brokers must be 1 to " + deployment.mostBrokers());
     }
     Optional<ServiceError> badDefault =
         TopicRules.partitionsRefusal(partitions, mostPartitions)
-            .or(() -> TopicRules.configRefusal(TopicConfig.withRetention(retentionHours)));
+            .or(() -> TopicRules.configRefusal(TopicConfig.defaults(retentionHours)));
     if (badDefault.isPresent()) {
       return ServiceResult.rejected(badDefault.get());
     }

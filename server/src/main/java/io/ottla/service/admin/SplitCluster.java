@@ -33,7 +33,7 @@ final class SplitCluster {
             .flatMap(all -> all.quorum().view().cluster(cluster.id()))
             .map(DeploymentView.Listed::identity)
             .orElse(cluster.identity());
-    int size = present.dataGroups();
+    int size = present.dataGroupCount();
     if (brokers % size != 0) {
       return ServiceResult.rejected(
           ServiceError.invalid(
@@ -70,7 +70,7 @@ final class SplitCluster {
   private static ServiceResult<Cluster> await(int brokers, Cluster cluster)
       throws InterruptedException {
     long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (cluster.identity().dataGroups() < brokers || !cluster.reasonsNotReady().isEmpty()) {
+    while (cluster.identity().dataGroupCount() < brokers || !cluster.reasonsNotReady().isEmpty()) {
       if (System.nanoTime() - deadlineNanos > 0) {
         return ServiceResult.rejected(
             ErrorCode.NOT_READY,

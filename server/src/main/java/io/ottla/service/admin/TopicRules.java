@@ -16,7 +16,7 @@ final class TopicRules {
     if (!Names.isTopicName(name)) {
       return Optional.of(
           ServiceError.invalid(
-              "name", "a topic's name must match " + Names.TOPIC_FORM + " and not be . or .."));
+              "name", "a topic's name must match " + Names.TOPIC_REGEX + " and not be . or .."));
     }
     if (Names.isInternal(name)) {
       return Optional.of(
@@ -41,7 +41,7 @@ final class TopicRules {
   /** Returns the refusal of the first setting that is out of range. */
   static Optional<ServiceError> configRefusal(TopicConfig config) {
     return config
-        .violation()
+        .findViolation()
         .map(bad -> ServiceError.invalid(bad.setting(), bad.setting() + " " + bad.rule()));
   }
 

@@ -81,7 +81,7 @@ public final class Topics {
     if (namesAnother || !deployment.all().isEmpty()) {
       return ServiceResult.ok(Done.DONE);
     }
-    TopicConfig config = request.over(TopicConfig.withRetention(Clusters.DEFAULT_RETENTION_HOURS));
+    TopicConfig config = request.over(TopicConfig.defaults(Clusters.DEFAULT_RETENTION_HOURS));
     Optional<ServiceError> bad =
         TopicRules.nameRefusal(request.name())
             .or(() -> creationRefusal(request.partitions().orElse(1), config));
@@ -115,8 +115,7 @@ public final class Topics {
 
   private ServiceResult<PlannedCreation> planCreation(Cluster cluster, TopicRequest request) {
     int partitions = request.partitions().orElse(cluster.identity().defaultPartitions());
-    TopicConfig config =
-        request.over(TopicConfig.withRetention(cluster.identity().retentionHours()));
+    TopicConfig config = request.over(TopicConfig.defaults(cluster.identity().retentionHours()));
     Optional<ServiceError> bad = creationRefusal(partitions, config);
     if (bad.isPresent()) {
       return ServiceResult.rejected(bad.get());
@@ -313,7 +312,7 @@ public final class Topics {
       case MetadataResult.TopicAltered altered ->
           awaitConfigured(cluster, altered.topic(), deadlineNanos)
               .map(served -> TopicDescriptions.of(cluster, served));
-      case MetadataResult.PartitionsShrink shrink ->
+      case MetadataResult.CannotReducePartitions shrink ->
           ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.PARTITIONS_CANNOT_SHRINK,

@@ -80,7 +80,7 @@ public final class TrimTopic {
       return ServiceResult.rejected(
           ServiceError.partitionOutOfRange(topic.name(), topic.partitions(), partition));
     }
-    if (!topic.config().retained()) {
+    if (!topic.config().retentionEnabled()) {
       return ServiceResult.rejected(
           ErrorCode.TOPIC_COMPACTED,
           "topic %s keeps the newest event of each key; publish a tombstone to remove a key"

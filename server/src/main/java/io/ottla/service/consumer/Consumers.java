@@ -11,7 +11,7 @@ import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
 import io.ottla.state.group.model.MemberClient;
@@ -198,7 +198,7 @@ public final class Consumers {
   }
 
   private ServiceResult<Done> leaveAndUnregister(FoundConsumer found, long consumerId) {
-    var member = new MemberName(found.consumer().group(), found.memberId());
+    var member = new MemberKey(found.consumer().group(), found.memberId());
     return coordinators
         .leave(found.cluster(), member)
         .then(_ -> ConsumerRegistration.forget(found.cluster(), consumerId))
@@ -209,7 +209,7 @@ public final class Consumers {
    * Removes a deleted consumer that a poll has made a member again. If another node coordinates by
    * now, it would not find the consumer; such a member ends with its session.
    */
-  private ServiceResult<Done> leaveAgain(ServingCluster cluster, MemberName member) {
+  private ServiceResult<Done> leaveAgain(ServingCluster cluster, MemberKey member) {
     ServiceResult<Done> left = coordinators.leave(cluster, member);
     return left instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
             && refusal.requiresForwarding()

@@ -19,7 +19,7 @@ import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
@@ -57,7 +57,7 @@ public final class DescribeConsumerGroups {
     USED;
 
     private boolean includes(Group group) {
-      return this == ALL || group.hasActiveMembers() || !group.isOfOneAlone();
+      return this == ALL || group.hasActiveMembers() || !group.isImplicit();
     }
   }
 
@@ -137,10 +137,10 @@ public final class DescribeConsumerGroups {
         .map(timesMs -> describe(cluster, positions, progress, timesMs));
   }
 
-  private static ServiceResult<Map<MemberName, Long>> lastSeenMs(
+  private static ServiceResult<Map<MemberKey, Long>> lastSeenMs(
       CoordinatorRuntime runner, Group group) {
-    List<MemberName> members =
-        group.members().keySet().stream().map(id -> new MemberName(group.name(), id)).toList();
+    List<MemberKey> members =
+        group.members().keySet().stream().map(id -> new MemberKey(group.name(), id)).toList();
     return runner
         .decide(s -> s.coordinators().lastSeenMs(members, s.nowMs()))
         .map(granted -> granted.value());
@@ -150,7 +150,7 @@ public final class DescribeConsumerGroups {
       ServingCluster cluster,
       GroupPositions seen,
       List<PartitionProgress> progress,
-      Map<MemberName, Long> lastSeenMs) {
+      Map<MemberKey, Long> lastSeenMs) {
     Group group = seen.group();
     Map<PollResult.NamedPartition, OptionalLong> owners = owners(cluster, group);
     List<OwnedPartition> partitions =
@@ -170,7 +170,7 @@ public final class DescribeConsumerGroups {
                     describe(
                         directory.permit().shown(cluster.name(), group.name(), member),
                         lastSeenMs.getOrDefault(
-                            new MemberName(group.name(), member.id()), member.sinceMs())))
+                            new MemberKey(group.name(), member.id()), member.sinceMs())))
             .toList(),
         partitions,
         progress.stream().mapToLong(PartitionProgress::lag).sum(),

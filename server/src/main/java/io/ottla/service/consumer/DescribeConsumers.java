@@ -12,7 +12,7 @@ import io.ottla.service.coordinator.ConsumerLookup;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
@@ -46,7 +46,7 @@ public final class DescribeConsumers {
   }
 
   /** A member of a group, before anything else about it is looked up. */
-  private record SeenMember(String cluster, MemberName name, Member member, long lastSeenMs) {}
+  private record SeenMember(String cluster, MemberKey name, Member member, long lastSeenMs) {}
 
   /**
    * Returns the consumers that were seen last, the latest first.
@@ -87,11 +87,11 @@ public final class DescribeConsumers {
       return ServiceResult.rejected(
           CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
     }
-    Map<MemberName, Member> members = new HashMap<>();
+    Map<MemberKey, Member> members = new HashMap<>();
     for (Group group : groups.get().groups()) {
       if (wanted.orElse(group.name()).equals(group.name())
           && directory.permit().coversGroup(cluster.name(), group.name())) {
-        group.members().forEach((id, one) -> members.put(new MemberName(group.name(), id), one));
+        group.members().forEach((id, one) -> members.put(new MemberKey(group.name(), id), one));
       }
     }
     return coordinators
@@ -101,7 +101,7 @@ public final class DescribeConsumers {
   }
 
   private static List<SeenMember> seen(
-      String cluster, Map<MemberName, Member> members, Map<MemberName, Long> timesMs) {
+      String cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> timesMs) {
     List<SeenMember> seen = new ArrayList<>();
     members.forEach(
         (name, member) ->

@@ -36,7 +36,7 @@ public final class ConsumerRegistration {
       return Optional.of(
           ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
     }
-    return group.filter(Group::isOfOneAlone).isPresent()
+    return group.filter(Group::isImplicit).isPresent()
         ? Optional.of(
             ServiceError.invalid("group", "groups called consumer-<number> are of consumers alone"))
         : Optional.empty();
@@ -100,6 +100,6 @@ public final class ConsumerRegistration {
 
   /** Removes the consumer from the metadata; after the answer, it can no longer be found. */
   public static ServiceResult<MetadataResult> forget(ServingCluster cluster, long consumerId) {
-    return cluster.submit(new MetadataCommand.ForgetConsumer(consumerId), TIMEOUT);
+    return cluster.submit(new MetadataCommand.UnregisterConsumer(consumerId), TIMEOUT);
   }
 }

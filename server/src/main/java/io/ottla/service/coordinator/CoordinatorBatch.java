@@ -1,10 +1,10 @@
 package io.ottla.service.coordinator;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupRecordJson;
-import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,9 +26,9 @@ final class CoordinatorBatch {
   private static final long PATIENCE_SECONDS = 30;
 
   private final List<Event> events = new ArrayList<>();
-  private final List<MemberName> changedMembers = new ArrayList<>();
+  private final List<MemberKey> changedMembers = new ArrayList<>();
   private final CompletableFuture<RoundFate> fate = new CompletableFuture<>();
-  private Promise promise = Promise.NOTHING;
+  private CommitTransaction promise = CommitTransaction.EMPTY;
   private int sizeBytes;
   private long upTo;
   private boolean closed;
@@ -44,16 +44,16 @@ final class CoordinatorBatch {
   }
 
   /** Returns whether these records may join the round. They are never divided between rounds. */
-  boolean hasRoomFor(DecidedRecords records, Promise beside) {
+  boolean hasRoomFor(DecidedRecords records, CommitTransaction beside) {
     return !closed
-        && (promise.claim().isEmpty() || beside.claim().isEmpty())
+        && (promise.dedupToken().isEmpty() || beside.dedupToken().isEmpty())
         && sizeBytes < FULL_BYTES
         && (events.isEmpty()
             || sizeBytes + records.sizeBytes() + beside.sizeBytes() <= DecidedRecords.MOST_BYTES);
   }
 
-  void add(DecidedRecords records, Promise beside) {
-    promise = beside.equals(Promise.NOTHING) ? promise : promise.and(beside);
+  void add(DecidedRecords records, CommitTransaction beside) {
+    promise = beside.equals(CommitTransaction.EMPTY) ? promise : promise.merge(beside);
     sizeBytes += records.sizeBytes() + beside.sizeBytes();
     events.addAll(records.events());
     changedMembers.addAll(records.changedMembers());
@@ -78,7 +78,7 @@ final class CoordinatorBatch {
   }
 
   /** Returns what the transactions of this round promise beside their commits. */
-  Promise promise() {
+  CommitTransaction promise() {
     return promise;
   }
 
@@ -87,7 +87,7 @@ final class CoordinatorBatch {
   }
 
   /** The members whose assignment this round changes. Their waiting polls are woken. */
-  List<MemberName> changedMembers() {
+  List<MemberKey> changedMembers() {
     return changedMembers;
   }
 
@@ -121,7 +121,7 @@ final class CoordinatorBatch {
    * @param changedMembers the members whose assignment they change
    * @param sizeBytes the size of all keys and values
    */
-  record DecidedRecords(List<Event> events, List<MemberName> changedMembers, int sizeBytes) {
+  record DecidedRecords(List<Event> events, List<MemberKey> changedMembers, int sizeBytes) {
     /** The largest size of records that are kept together. One entry of the journal holds them. */
     static final int MOST_BYTES = 3 << 20;
 
@@ -172,12 +172,12 @@ final class CoordinatorBatch {
       ByteBuffer key = GroupRecordJson.key(record);
       ByteBuffer value = GroupRecordJson.value(record).orElse(null);
       int sizeBytes = key.remaining() + (value == null ? 0 : value.remaining());
-      List<MemberName> changed =
+      List<MemberKey> changed =
           switch (record) {
             case GroupRecord.MemberSet set ->
-                List.of(new MemberName(set.group(), set.member().id()));
+                List.of(new MemberKey(set.group(), set.member().id()));
             case GroupRecord.MemberRemoved gone ->
-                List.of(new MemberName(gone.group(), gone.memberId()));
+                List.of(new MemberKey(gone.group(), gone.memberId()));
             case GroupRecord.GroupSet _,
                 GroupRecord.GroupRemoved _,
                 GroupRecord.OffsetSet _,

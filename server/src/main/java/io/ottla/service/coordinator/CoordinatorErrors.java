@@ -17,7 +17,7 @@ public final class CoordinatorErrors {
 
   static ServiceError refusal(GroupError refusal, ClusterView view) {
     return switch (refusal) {
-      case GroupError.OtherProtocol(String protocol) ->
+      case GroupError.ProtocolMismatch(String protocol) ->
           ServiceError.of(
                   ErrorCode.GROUP_PROTOCOL,
                   "the group has active members of the protocol %s, and follows one protocol at a time"
@@ -47,7 +47,7 @@ public final class CoordinatorErrors {
       case GroupError.PollSuperseded() ->
           ServiceError.of(
               ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
-      case GroupError.BeyondEnd(TopicPartition partition, long offset, long endOffset) ->
+      case GroupError.OffsetBeyondEnd(TopicPartition partition, long offset, long endOffset) ->
           ServiceError.of(
                   ErrorCode.OFFSET_BEYOND_END,
                   "%s ends at %d, before %d".formatted(name(partition, view), endOffset, offset))
@@ -56,7 +56,7 @@ public final class CoordinatorErrors {
       case GroupError.NoLeader(TopicPartition partition) -> noLeader(name(partition, view));
       case GroupError.ForeignCursor _ ->
           ServiceError.invalid("cursor", "the cursor is another consumer's or another group's");
-      case GroupError.NoRoom() ->
+      case GroupError.MemoryLimitExceeded() ->
           ServiceError.of(
                   ErrorCode.TOO_MANY_GROUPS,
                   "there is no memory for what consumer groups would hold then;"

@@ -17,10 +17,10 @@ import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
 import io.ottla.service.coordinator.CoordinatorBatch.RoundFate;
 import io.ottla.state.group.Coordinators;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.HttpGroupCoordinator;
 import io.ottla.state.group.classic.ClassicCoordinator;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.LogBounds;
@@ -35,8 +35,8 @@ import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.transaction.TransactionCommand.Promise;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.storage.record.Compression;
 import java.nio.ByteBuffer;
@@ -133,7 +133,7 @@ public final class CoordinatorRuntime {
 
     /** The coordinator of Ottla's own protocol. */
     public HttpGroupCoordinator coordinator() {
-      return coordinators.own();
+      return coordinators.http();
     }
 
     /** The coordinator of Kafka's classic protocol. */
@@ -155,7 +155,7 @@ public final class CoordinatorRuntime {
    * one. Leadership moves within a second or two, and nothing is decided in the meantime.
    */
   public <T> ServiceResult<GrantedValue<T>> decide(Function<DecisionContext, Decision<T>> decide) {
-    return decideWith(Promise.NOTHING, decide);
+    return decideWith(CommitTransaction.EMPTY, decide);
   }
 
   /**
@@ -163,7 +163,7 @@ public final class CoordinatorRuntime {
    * entry, which must have room for both.
    */
   public <T> ServiceResult<GrantedValue<T>> decideWith(
-      Promise promise, Function<DecisionContext, Decision<T>> decide) {
+      CommitTransaction promise, Function<DecisionContext, Decision<T>> decide) {
     directory.activity().markActive();
     return LeaderRetry.in(
         cluster,
@@ -178,21 +178,21 @@ public final class CoordinatorRuntime {
   Duration untilDue() {
     synchronized (lock) {
       long nowMs = clock.millis();
-      long dueMs = coordination == null ? nowMs : coordination.coordinators.dueMs(nowMs);
+      long dueMs = coordination == null ? nowMs : coordination.coordinators.nextTickMs(nowMs);
       return Duration.ofMillis(Math.max(dueMs, nowMs) - nowMs);
     }
   }
 
   /** Decides like {@link #decide}, but does not wait for a leader. */
   <T> ServiceResult<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> decide) {
-    return decide(Optional.empty(), Promise.NOTHING, decide);
+    return decide(Optional.empty(), CommitTransaction.EMPTY, decide);
   }
 
   /** Decides without waiting for a leader, and only if {@code expected} still coordinates. */
   public <T> ServiceResult<T> decide(
       Coordination expected, Function<DecisionContext, Decision<T>> decide) {
     directory.activity().markActive();
-    return decide(Optional.of(expected), Promise.NOTHING, decide)
+    return decide(Optional.of(expected), CommitTransaction.EMPTY, decide)
         .then(granted -> ServiceResult.ok(granted.value()));
   }
 
@@ -201,7 +201,7 @@ public final class CoordinatorRuntime {
     directory.activity().markActive();
     synchronized (lock) {
       return isCurrent(expected) && !dataGroup.isLedElsewhere()
-          ? Optional.of(look.apply(expected.coordinators.own()))
+          ? Optional.of(look.apply(expected.coordinators.http()))
           : Optional.empty();
     }
   }
@@ -221,7 +221,7 @@ public final class CoordinatorRuntime {
           Map<TopicPartition, Long> known;
           synchronized (lock) {
             known =
-                coordination == null ? Map.of() : coordination.coordinators.own().positions(name);
+                coordination == null ? Map.of() : coordination.coordinators.http().positions(name);
           }
           Map<TopicPartition, OptionalLong> positions = new TreeMap<>();
           for (TopicPartition partition : wanted.apply(group)) {
@@ -248,7 +248,7 @@ public final class CoordinatorRuntime {
 
   private <T> ServiceResult<GrantedValue<T>> decide(
       Optional<Coordination> expected,
-      Promise promise,
+      CommitTransaction promise,
       Function<DecisionContext, Decision<T>> decide) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
     Optional<LeaderReplica> led = dataGroup.ledHere();
@@ -283,9 +283,9 @@ public final class CoordinatorRuntime {
                   clock.millis(),
                   clock::ageMs));
       awaited = enqueue(taken, decision, promise);
-      woken = taken.coordinators.classic().takeWoken();
+      woken = taken.coordinators.classic().drainWakeups();
     }
-    woken.forEach(one -> polls.wake(new MemberName(one.group(), one.member().memberId())));
+    woken.forEach(one -> polls.wake(new MemberKey(one.group(), one.member().memberId())));
     return switch (decision.outcome()) {
       case Decision.Denied<T>(GroupError refusal) ->
           ServiceResult.rejected(CoordinatorErrors.refusal(refusal, cluster.view()));
@@ -326,7 +326,7 @@ public final class CoordinatorRuntime {
    * there is none.
    */
   private @Nullable CoordinatorBatch enqueue(
-      Coordination taken, Decision<?> decision, Promise promise) {
+      Coordination taken, Decision<?> decision, CommitTransaction promise) {
     if (!decision.records().isEmpty()) {
       CoordinatorBatch last = taken.rounds.peekLast();
       for (DecidedRecords records : DecidedRecords.of(decision.records())) {
@@ -384,11 +384,11 @@ public final class CoordinatorRuntime {
           refused(sender, refused.detail());
           round.settle(RoundFate.REFUSED);
         }
-        case CommandResult.Known _,
-            CommandResult.ByIds _,
-            CommandResult.Worked _,
-            CommandResult.Ruled _,
-            CommandResult.Repeated _ ->
+        case CommandResult.SequenceExists _,
+            CommandResult.IdsChecked _,
+            CommandResult.QueueOutcome _,
+            CommandResult.TransactionOutcome _,
+            CommandResult.Duplicate _ ->
             throw new IllegalStateException("nothing was claimed");
         case CommandResult.Unknown outcome -> unknown = Optional.of(outcome.detail());
       }
@@ -419,7 +419,7 @@ public final class CoordinatorRuntime {
           CommandResult.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
     }
     List<Event> events = round.events();
-    if (!round.promise().equals(Promise.NOTHING)) {
+    if (!round.promise().equals(CommitTransaction.EMPTY)) {
       return promise(sender, round);
     }
     PartitionAppend share =
@@ -437,13 +437,17 @@ public final class CoordinatorRuntime {
   /** Makes the round's records a part of its promise, so that both are applied or neither. */
   private CommandResult promise(Coordination sender, CoordinatorBatch round) {
     var records =
-        new PromisedPart(dataGroup.number(), PromisedPart.ANY_GROUPS, appending(round.events()));
-    Promise whole = round.promise().and(new Promise(Optional.empty(), List.of(records)));
+        new TransactionPart(
+            dataGroup.number(), TransactionPart.ANY_GROUP_COUNT, appending(round.events()));
+    CommitTransaction whole =
+        round.promise().merge(new CommitTransaction(Optional.empty(), List.of(records)));
     return switch (dataGroup
         .accumulator()
         .submitInTerm(sender.term, List.of(OfTransaction.of(whole)))) {
       case ProposalOutcome.Applied applied
-          when applied.result().equals(List.of(new CommandResult.Ruled(TransactionResult.DONE))) ->
+          when applied
+              .result()
+              .equals(List.of(new CommandResult.TransactionOutcome(TransactionResult.DONE))) ->
           CommandResult.DONE;
       case ProposalOutcome.Unknown(String reason) -> new CommandResult.Unknown(reason);
       case ProposalOutcome refused ->
@@ -474,7 +478,7 @@ public final class CoordinatorRuntime {
 
   private void committed(Coordination sender, CoordinatorBatch round) {
     synchronized (lock) {
-      sender.coordinators.appliedUpTo(round.upTo());
+      sender.coordinators.markApplied(round.upTo());
       sender.rounds.remove(round);
     }
     round.settle(RoundFate.COMMITTED);
@@ -489,7 +493,7 @@ public final class CoordinatorRuntime {
         sender.term,
         reason);
     synchronized (lock) {
-      sender.coordinators.refused();
+      sender.coordinators.rollback();
       endAll(sender, RoundFate.REFUSED);
     }
     polls.wakeAll();
@@ -579,7 +583,7 @@ public final class CoordinatorRuntime {
   private static void endAll(Coordination failed, RoundFate fate) {
     failed.rounds.forEach(round -> round.settle(fate));
     failed.rounds.clear();
-    failed.coordinators.end();
+    failed.coordinators.shutdown();
   }
 
   /** Returns a refusal if the cluster was deleted. */

@@ -10,9 +10,9 @@ import io.ottla.platform.result.Done;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupRequest;
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
 import java.io.IOException;
@@ -35,7 +35,8 @@ public final class CrossCoordinatorRequests {
   private final GroupCoordinators coordinators;
 
   /** A commit from a backup, with the offsets that its partition will have. */
-  public record RestoredCommit(TopicPartition partition, Target target, LogBounds.Bounds bounds) {}
+  public record RestoredCommit(
+      TopicPartition partition, OffsetToCommit target, LogBounds.Bounds bounds) {}
 
   @JsonTypeName("restore_group")
   private record RestoreGroup(String cluster, String group, List<RestoredCommit> commits)
@@ -44,10 +45,10 @@ public final class CrossCoordinatorRequests {
   private record RestoredGroup(Optional<ErrorCode> code, String detail) {}
 
   @JsonTypeName("members_last_seen")
-  private record AskLastSeen(String cluster, int dataGroup, List<MemberName> members)
+  private record AskLastSeen(String cluster, int dataGroup, List<MemberKey> members)
       implements NodeQuestion<LastSeenTimes> {}
 
-  private record LastSeenTimes(List<MemberName> members, List<Long> timesMs) {}
+  private record LastSeenTimes(List<MemberKey> members, List<Long> timesMs) {}
 
   CrossCoordinatorRequests(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
@@ -90,7 +91,7 @@ public final class CrossCoordinatorRequests {
 
   /** The coordinator must know the topics first. Otherwise it would take them for deleted ones. */
   private RestoredGroup restoreHere(RestoreGroup asked) {
-    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     Map<TopicPartition, LogBounds.Bounds> bounds = new HashMap<>();
     for (RestoredCommit commit : asked.commits()) {
       targets.put(commit.partition(), commit.target());
@@ -114,8 +115,8 @@ public final class CrossCoordinatorRequests {
   }
 
   /** Returns when the coordinator has last heard these members, as far as it has. */
-  public ServiceResult<Map<MemberName, Long>> lastSeenMs(
-      ServingCluster cluster, DataGroup dataGroup, Collection<MemberName> members) {
+  public ServiceResult<Map<MemberKey, Long>> lastSeenMs(
+      ServingCluster cluster, DataGroup dataGroup, Collection<MemberKey> members) {
     var question = new AskLastSeen(cluster.name(), dataGroup.number(), List.copyOf(members));
     Optional<LastSeenTimes> answer =
         dataGroup.isLedElsewhere()
@@ -136,7 +137,7 @@ public final class CrossCoordinatorRequests {
   }
 
   private Optional<LastSeenTimes> lastSeenHere(AskLastSeen asked) {
-    ServiceResult<Map<MemberName, Long>> answer =
+    ServiceResult<Map<MemberKey, Long>> answer =
         directory
             .cluster(Optional.of(asked.cluster()))
             .then(
@@ -145,7 +146,7 @@ public final class CrossCoordinatorRequests {
                         .of(cluster, cluster.dataGroup(asked.dataGroup()))
                         .decide(s -> s.coordinators().lastSeenMs(asked.members(), s.nowMs())))
             .then(granted -> ServiceResult.ok(granted.value()));
-    return answer instanceof ServiceResult.Ok<Map<MemberName, Long>>(var seen)
+    return answer instanceof ServiceResult.Ok<Map<MemberKey, Long>>(var seen)
         ? Optional.of(new LastSeenTimes(List.copyOf(seen.keySet()), List.copyOf(seen.values())))
         : Optional.empty();
   }

@@ -15,8 +15,8 @@ import io.ottla.platform.time.GuardedClock;
 import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.produce.Partitioner;
-import io.ottla.state.group.GroupReply.Forgotten;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
+import io.ottla.state.group.GroupReply.RemovedMembers;
 import io.ottla.state.group.GroupRequest;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -171,7 +171,7 @@ public final class GroupCoordinators implements AutoCloseable {
 
   private void tick(ServingCluster cluster, CoordinatorRuntime runner) {
     try {
-      ServiceResult<GrantedValue<Forgotten>> answer =
+      ServiceResult<GrantedValue<RemovedMembers>> answer =
           runner.decideNow(
               scene ->
                   scene
@@ -179,10 +179,11 @@ public final class GroupCoordinators implements AutoCloseable {
                       .tick(
                           scene.topics(),
                           scene.nowMs(),
-                          cluster.groupRoom().isCrowded(),
+                          cluster.groupRoom().isUnderPressure(),
                           scene.ageMs()));
       if (answer
-          instanceof ServiceResult.Ok<GrantedValue<Forgotten>>(GrantedValue<Forgotten> granted)) {
+          instanceof
+          ServiceResult.Ok<GrantedValue<RemovedMembers>>(GrantedValue<RemovedMembers> granted)) {
         granted.value().members().forEach(member -> forget(cluster, member));
       }
       runner.decideNow(s -> s.coordinators().tick(s.topics(), s.nowMs(), s.ageMs()));
@@ -192,7 +193,7 @@ public final class GroupCoordinators implements AutoCloseable {
   }
 
   /** Deletes the consumer of a member that was removed from its group. */
-  public void forget(ServingCluster cluster, MemberName member) {
+  public void forget(ServingCluster cluster, MemberKey member) {
     LOG.info("consumer forgotten: group={} consumer={}", member.group(), member.memberId());
     ConsumerRegistration.forget(cluster, Long.parseLong(member.memberId()));
     // An earlier poll may have made it a member again; from now on, no poll can.
@@ -215,13 +216,13 @@ public final class GroupCoordinators implements AutoCloseable {
       }
       Thread.ofVirtual()
           .name("forget-consumer")
-          .start(() -> forget(made.cluster(), new MemberName(group, made.memberId())));
+          .start(() -> forget(made.cluster(), new MemberKey(group, made.memberId())));
     }
     return answer;
   }
 
   /** Removes the member from its group. Succeeds also if it never joined or has already left. */
-  public ServiceResult<Done> leave(ServingCluster cluster, MemberName member) {
+  public ServiceResult<Done> leave(ServingCluster cluster, MemberKey member) {
     var leave = new GroupRequest.Leave(member.group(), member.memberId());
     ServiceResult<Done> left =
         of(cluster, member.group())

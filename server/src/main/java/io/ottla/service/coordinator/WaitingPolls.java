@@ -1,28 +1,28 @@
 package io.ottla.service.coordinator;
 
 import io.ottla.cluster.api.PartitionWaiters.Waiter;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /** The polls that wait for events: the newest one of each member. Thread-safe. */
 public final class WaitingPolls {
-  private final Map<MemberName, Waiter> waiting = new ConcurrentHashMap<>();
+  private final Map<MemberKey, Waiter> waiting = new ConcurrentHashMap<>();
 
   /** Adds the member's newest poll. An older poll is woken and finds that it is superseded. */
-  public void add(MemberName member, Waiter waiter) {
+  public void add(MemberKey member, Waiter waiter) {
     Waiter older = waiting.put(member, waiter);
     if (older != null) {
       older.wake();
     }
   }
 
-  public void remove(MemberName member, Waiter waiter) {
+  public void remove(MemberKey member, Waiter waiter) {
     waiting.remove(member, waiter);
   }
 
   /** Wakes the member's poll, because its partitions have changed or a newer poll has begun. */
-  public void wake(MemberName member) {
+  public void wake(MemberKey member) {
     Waiter waiter = waiting.get(member);
     if (waiter != null) {
       waiter.wake();

@@ -141,7 +141,7 @@ public final class DescribeVolume {
       try {
         offsets =
             new OffsetCurve(
-                    timeMs -> source.reader.offsetNear(topic.id(), source.partition, timeMs),
+                    timeMs -> source.reader.approximateOffset(topic.id(), source.partition, timeMs),
                     borders)
                 .offsets(MOST_LOOK_UPS / sources.size());
       } catch (IOException e) {

@@ -89,7 +89,7 @@ public final class FindOffsets {
             new FoundOffset.At(range.get().startOffset(), -1, here.epoch());
         case WantedOffset.Latest() -> new FoundOffset.At(range.get().endOffset(), -1, here.epoch());
         case WantedOffset.LargestTime() ->
-            found(reader.latestTimestamp(topicId, partition), range.get());
+            found(reader.offsetOfMaxTimestamp(topicId, partition), range.get());
         case WantedOffset.Since(long timestampMs) ->
             found(reader.offsetForTimestamp(topicId, partition, timestampMs), range.get());
       };
@@ -123,7 +123,7 @@ public final class FindOffsets {
   }
 
   private static OptionalLong openOffset(LeaderReplica led, PartitionId id, long producerId) {
-    return led.transactions().open().of(producerId).stream()
+    return led.transactions().openTransactions().find(producerId).stream()
         .flatMap(open -> open.writes().stream())
         .filter(write -> id.equals(new PartitionId(write.topicId(), write.partition())))
         .mapToLong(FirstWrite::offset)
@@ -136,7 +136,7 @@ public final class FindOffsets {
           new FoundOffset.Nothing();
       case OffsetLookup.Found(long offset, long timestampMs, int epoch) ->
           new FoundOffset.At(offset, timestampMs, epoch);
-      case OffsetLookup.NoneYet(_) -> new FoundOffset.Nothing();
+      case OffsetLookup.NotFound(_) -> new FoundOffset.Nothing();
       case OffsetLookup.NoSuchPartition() -> notNow();
     };
   }

@@ -64,7 +64,7 @@ public final class StartOffsets {
     try {
       return switch (reader.offsetForTimestamp(topicId, partition, timestampMs)) {
         case OffsetLookup.Found(long offset, _, _) -> OptionalLong.of(offset);
-        case OffsetLookup.NoneYet(long endOffset) -> OptionalLong.of(endOffset);
+        case OffsetLookup.NotFound(long endOffset) -> OptionalLong.of(endOffset);
         case OffsetLookup.NoSuchPartition() -> OptionalLong.empty();
       };
     } catch (IOException e) {

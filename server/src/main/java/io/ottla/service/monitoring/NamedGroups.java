@@ -33,7 +33,7 @@ final class NamedGroups {
   private static List<Group> named(Stream<GroupTable> tables) {
     return tables
         .flatMap(table -> table.groups().stream())
-        .filter(group -> !group.isOfOneAlone())
+        .filter(group -> !group.isImplicit())
         .sorted(Comparator.comparing(Group::name))
         .toList();
   }

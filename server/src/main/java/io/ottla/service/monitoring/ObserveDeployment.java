@@ -78,7 +78,7 @@ public final class ObserveDeployment {
             cluster.places().here().stream()
                 .filter(
                     broker ->
-                        !cluster.identity().inCells() || ClusterLayout.cellOf(broker.id()) == 0)
+                        !cluster.identity().usesCells() || ClusterLayout.cellOf(broker.id()) == 0)
                 .toList()));
     for (ClusterDataGroup group : cluster.dataGroups()) {
       boolean hasLeader = group.leader().isPresent();

@@ -92,7 +92,7 @@ public final class SummarizeGroups {
           DescribeConsumerGroups.summary(cluster, group),
           List.copyOf(byTopic.keySet()),
           GroupLags.sum(byTopic.values()),
-          group.isOfOneAlone() ? OptionalLong.empty() : lagMs(cluster, group, byTopic),
+          group.isImplicit() ? OptionalLong.empty() : lagMs(cluster, group, byTopic),
           isPartial
               ? List.of()
               : recent.stream().flatMap(one -> one.lag(group.name()).stream()).toList(),

@@ -101,11 +101,12 @@ public final class AppendBatches {
     RecordBatch header = batch.header();
     long producerId = header.producerId();
     boolean mayGoOn =
-        BatchSequence.isIn(header)
-            && cluster.view().mayKnowDeletedTopic(producerId, batch.topic().name())
+        BatchSequence.isPresentIn(header)
+            && cluster.view().mayHaveWrittenToDeletedTopic(producerId, batch.topic().name())
             && groupOf(cluster, batch)
                 .ledHere()
-                .filter(led -> led.knowsKafka(batch.topic().id(), batch.partition(), producerId))
+                .filter(
+                    led -> led.hasKafkaProducer(batch.topic().id(), batch.partition(), producerId))
                 .isEmpty();
     return mayGoOn ? Optional.of(BatchSequence.of(header)) : Optional.empty();
   }
@@ -212,7 +213,9 @@ public final class AppendBatches {
         producerId < 0
             || group
                 .ledHere()
-                .map(led -> led.hasRoomForKafka(batch.topic().id(), batch.partition(), producerId))
+                .map(
+                    led ->
+                        led.hasCapacityForKafka(batch.topic().id(), batch.partition(), producerId))
                 .orElse(true);
     return hasRoom
         ? null

@@ -7,9 +7,9 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.Known;
+import io.ottla.state.partition.CommandResult.Duplicate;
 import io.ottla.state.partition.CommandResult.NotAppended;
-import io.ottla.state.partition.CommandResult.Repeated;
+import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 
 /** Builds the refusals for shares of one topic that cannot be answered as appended. Immutable. */
@@ -22,13 +22,13 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
     String where = "partition " + partition + " of topic " + topic.name() + ": ";
     return switch (outcome) {
       case Appended _,
-          CommandResult.ByIds _,
-          CommandResult.Worked _,
-          CommandResult.Ruled _,
+          CommandResult.IdsChecked _,
+          CommandResult.QueueOutcome _,
+          CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
           throw new IllegalStateException("an appended share has no refusal");
-      case Known known -> sequenceReused(partition);
-      case Repeated repeated -> throw new IllegalStateException("only finished batches repeat so");
+      case SequenceExists known -> sequenceReused(partition);
+      case Duplicate repeated -> throw new IllegalStateException("only finished batches repeat so");
       case Unknown(String detail) ->
           retriable(ErrorCode.NOT_COMMITTED, where + detail).possiblyAppended();
       case NotAppended notAppended -> notAppended(notAppended, where);

@@ -13,7 +13,7 @@ import io.ottla.service.produce.ProduceStream.CommittedRange;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.Known;
+import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -194,7 +194,7 @@ final class AppendedStream implements ProduceStream {
               partition.appended(baseOffset);
               yield true;
             }
-            case Known known -> partition.learn(known.progress());
+            case SequenceExists known -> partition.learn(known.progress());
             case null -> true; // not sent, because another share was refused
             default -> false;
           };

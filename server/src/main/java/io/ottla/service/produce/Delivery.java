@@ -10,10 +10,10 @@ import io.ottla.service.produce.ProduceEvents.ProduceCounts;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.Known;
+import io.ottla.state.partition.CommandResult.Duplicate;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.state.partition.CommandResult.Repeated;
+import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.producer.SequenceDedupToken;
 import java.util.ArrayList;
@@ -123,7 +123,8 @@ final class Delivery {
             .ledHere()
             .map(
                 led ->
-                    led.queues().hasRoomForDelays(topic.id(), shares.get(k).partition(), ofShare))
+                    led.queues()
+                        .hasCapacityForDelays(topic.id(), shares.get(k).partition(), ofShare))
             .orElse(true);
   }
 
@@ -132,7 +133,7 @@ final class Delivery {
     long bytes = 0;
     for (int k = 0; k < outcomes.length; k++) {
       CommandResult outcome =
-          outcomes[k] instanceof CommandResult.ByIds ids ? ids.appended() : outcomes[k];
+          outcomes[k] instanceof CommandResult.IdsChecked ids ? ids.appended() : outcomes[k];
       if (outcome instanceof Appended
           && shares.get(k).payload()
               instanceof PartitionAppend.Events(var _, List<Event> appended, var _)) {
@@ -208,11 +209,11 @@ final class Delivery {
   private CommandResult combineWithEarlier(int k, CommandResult outcome) {
     return switch (outcome) {
       case Appended _,
-          Known _,
-          Repeated _,
-          CommandResult.ByIds _,
-          CommandResult.Worked _,
-          CommandResult.Ruled _,
+          SequenceExists _,
+          Duplicate _,
+          CommandResult.IdsChecked _,
+          CommandResult.QueueOutcome _,
+          CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
           outcome;
       case Unknown unknown -> {
@@ -249,11 +250,11 @@ final class Delivery {
   private boolean isToSend(int k) {
     return switch (outcomes[k]) {
       case Appended _,
-          Known _,
-          Repeated _,
-          CommandResult.ByIds _,
-          CommandResult.Worked _,
-          CommandResult.Ruled _,
+          SequenceExists _,
+          Duplicate _,
+          CommandResult.IdsChecked _,
+          CommandResult.QueueOutcome _,
+          CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
           false;
       case Unknown unknown -> shares.get(k).claim().orElse(null) instanceof SequenceDedupToken;

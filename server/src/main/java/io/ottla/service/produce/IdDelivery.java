@@ -163,7 +163,7 @@ final class IdDelivery {
       PartitionEvents partition = sent.get(k);
       switch (outcomes.get(k)) {
         case null -> {} // fails with the share that kept all from being sent
-        case CommandResult.ByIds verdict -> settle(partition, verdict);
+        case CommandResult.IdsChecked verdict -> settle(partition, verdict);
         case CommandResult failed -> {
           ServiceError refusal = refusals.of(failed, partition.number);
           for (PartitionEvents each : outcomes.contains(null) ? sent : List.of(partition)) {
@@ -174,16 +174,16 @@ final class IdDelivery {
     }
   }
 
-  private void settle(PartitionEvents partition, CommandResult.ByIds verdict) {
+  private void settle(PartitionEvents partition, CommandResult.IdsChecked verdict) {
     windowMs = Math.min(windowMs, verdict.windowMs());
     CommandResult.Appended batch = verdict.appended();
     for (int i = 0; i < partition.unsent.size(); i++) {
       Offer offer = partition.unsent.get(i);
       if (batch != null) {
-        long timestampMs = batch.timeOf(offer.fingerprint.timestampMs());
+        long timestampMs = batch.effectiveTimestamp(offer.fingerprint.timestampMs());
         offer.result = new Committed(partition.number, batch.baseOffset() + i, timestampMs);
-      } else if (verdict.known().containsKey(i)) {
-        IdWindow.Remembered first = verdict.known().get(i);
+      } else if (verdict.duplicates().containsKey(i)) {
+        IdWindow.IdEntry first = verdict.duplicates().get(i);
         failUnlessSame(offer, first.checksum());
         offer.result = new Committed(partition.number, first.offset(), first.timestampMs(), true);
       }

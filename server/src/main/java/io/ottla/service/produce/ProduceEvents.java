@@ -15,7 +15,7 @@ import io.ottla.service.produce.TransactionEvents.TopicEvent;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.Known;
+import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
@@ -396,7 +396,8 @@ public final class ProduceEvents {
     private boolean isAppended(int k) {
       return switch (outcomes.get(k)) {
         case Appended appended -> true;
-        case Known(SequenceProgress progress) -> has(k, progress) && isWithoutGaps(progress);
+        case SequenceExists(SequenceProgress progress) ->
+            has(k, progress) && isWithoutGaps(progress);
         case null, default -> false;
       };
     }
@@ -406,7 +407,7 @@ public final class ProduceEvents {
      * was then sent as a stream, and the offset of each single event is unknown.
      */
     private boolean isAppendedApart(int k) {
-      return outcomes.get(k) instanceof Known(SequenceProgress progress)
+      return outcomes.get(k) instanceof SequenceExists(SequenceProgress progress)
           && has(k, progress)
           && !isWithoutGaps(progress);
     }
@@ -433,10 +434,10 @@ public final class ProduceEvents {
           nextOffset[partition] = baseOffset;
           isStamped[partition] = appendTimeMs != RecordBatch.NO_LOG_APPEND_TIME;
           timestamp[partition] = isStamped[partition] ? appendTimeMs : timestampMs;
-        } else if (outcomes.get(k) instanceof Known(SequenceProgress progress)) {
+        } else if (outcomes.get(k) instanceof SequenceExists(SequenceProgress progress)) {
           nextOffset[partition] = progress.firstOffset();
           timestamp[partition] = progress.timestampMs();
-          isStamped[partition] = topic.config().stamped();
+          isStamped[partition] = topic.config().usesLogAppendTime();
         }
       }
       List<Event> events = shares.events();

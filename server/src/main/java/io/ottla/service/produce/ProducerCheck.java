@@ -85,7 +85,7 @@ final class ProducerCheck {
     return cluster
         .dataGroup(topic, partition)
         .ledHere()
-        .map(led -> led.hasRoomFor(topic.id(), partition, claim.producer()))
+        .map(led -> led.hasCapacityFor(topic.id(), partition, claim.producer()))
         .orElse(true);
   }
 

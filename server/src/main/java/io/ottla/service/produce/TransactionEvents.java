@@ -15,7 +15,7 @@ import io.ottla.state.partition.DataCommand;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -125,7 +125,7 @@ public final class TransactionEvents {
   }
 
   /** Returns one part for each data group, if each has a leader, space and the partitions. */
-  public ServiceResult<List<PromisedPart>> parts() {
+  public ServiceResult<List<TransactionPart>> parts() {
     ClusterView view = cluster.view(); // one view gives both the groups and their number
     Map<Integer, List<DataCommand>> byGroup = new LinkedHashMap<>();
     for (PartitionId id : appends.keySet()) {
@@ -148,12 +148,13 @@ public final class TransactionEvents {
       }
       byGroup.computeIfAbsent(group.number(), _ -> new ArrayList<>()).add(appends.get(id));
     }
-    int groups = view.identity().orElseThrow().dataGroups();
+    int groups = view.identity().orElseThrow().dataGroupCount();
     return ServiceResult.ok(
         byGroup.entrySet().stream()
             .map(
                 one ->
-                    new PromisedPart(one.getKey(), groups, DataEntryCodec.encode(one.getValue())))
+                    new TransactionPart(
+                        one.getKey(), groups, DataEntryCodec.encode(one.getValue())))
             .toList());
   }
 

@@ -43,7 +43,7 @@ public record Lease(long place, long id, NavigableMap<Long, Long> ranges) {
   }
 
   public static long placeOf(QueueKey key) {
-    return key.source() + key.topicId().getLeastSignificantBits() + key.partition();
+    return key.sourceId() + key.topicId().getLeastSignificantBits() + key.partition();
   }
 
   /** Returns the text of a lease for events of one partition, in the order of their offsets. */

@@ -17,10 +17,10 @@ import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueCommand.Work;
 import io.ottla.state.queue.QueueState;
-import io.ottla.state.queue.QueueState.WorkResult;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.io.IOException;
 import java.util.Collections;
@@ -46,7 +46,7 @@ public record QueuePartition(
     LeaderReplica led =
         question.isHint() || !cluster.isSpread() ? group().ledHere().orElse(null) : null;
     return led != null
-        ? led.lookAtQueue(key, rules, cluster.clock().millis(), question::of)
+        ? led.queryQueue(key, rules, cluster.clock().millis(), question::of)
         : ask(List.of(key), question).getFirst();
   }
 
@@ -98,8 +98,8 @@ public record QueuePartition(
   }
 
   /** Applies acks, and answers when a majority has them. */
-  public ServiceResult<WorkResult> ack(List<Ack> acks) {
-    return work(new Work(rules, 0, 0, false, acks), false);
+  public ServiceResult<AckAndTakeResult> ack(List<Ack> acks) {
+    return work(new AckAndTake(rules, 0, 0, false, acks), false);
   }
 
   /**
@@ -109,13 +109,14 @@ public record QueuePartition(
    * @param isLeaseOwn whether only this request has the lease, so that a second entry may ask for
    *     what the first one got
    */
-  ServiceResult<WorkResult> work(Work work, boolean isLeaseOwn) {
+  ServiceResult<AckAndTakeResult> work(AckAndTake work, boolean isLeaseOwn) {
     var attempt = new AtomicReference<>(work);
-    var later = new Work(rules, work.lease(), work.maxEvents(), isLeaseOwn, work.acks());
+    var later = new AckAndTake(rules, work.lease(), work.maxEvents(), isLeaseOwn, work.acks());
     return LeaderRetry.acrossCoordinators(
         cluster,
         () ->
-            submit(attempt.getAndSet(later)) instanceof CommandResult.Worked(WorkResult result)
+            submit(attempt.getAndSet(later))
+                    instanceof CommandResult.QueueOutcome(AckAndTakeResult result)
                 ? ServiceResult.ok(result)
                 : ServiceResult.rejected(unavailable()),
         () -> true);

@@ -10,7 +10,7 @@ import io.ottla.service.fetch.reader.RecentBatches;
 import io.ottla.service.fetch.reader.RecordCollector;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.StoredRecord;
 import java.io.IOException;
@@ -86,14 +86,14 @@ public final class QueueReader {
         try {
           offset = readBatch(partition, run, offset);
         } catch (CorruptBatchException e) {
-          unread.add(new Ack(Verdict.REJECT, run.lease(), offset, offset + 1, 0, DAMAGED));
+          unread.add(new Ack(AckType.REJECT, run.lease(), offset, offset + 1, 0, DAMAGED));
           offset++;
         } catch (IOException e) {
           stop = partition.unavailable();
         }
       }
       if (offset < run.end()) {
-        unread.add(new Ack(Verdict.UNDO, run.lease(), offset, run.end()));
+        unread.add(new Ack(AckType.UNDO, run.lease(), offset, run.end()));
       }
     }
 
@@ -115,7 +115,7 @@ public final class QueueReader {
         offset++;
       }
       if (offset == first) {
-        unread.add(new Ack(Verdict.SKIP, run.lease(), first, ++offset));
+        unread.add(new Ack(AckType.SKIP, run.lease(), first, ++offset));
       }
       return offset;
     }

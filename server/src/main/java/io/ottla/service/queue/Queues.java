@@ -165,7 +165,7 @@ public final class Queues {
    */
   public ServiceResult<ServedQueue> provide(
       ServingCluster cluster, String name, List<String> topics, UnaryOperator<Queue> change) {
-    var usual = QueueSettings.usual(QueueSettings.LATEST);
+    var usual = QueueSettings.defaults(QueueSettings.LATEST);
     Queue empty = new Queue(UUID.randomUUID(), name, List.of(), usual, Optional.empty());
     var existing = topics.stream().filter(one -> cluster.view().topic(one).isPresent()).toList();
     Optional<ServiceError> forbidden = forbidden(cluster, name, topics);
@@ -247,7 +247,7 @@ public final class Queues {
   }
 
   private static Optional<ServiceError> refusalOfNew(ServingCluster cluster, String name) {
-    if (!Names.isLabel(name) || Group.isOfOneAlone(name)) {
+    if (!Names.isLabel(name) || Group.isImplicit(name)) {
       return Optional.of(
           ServiceError.invalid(
               "name",

@@ -8,8 +8,8 @@ import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.queue.WorkerWaitQueues.Reservation;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Work;
-import io.ottla.state.queue.QueueState.WorkResult;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.util.HashMap;
 import java.util.List;
@@ -63,7 +63,9 @@ public final class TakeEvents {
    * @param refusal what has ended the request early; there are no events then
    */
   public record TakeResult(
-      Map<QueueKey, WorkResult> acked, List<QueueEvent> events, Optional<ServiceError> refusal) {}
+      Map<QueueKey, AckAndTakeResult> acked,
+      List<QueueEvent> events,
+      Optional<ServiceError> refusal) {}
 
   /** Finishes, and then takes. A wait ends as soon as there is one event. */
   public TakeResult take(ServedQueue queue, TakeRequest request) throws InterruptedException {
@@ -78,7 +80,7 @@ public final class TakeEvents {
     private final TakeRequest request;
     private final int maxEvents;
     private final long deadlineNanos;
-    private final Map<QueueKey, WorkResult> acked = new HashMap<>();
+    private final Map<QueueKey, AckAndTakeResult> acked = new HashMap<>();
     private ServedQueue queue;
 
     /**
@@ -191,14 +193,15 @@ public final class TakeEvents {
     }
 
     private void work(QueuePartition partition, List<Ack> acks, boolean again) {
-      Work work = new Work(partition.rules(), request.lease(), reach, again, acks);
-      Optional<WorkResult> result =
+      AckAndTake work = new AckAndTake(partition.rules(), request.lease(), reach, again, acks);
+      Optional<AckAndTakeResult> result =
           note(partition.work(work, request.scope() != LeaseScope.SESSION));
       if (result.isPresent()) {
         acked.putIfAbsent(partition.key(), result.get());
         events =
-            note(reader.given(partition, result.get().given(), request.limits())).orElse(events);
-        if (events.isEmpty() && !result.get().given().isEmpty()) {
+            note(reader.given(partition, result.get().delivered(), request.limits()))
+                .orElse(events);
+        if (events.isEmpty() && !result.get().delivered().isEmpty()) {
           reach = Math.max(maxEvents, Math.min(2 * reach, Lease.MOST_EVENTS));
         }
       }

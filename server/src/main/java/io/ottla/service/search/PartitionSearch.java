@@ -205,7 +205,7 @@ final class PartitionSearch {
       startOffset =
           switch (source.firstSince(wanted.sinceMs().getAsLong())) {
             case OffsetLookup.Found(long offset, _, _) -> Math.max(startOffset, offset);
-            case OffsetLookup.NoneYet(long endOffset) -> Math.max(startOffset, endOffset);
+            case OffsetLookup.NotFound(long endOffset) -> Math.max(startOffset, endOffset);
             case OffsetLookup.NoSuchPartition() ->
                 throw new IOException("the partition is not here");
           };

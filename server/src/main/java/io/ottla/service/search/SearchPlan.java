@@ -82,7 +82,7 @@ final class SearchPlan {
     try {
       return switch (partition.firstSince(timestampMs + 1)) {
         case OffsetLookup.Found(long offset, _, _) -> offset;
-        case OffsetLookup.NoneYet(long endOffset) -> endOffset;
+        case OffsetLookup.NotFound(long endOffset) -> endOffset;
         case OffsetLookup.NoSuchPartition() -> throw new IOException("the partition is not here");
       };
     } catch (CorruptBatchException e) {

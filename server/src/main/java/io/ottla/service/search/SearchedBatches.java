@@ -95,7 +95,7 @@ record SearchedBatches(
   private static DamagedOffsets damageAt(SearchedPartition source, long offset, long nextOffset) {
     return source
         .reader
-        .damageAt(source.topicId, source.partition, offset)
+        .corruptRangeAt(source.topicId, source.partition, offset)
         .map(found -> new DamagedOffsets(source.partition, found.startOffset(), found.endOffset()))
         .orElseGet(() -> new DamagedOffsets(source.partition, offset, nextOffset));
   }

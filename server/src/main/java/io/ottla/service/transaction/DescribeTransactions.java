@@ -34,7 +34,7 @@ public record DescribeTransactions(TopicDirectory directory) {
             .toList();
     return reports.stream()
         .flatMap(report -> report.coordinated().stream())
-        .sorted(Comparator.comparingLong(TransactionalId::sinceMs))
+        .sorted(Comparator.comparingLong(TransactionalId::phaseStartMs))
         .map(
             id ->
                 new TransactionDescription(

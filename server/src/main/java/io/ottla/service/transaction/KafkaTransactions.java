@@ -8,15 +8,15 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
 import io.ottla.state.metadata.Names;
-import io.ottla.state.partition.CommandResult.Ruled;
-import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.partition.CommandResult.TransactionOutcome;
+import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
 import io.ottla.state.transaction.TransactionResult;
-import io.ottla.state.transaction.TransactionStep.Enter;
-import io.ottla.state.transaction.TransactionStep.Finish;
+import io.ottla.state.transaction.TransactionStep.AddParticipants;
+import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId;
 import java.time.Duration;
 import java.util.Optional;
@@ -37,25 +37,26 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
    * Gives the id to a producer. Answers once the transaction before has ended in all groups, or
    * after five seconds.
    */
-  public ServiceResult<Ruled> enter(ServingCluster cluster, String name, Enter enter) {
+  public ServiceResult<TransactionOutcome> enter(
+      ServingCluster cluster, String name, InitProducer enter) {
     return home(cluster, name).then(coordinator -> initProducer(coordinator, name, enter));
   }
 
-  private static ServiceResult<Ruled> initProducer(
-      TransactionCoordinator coordinator, String name, Enter enter) {
-    ServiceResult<Ruled> result =
+  private static ServiceResult<TransactionOutcome> initProducer(
+      TransactionCoordinator coordinator, String name, InitProducer enter) {
+    ServiceResult<TransactionOutcome> result =
         coordinator
             .state()
             .then(state -> checkCapacity(coordinator, state, name))
             .then(_ -> coordinator.step(name, enter));
-    if (result instanceof ServiceResult.Ok<Ruled>(Ruled applied)) {
+    if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome applied)) {
       var _ = isKept(coordinator, applied);
     }
     return result;
   }
 
   private static ServiceResult<Done> checkCapacity(
-      TransactionCoordinator coordinator, StoreTransactions state, String name) {
+      TransactionCoordinator coordinator, DataGroupTransactions state, String name) {
     if (state.hasMemory() || coordinator.find(name).isPresent()) {
       return ServiceResult.ok(Done.DONE);
     }
@@ -63,27 +64,34 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
         ErrorCode.OVERLOADED, "there is no memory for one more transactional id");
   }
 
-  public ServiceResult<Ruled> join(ServingCluster cluster, String name, JoinGroups join) {
+  public ServiceResult<TransactionOutcome> join(
+      ServingCluster cluster, String name, AddParticipants join) {
     return home(cluster, name).then(home -> home.step(name, join));
   }
 
   /** Commits or aborts. The verdict is {@code BUSY} until all groups show the outcome. */
-  public ServiceResult<Ruled> finish(ServingCluster cluster, String name, Finish finish) {
+  public ServiceResult<TransactionOutcome> finish(
+      ServingCluster cluster, String name, EndTxn finish) {
     return home(cluster, name).then(coordinator -> endTransaction(coordinator, name, finish));
   }
 
-  private static ServiceResult<Ruled> endTransaction(
-      TransactionCoordinator coordinator, String name, Finish finish) {
+  private static ServiceResult<TransactionOutcome> endTransaction(
+      TransactionCoordinator coordinator, String name, EndTxn finish) {
     return coordinator
         .step(name, finish)
-        .map(result -> isKept(coordinator, result) ? result : new Ruled(TransactionResult.BUSY));
+        .map(
+            result ->
+                isKept(coordinator, result)
+                    ? result
+                    : new TransactionOutcome(TransactionResult.BUSY));
   }
 
-  private static boolean isKept(TransactionCoordinator home, Ruled ruled) {
+  private static boolean isKept(TransactionCoordinator home, TransactionOutcome ruled) {
     boolean hasEnded =
-        ruled.verdict() == TransactionResult.DONE || ruled.verdict() == TransactionResult.REPEATED;
+        ruled.result() == TransactionResult.DONE || ruled.result() == TransactionResult.DUPLICATE;
     return !hasEnded
-        || home.keep(ruled.id().orElseThrow().groups(), System.nanoTime() + PATIENCE.toNanos());
+        || home.keep(
+            ruled.id().orElseThrow().participantGroups(), System.nanoTime() + PATIENCE.toNanos());
   }
 
   /** The leave to write under the number of a transaction, if the verdict is {@code DONE}. */
@@ -112,20 +120,23 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
         cluster
             .dataGroup(group)
             .ledHere()
-            .flatMap(leader -> leader.transactions().open().of(producer.producerId()));
+            .flatMap(
+                leader -> leader.transactions().openTransactions().find(producer.producerId()));
     if (open.isPresent() && open.get().producer().equals(producer)) {
-      return ServiceResult.ok(new WriteLeave(TransactionResult.DONE, open.get().number()));
+      return ServiceResult.ok(
+          new WriteLeave(TransactionResult.DONE, open.get().transactionNumber()));
     }
     Optional<TransactionalId> id = coordinator.find(name);
-    if (id.isPresent() && id.get().admits(producer, group)) {
-      return ServiceResult.ok(new WriteLeave(TransactionResult.DONE, id.get().number()));
+    if (id.isPresent() && id.get().allowsWrite(producer, group)) {
+      return ServiceResult.ok(new WriteLeave(TransactionResult.DONE, id.get().transactionNumber()));
     }
     return coordinator
-        .step(name, new JoinGroups(producer, new TreeSet<>(Set.of(group)), mayBegin))
+        .step(name, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin))
         .map(
             result ->
                 new WriteLeave(
-                    result.verdict(), result.id().map(TransactionalId::number).orElse(0L)));
+                    result.result(),
+                    result.id().map(TransactionalId::transactionNumber).orElse(0L)));
   }
 
   /** Aborts an open transaction for an operator, and fences its producer. */
@@ -135,21 +146,22 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
         .then(result -> awaitAbort(home, name, result));
   }
 
-  private static ServiceResult<Ruled> forceAbort(TransactionCoordinator coordinator, String name) {
+  private static ServiceResult<TransactionOutcome> forceAbort(
+      TransactionCoordinator coordinator, String name) {
     return coordinator
         .state()
         .map(state -> state.table().find(name))
         .then(
             id ->
                 id.isPresent()
-                    ? coordinator.step(name, new ForceAbort(id.get().number(), false))
-                    : ServiceResult.ok(new Ruled(TransactionResult.NOT_OPEN)));
+                    ? coordinator.step(name, new ForceAbort(id.get().transactionNumber(), false))
+                    : ServiceResult.ok(new TransactionOutcome(TransactionResult.NOT_OPEN)));
   }
 
   private static ServiceResult<Done> awaitAbort(
-      TransactionCoordinator coordinator, String name, Ruled result) {
+      TransactionCoordinator coordinator, String name, TransactionOutcome result) {
     var _ = isKept(coordinator, result);
-    if (result.verdict() != TransactionResult.DONE) {
+    if (result.result() != TransactionResult.DONE) {
       return ServiceResult.rejected(
           ErrorCode.TRANSACTION_NOT_FOUND,
           ServiceError.abbreviate(name) + " has no open transaction");

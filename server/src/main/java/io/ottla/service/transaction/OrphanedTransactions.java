@@ -5,7 +5,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.transaction.TransactionCommand.EndTransaction;
 import java.time.Duration;
@@ -29,7 +29,7 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
   private static final Logger LOG = LoggerFactory.getLogger(OrphanedTransactions.class);
   private static final Duration PATIENCE = Duration.ofSeconds(5);
 
-  private record GroupLeader(DataGroup group, long term, StoreTransactions state) {}
+  private record GroupLeader(DataGroup group, long term, DataGroupTransactions state) {}
 
   /**
    * Returns whether none is left. That needs all leaders in this process, as they are after a
@@ -44,21 +44,21 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
     for (GroupLeader leader : leaders) {
       leader
           .state()
-          .open()
+          .openTransactions()
           .all()
           .forEach(
               open ->
                   aborts
                       .computeIfAbsent(
-                          abort(open.producer(), open.number()), _ -> new ArrayList<>())
+                          abort(open.producer(), open.transactionNumber()), _ -> new ArrayList<>())
                       .add(leader.group()));
     }
     for (GroupLeader leader : leaders) {
       leader
           .state()
           .table()
-          .withOpen()
-          .forEach(id -> aborts.remove(abort(id.producer(), id.number())));
+          .withOpenTransaction()
+          .forEach(id -> aborts.remove(abort(id.producer(), id.transactionNumber())));
     }
     return aborts.isEmpty()
         || (leaders.stream().allMatch(this::keepsAll)

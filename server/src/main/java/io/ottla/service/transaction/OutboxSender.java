@@ -5,11 +5,11 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.transaction.TransactionCommand.KeepParts;
-import io.ottla.state.transaction.TransactionCommand.PartsKept;
+import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
+import io.ottla.state.transaction.TransactionCommand.ApplyParts;
 import io.ottla.state.transaction.TransactionOutbox;
-import io.ottla.state.transaction.TransactionOutbox.OwedPart;
-import io.ottla.state.transaction.TransactionOutbox.PartNumber;
+import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
 import java.time.Duration;
 import java.util.List;
 import java.util.NavigableMap;
@@ -35,10 +35,10 @@ final class OutboxSender {
    * The numbers that somebody waits for. A thread sends while there are any. The monitor guards
    * them, and nobody is woken under it.
    */
-  private final NavigableMap<PartNumber, CompletableFuture<Boolean>> wanted = new TreeMap<>();
+  private final NavigableMap<PartSequence, CompletableFuture<Boolean>> wanted = new TreeMap<>();
 
   /** What the group has confirmed to this keeper. Only the sending thread writes it. */
-  private volatile PartNumber kept = PartNumber.NONE;
+  private volatile PartSequence kept = PartSequence.NONE;
 
   OutboxSender(ServingCluster cluster, DataGroup home, int group) {
     this.cluster = cluster;
@@ -50,7 +50,7 @@ final class OutboxSender {
    * Has all parts up to this number sent, and never blocks. The result is true once the group has
    * them, and false if the home is led elsewhere.
    */
-  synchronized Future<Boolean> send(PartNumber upTo) {
+  synchronized Future<Boolean> send(PartSequence upTo) {
     if (kept.compareTo(upTo) >= 0) {
       return CompletableFuture.completedFuture(true);
     }
@@ -62,36 +62,36 @@ final class OutboxSender {
   }
 
   private boolean turn() throws InterruptedException {
-    PartNumber upTo;
+    PartSequence upTo;
     synchronized (this) {
       upTo = wanted.lastKey();
     }
     TransactionOutbox promises =
-        home.ledHere().map(led -> led.transactions().promises()).orElse(null);
+        home.ledHere().map(led -> led.transactions().outbox()).orElse(null);
     if (promises == null) {
       return answer(upTo, false);
     }
-    List<OwedPart> parts = promises.owedTo(group, kept, ENTRY_BYTES);
+    List<OutboxEntry> parts = promises.pendingFor(group, kept, ENTRY_BYTES);
     if (parts.isEmpty()) {
       return answer(upTo, true); // another leader has sent and struck them
     }
     if (group > cluster.dataGroups().size()
         || !cluster
             .dataGroup(group)
-            .submit(new KeepParts(home.number(), parts))
+            .submit(new ApplyParts(home.number(), parts))
             .equals(CommandResult.DONE)) {
       Thread.sleep(PAUSE);
       return true;
     }
-    kept = parts.getLast().number();
-    if (promises.owedBytes() > ENTRY_BYTES || promises.isPassingOn()) {
+    kept = parts.getLast().sequence();
+    if (promises.pendingBytes() > ENTRY_BYTES || promises.hasPendingForwards()) {
       strike(kept);
     }
     return answer(kept, true);
   }
 
   /** Ends the waits up to this number. Returns whether others are left. */
-  private boolean answer(PartNumber upTo, boolean isKept) {
+  private boolean answer(PartSequence upTo, boolean isKept) {
     List<CompletableFuture<Boolean>> ended;
     boolean goesOn;
     synchronized (this) {
@@ -108,14 +108,14 @@ final class OutboxSender {
    * timer does it.
    */
   void strikeKept(TransactionOutbox promises) {
-    PartNumber upTo = kept;
-    if (promises.owedTo(group, PartNumber.NONE, 0).stream()
-        .anyMatch(oldest -> oldest.number().compareTo(upTo) <= 0)) {
+    PartSequence upTo = kept;
+    if (promises.pendingFor(group, PartSequence.NONE, 0).stream()
+        .anyMatch(oldest -> oldest.sequence().compareTo(upTo) <= 0)) {
       strike(upTo);
     }
   }
 
-  private void strike(PartNumber upTo) {
-    var _ = home.accumulator().submit(List.of(OfTransaction.of(new PartsKept(group, upTo))));
+  private void strike(PartSequence upTo) {
+    var _ = home.accumulator().submit(List.of(OfTransaction.of(new AcknowledgeParts(group, upTo))));
   }
 }

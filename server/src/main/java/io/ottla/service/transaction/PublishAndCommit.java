@@ -28,15 +28,15 @@ import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataEntryCodec;
-import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.state.queue.QueueCommand.Work;
-import io.ottla.state.transaction.TransactionCommand.Promise;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import io.ottla.state.transaction.TransactionResult;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -112,8 +112,8 @@ public final class PublishAndCommit {
    */
   private record CommitStrategy(
       String input,
-      Function<List<PromisedPart>, TransactionCoordinator> coordinator,
-      BiFunction<TransactionCoordinator, Promise, ServiceResult<HomeVerdict>> decide) {}
+      Function<List<TransactionPart>, TransactionCoordinator> coordinator,
+      BiFunction<TransactionCoordinator, CommitTransaction, ServiceResult<HomeVerdict>> decide) {}
 
   /** Publishes at least one event. */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
@@ -131,7 +131,7 @@ public final class PublishAndCommit {
   }
 
   private TransactionCoordinator selectCoordinator(
-      ServingCluster cluster, TransactionRequest request, List<PromisedPart> parts) {
+      ServingCluster cluster, TransactionRequest request, List<TransactionPart> parts) {
     if (request.producer().isPresent()) {
       return homes.of(cluster, Long.toString(request.producer().get().producerId()));
     }
@@ -166,11 +166,13 @@ public final class PublishAndCommit {
     for (Lease lease : leases) {
       lease
           .ranges()
-          .forEach((first, end) -> acks.add(new Ack(Verdict.ACCEPT, lease.id(), first, end)));
+          .forEach((first, end) -> acks.add(new Ack(AckType.ACCEPT, lease.id(), first, end)));
     }
     ByteBuffer accept =
         DataEntryCodec.encode(
-            List.of(new OfQueue(partition.key(), new Work(partition.rules(), 0, 0, false, acks))));
+            List.of(
+                new OfQueue(
+                    partition.key(), new AckAndTake(partition.rules(), 0, 0, false, acks))));
     String input =
         leases.stream()
             .map(lease -> lease.id() + "" + lease.ranges())
@@ -186,12 +188,14 @@ public final class PublishAndCommit {
 
   private static ServiceResult<HomeVerdict> decideWithLeases(
       TransactionCoordinator coordinator,
-      Promise transaction,
+      CommitTransaction transaction,
       QueuePartition partition,
       ByteBuffer accept) {
-    var own = new PromisedPart(coordinator.group().number(), PromisedPart.ANY_GROUPS, accept);
+    var own =
+        new TransactionPart(coordinator.group().number(), TransactionPart.ANY_GROUP_COUNT, accept);
     ServiceResult<HomeVerdict> result =
-        decide(coordinator, transaction.and(new Promise(Optional.empty(), List.of(own))));
+        decide(
+            coordinator, transaction.merge(new CommitTransaction(Optional.empty(), List.of(own))));
     partition.wakeWorkers();
     return result;
   }
@@ -264,9 +268,9 @@ public final class PublishAndCommit {
   }
 
   private ServiceResult<CommittedTransaction> commitParts(
-      PreparedTransaction prepared, List<PromisedPart> parts) {
+      PreparedTransaction prepared, List<TransactionPart> parts) {
     TransactionCoordinator coordinator = prepared.strategy().coordinator().apply(parts);
-    Promise transaction = new Promise(prepared.dedupToken(), parts);
+    CommitTransaction transaction = new CommitTransaction(prepared.dedupToken(), parts);
     return coordinator
         .state()
         .then(state -> admit(prepared.cluster(), coordinator, state, transaction))
@@ -278,11 +282,11 @@ public final class PublishAndCommit {
   private CommittedTransaction awaitDelivery(
       PreparedTransaction prepared,
       TransactionCoordinator coordinator,
-      List<PromisedPart> parts,
+      List<TransactionPart> parts,
       HomeVerdict result) {
     long deadlineNanos = prepared.startNanos() + prepared.request().timeout().toNanos();
     boolean isReadable =
-        coordinator.keep(parts.stream().map(PromisedPart::group).toList(), deadlineNanos);
+        coordinator.keep(parts.stream().map(TransactionPart::group).toList(), deadlineNanos);
     boolean isDuplicate = result.verdict() != DONE;
     if (!isDuplicate) {
       prepared.events().countAsPublished();
@@ -292,18 +296,21 @@ public final class PublishAndCommit {
     return new CommittedTransaction(isReadable, isDuplicate, result.commit());
   }
 
-  private static ServiceResult<Promise> admit(
+  private static ServiceResult<CommitTransaction> admit(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
-      StoreTransactions state,
-      Promise transaction) {
-    if (state.promises().owedBytes() > MOST_OWED_BYTES) {
+      DataGroupTransactions state,
+      CommitTransaction transaction) {
+    if (state.outbox().pendingBytes() > MOST_OWED_BYTES) {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.OVERLOADED, "too many events of transactions wait for their partitions")
               .retrySoon());
     }
-    if (transaction.claim().filter(token -> !state.hasMemoryFor(token.producer())).isPresent()) {
+    if (transaction
+        .dedupToken()
+        .filter(token -> !state.hasMemoryFor(token.producer()))
+        .isPresent()) {
       return ServiceResult.rejected(
           ServiceError.of(ErrorCode.TOO_MANY_PRODUCERS, "there is no memory for one more producer")
               .retrySoon());
@@ -313,15 +320,16 @@ public final class PublishAndCommit {
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
   }
 
-  private static ServiceResult<HomeVerdict> decide(TransactionCoordinator home, Promise promise) {
+  private static ServiceResult<HomeVerdict> decide(
+      TransactionCoordinator home, CommitTransaction promise) {
     return promise.sizeBytes() > AccumulatorLimits.MAX_SHARE_BYTES
         ? tooLarge()
-        : home.decide(promise).map(ruled -> new HomeVerdict(ruled.verdict(), Optional.empty()));
+        : home.decide(promise).map(ruled -> new HomeVerdict(ruled.result(), Optional.empty()));
   }
 
   private static ServiceResult<HomeVerdict> decideWithOffsets(
       TransactionCoordinator coordinator,
-      Promise transaction,
+      CommitTransaction transaction,
       PlannedCommit plan,
       long commitBytes) {
     if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_SHARE_BYTES
@@ -341,8 +349,8 @@ public final class PublishAndCommit {
 
   private static ServiceResult<GrantedValue<HomeVerdict>> proposeWithOffsets(
       TransactionCoordinator coordinator,
-      StoreTransactions state,
-      Promise transaction,
+      DataGroupTransactions state,
+      CommitTransaction transaction,
       PlannedCommit plan) {
     if (commitsByItself(coordinator, plan.found())) {
       return ServiceResult.rejected(
@@ -354,12 +362,14 @@ public final class PublishAndCommit {
     return plan.runner()
         .decideWith(
             transaction,
-            context -> decision(state.judge(transaction.claim(), context.nowMs()), plan, context));
+            context ->
+                decision(
+                    state.checkCommit(transaction.dedupToken(), context.nowMs()), plan, context));
   }
 
   /** Detects an earlier attempt with the same sequence that was in flight during the decision. */
   private static HomeVerdict recheckDuplicate(
-      TransactionCoordinator coordinator, Promise transaction, HomeVerdict result) {
+      TransactionCoordinator coordinator, CommitTransaction transaction, HomeVerdict result) {
     if (result.verdict() != TransactionResult.ALREADY_COMMITTED) {
       return result;
     }
@@ -367,9 +377,9 @@ public final class PublishAndCommit {
         coordinator
             .group()
             .ledHere()
-            .map(leader -> leader.transactions().judge(transaction.claim(), 0));
-    return current.equals(Optional.of(TransactionResult.REPEATED))
-        ? new HomeVerdict(TransactionResult.REPEATED, Optional.empty())
+            .map(leader -> leader.transactions().checkCommit(transaction.dedupToken(), 0));
+    return current.equals(Optional.of(TransactionResult.DUPLICATE))
+        ? new HomeVerdict(TransactionResult.DUPLICATE, Optional.empty())
         : result;
   }
 
@@ -408,7 +418,7 @@ public final class PublishAndCommit {
 
   private static ServiceResult<HomeVerdict> committed(HomeVerdict ruled) {
     return switch (ruled.verdict()) {
-      case DONE, REPEATED -> ServiceResult.ok(ruled);
+      case DONE, DUPLICATE -> ServiceResult.ok(ruled);
       case BUSY ->
           ServiceResult.rejected(
               ServiceError.of(
@@ -433,7 +443,7 @@ public final class PublishAndCommit {
               ServiceError.of(
                       ErrorCode.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten")
                   .possiblyAppended());
-      case NEEDS_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
+      case NEEDS_PRODUCER_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
           throw new IllegalStateException("not the verdict on a promise: " + ruled);
     };
   }

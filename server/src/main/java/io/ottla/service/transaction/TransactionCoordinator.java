@@ -8,12 +8,12 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.state.partition.CommandResult;
-import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.partition.DataCommand.OfTransaction;
-import io.ottla.state.partition.StoreTransactions;
+import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.transaction.TransactionCommand;
-import io.ottla.state.transaction.TransactionCommand.ForgetIdle;
-import io.ottla.state.transaction.TransactionCommand.TakeStep;
+import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionCommand.ExpireIdle;
 import io.ottla.state.transaction.TransactionOutbox;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionStep;
@@ -77,7 +77,7 @@ final class TransactionCoordinator {
   }
 
   /** Returns the leader's state, or a refusal that names the node which has it. */
-  ServiceResult<StoreTransactions> state() {
+  ServiceResult<DataGroupTransactions> state() {
     return group
         .ledHere()
         .map(led -> ServiceResult.ok(led.transactions()))
@@ -97,9 +97,9 @@ final class TransactionCoordinator {
   }
 
   /** Submits a promise or a step, at whichever node leads. */
-  ServiceResult<Ruled> decide(TransactionCommand change) {
+  ServiceResult<TransactionOutcome> decide(TransactionCommand change) {
     return switch (group.submit(change)) {
-      case Ruled ruled -> ServiceResult.ok(ruled);
+      case TransactionOutcome ruled -> ServiceResult.ok(ruled);
       case CommandResult.NotAppended refused
           when refused.reason() == CommandResult.Reason.OVERLOADED ->
           ServiceResult.rejected(
@@ -114,19 +114,20 @@ final class TransactionCoordinator {
   }
 
   /** Takes a step, with a new producer id if it needs one. */
-  ServiceResult<Ruled> step(String name, TransactionStep step) {
-    boolean wasOpen = find(name).filter(TransactionalId::hasOpen).isPresent();
-    ServiceResult<Ruled> answer = decide(new TakeStep(name, step, OptionalLong.empty()));
-    if (answer instanceof ServiceResult.Ok<Ruled>(Ruled first)
-        && first.verdict() == TransactionResult.NEEDS_ID) {
+  ServiceResult<TransactionOutcome> step(String name, TransactionStep step) {
+    boolean wasOpen = find(name).filter(TransactionalId::hasOpenTransaction).isPresent();
+    ServiceResult<TransactionOutcome> answer =
+        decide(new ApplyStep(name, step, OptionalLong.empty()));
+    if (answer instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome first)
+        && first.result() == TransactionResult.NEEDS_PRODUCER_ID) {
       answer =
           producerIds
               .allocate(cluster.name())
-              .then(id -> decide(new TakeStep(name, step, OptionalLong.of(id))));
+              .then(id -> decide(new ApplyStep(name, step, OptionalLong.of(id))));
     }
     if (wasOpen
-        && answer instanceof ServiceResult.Ok<Ruled>(Ruled ruled)
-        && ruled.verdict() == TransactionResult.DONE) {
+        && answer instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)
+        && ruled.result() == TransactionResult.DONE) {
       counts.countEnd(step);
     }
     return answer;
@@ -137,13 +138,15 @@ final class TransactionCoordinator {
    */
   boolean keep(Collection<Integer> groups, long deadlineNanos) {
     TransactionOutbox promises =
-        group.ledHere().map(led -> led.transactions().promises()).orElse(null);
+        group.ledHere().map(led -> led.transactions().outbox()).orElse(null);
     if (promises == null) {
       return false;
     }
     Map<Integer, Future<Boolean>> owed = new HashMap<>();
-    promises.newestOwed().forEach((other, number) -> owed.put(other, keeper(other).send(number)));
-    if (!promises.isPassingOn()) {
+    promises
+        .lastPendingSequences()
+        .forEach((other, number) -> owed.put(other, keeper(other).send(number)));
+    if (!promises.hasPendingForwards()) {
       owed.keySet().retainAll(groups);
     }
     try {
@@ -169,21 +172,21 @@ final class TransactionCoordinator {
   /**
    * Does what no request does, and never blocks. Returns whether something is still owed or open.
    */
-  boolean tick(StoreTransactions state, long term) {
+  boolean tick(DataGroupTransactions state, long term) {
     state
-        .promises()
-        .newestOwed()
+        .outbox()
+        .lastPendingSequences()
         .forEach(
             (other, number) -> {
-              keeper(other).strikeKept(state.promises());
+              keeper(other).strikeKept(state.outbox());
               var _ = keeper(other).send(number);
             });
     long nowNanos = System.nanoTime();
     Map<Sighting, Long> seen = new HashMap<>();
-    for (TransactionalId id : state.table().withOpen()) {
+    for (TransactionalId id : state.table().withOpenTransaction()) {
       long sinceNanos =
           seen.computeIfAbsent(
-              new Sighting(term, id.name(), id.number()),
+              new Sighting(term, id.name(), id.transactionNumber()),
               one -> seenNanos.getOrDefault(one, nowNanos));
       if (nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(id.timeoutMs())
           && !aborting.contains(id.name())) {
@@ -195,9 +198,9 @@ final class TransactionCoordinator {
     if (nowNanos - forgotNanos > FORGET_EVERY.toNanos()
         && cluster.clock().ageMs(beforeMs) >= IDLE.toMillis()) {
       forgotNanos = nowNanos;
-      var _ = group.accumulator().submit(List.of(OfTransaction.of(new ForgetIdle(beforeMs))));
+      var _ = group.accumulator().submit(List.of(OfTransaction.of(new ExpireIdle(beforeMs))));
     }
-    return !seen.isEmpty() || state.promises().owedBytes() > 0;
+    return !seen.isEmpty() || state.outbox().pendingBytes() > 0;
   }
 
   private void timeOut(TransactionalId id) {
@@ -211,7 +214,8 @@ final class TransactionCoordinator {
       var _ =
           step(
               id.name(),
-              new ForceAbort(id.number(), true)); // if this fails, the next tick tries again
+              new ForceAbort(
+                  id.transactionNumber(), true)); // if this fails, the next tick tries again
       keep(List.of(), System.nanoTime());
     } finally {
       aborting.remove(id.name());

@@ -7,8 +7,8 @@ import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.produce.AllocateProducerId;
+import io.ottla.state.partition.DataGroupTransactions;
 import io.ottla.state.partition.LeaderReplica;
-import io.ottla.state.partition.StoreTransactions;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Map;
@@ -68,7 +68,7 @@ public final class TransactionCoordinators implements AutoCloseable {
         searched.add(cluster);
       }
       for (DataGroup group : cluster.dataGroups()) {
-        StoreTransactions state = group.ledHere().map(LeaderReplica::transactions).orElse(null);
+        DataGroupTransactions state = group.ledHere().map(LeaderReplica::transactions).orElse(null);
         if (state != null
             && state.isUsed()
             && of(cluster, group).tick(state, group.leader().map(Leadership::term).orElse(0L))) {

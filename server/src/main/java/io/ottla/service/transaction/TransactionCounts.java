@@ -2,10 +2,10 @@ package io.ottla.service.transaction;
 
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.state.transaction.TransactionStep;
-import io.ottla.state.transaction.TransactionStep.Enter;
-import io.ottla.state.transaction.TransactionStep.Finish;
+import io.ottla.state.transaction.TransactionStep.AddParticipants;
+import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,10 +30,10 @@ public record TransactionCounts(Map<List<String>, LongAdder> ends, Histogram htt
 
   void countEnd(TransactionStep step) {
     switch (step) {
-      case Finish finish -> count(finish.commits() ? "committed" : "aborted", "kafka");
-      case ForceAbort abort -> count(abort.isTimeOut() ? "timed_out" : "fenced", "kafka");
-      case Enter _ -> count("fenced", "kafka");
-      case JoinGroups _ -> {}
+      case EndTxn finish -> count(finish.commit() ? "committed" : "aborted", "kafka");
+      case ForceAbort abort -> count(abort.timedOut() ? "timed_out" : "fenced", "kafka");
+      case InitProducer _ -> count("fenced", "kafka");
+      case AddParticipants _ -> {}
     }
   }
 }

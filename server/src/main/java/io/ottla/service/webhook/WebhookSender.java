@@ -16,7 +16,7 @@ import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.AckType;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -129,12 +129,12 @@ final class WebhookSender {
       QueuePartition partition, DeliveryRange run, long offset, WebhookMessage message) {
     TargetAnswer answer =
         shared.connection.post(partition.queue().webhook().orElseThrow(), message);
-    Verdict verdict = answer.status() / 100 == 2 ? Verdict.ACCEPT : Verdict.RELEASE;
+    AckType verdict = answer.status() / 100 == 2 ? AckType.ACCEPT : AckType.RELEASE;
     if (note(answer).compareTo(PAUSE_AFTER) > 0 || answer.status() == 410) {
       LOG.warn("webhook paused: name={} reason={}", partition.queue().name(), answer.detail());
       verdict =
           shared.queues.alter(first, WebhookSender::paused) instanceof ServiceResult.Ok
-              ? Verdict.UNDO
+              ? AckType.UNDO
               : verdict;
     }
     int seconds = RETRY_SECONDS.get(Math.min(run.deliveries(), RETRY_SECONDS.size()) - 1);

@@ -12,108 +12,116 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Computes the owner that each partition should have. The assignment is sticky: an owner keeps its
- * partitions where balance allows. It is also balanced. No two subscribers of a topic have loads
- * that differ by two or more, if moving a partition of that topic could reduce the difference. One
- * computation per instance; deterministic.
+ * Computes the target assignment of partitions to group members. Deterministic; each instance
+ * performs one computation.
  *
- * <p>Each move takes a partition from a more loaded to a less loaded subscriber, which lowers the
- * sum of squared loads. So the computation ends, and moves only the partitions that balance
- * requires.
+ * <p>The assignment is balanced: no member owns a partition of a topic while its load (partition
+ * count) exceeds that of another subscriber of the topic by two or more. It is also sticky: members
+ * keep their partitions where balance allows.
+ *
+ * <p>Each move transfers a partition to a less loaded subscriber, which lowers the sum of squared
+ * loads. The algorithm therefore terminates, and moves partitions only to improve balance.
  */
 final class Assignor {
   private final SortedMap<TopicPartition, String> owners = new TreeMap<>();
   private final Map<String, Candidate> candidates = new HashMap<>();
 
-  /** The subscribers of each topic, the least loaded first. */
-  private final SortedMap<UUID, TreeSet<Candidate>> byLoad = new TreeMap<>();
+  /** The subscribers of each topic, least loaded first. */
+  private final SortedMap<UUID, TreeSet<Candidate>> subscribersByLoad = new TreeMap<>();
 
   private Assignor() {}
 
-  /** The present owner of a partition, and whether the partition is moving to another member. */
-  record Holder(String memberId, boolean revoking) {}
+  /** The current owner of a partition, and whether the partition is being revoked from it. */
+  record CurrentOwner(String memberId, boolean revoking) {}
 
-  /** A partition that could move. Partitions that are already moving sort first. */
-  private record Movable(TopicPartition partition, boolean staying) implements Comparable<Movable> {
+  /**
+   * A partition in the order of preference for moving. Those already being revoked (not stable)
+   * sort first.
+   */
+  private record MovablePartition(TopicPartition partition, boolean stable)
+      implements Comparable<MovablePartition> {
     @Override
-    public int compareTo(Movable other) {
-      int order = Boolean.compare(staying, other.staying);
-      return order != 0 ? order : other.partition.compareTo(partition);
+    public int compareTo(MovablePartition other) {
+      int comparison = Boolean.compare(stable, other.stable);
+      return comparison != 0 ? comparison : other.partition.compareTo(partition);
     }
   }
 
   /**
-   * A member that may own partitions. Its load changes only while it is in none of the sorted sets.
+   * A member that is eligible for partitions. Its load is the sort key of the rankings, so it must
+   * be removed from them while the load changes.
    */
   private static final class Candidate implements Comparable<Candidate> {
     private final String memberId;
-    private final List<TreeSet<Candidate>> orders = new ArrayList<>();
-    private final Map<UUID, TreeSet<Movable>> owned = new HashMap<>();
+    private final List<TreeSet<Candidate>> rankings = new ArrayList<>();
+    private final Map<UUID, TreeSet<MovablePartition>> owned = new HashMap<>();
     private int load;
 
     private Candidate(String memberId) {
       this.memberId = memberId;
     }
 
-    private void own(Movable movable) {
+    private void addPartition(MovablePartition movable) {
       owned.computeIfAbsent(movable.partition().topicId(), _ -> new TreeSet<>()).add(movable);
       load++;
     }
 
-    private boolean ownsSomeOf(UUID topic) {
-      TreeSet<Movable> ofTopic = owned.get(topic);
-      return ofTopic != null && !ofTopic.isEmpty();
+    private boolean ownsPartitionOf(UUID topicId) {
+      TreeSet<MovablePartition> partitions = owned.get(topicId);
+      return partitions != null && !partitions.isEmpty();
     }
 
-    private Movable loseOneOf(UUID topic) {
+    private MovablePartition removePartitionOf(UUID topicId) {
       load--;
-      return owned.get(topic).removeFirst();
+      return owned.get(topicId).removeFirst();
     }
 
-    private void leaveOrders() {
-      orders.forEach(order -> order.remove(this));
+    private void removeFromRankings() {
+      rankings.forEach(ranking -> ranking.remove(this));
     }
 
-    private void enterOrders() {
-      orders.forEach(order -> order.add(this));
+    private void addToRankings() {
+      rankings.forEach(ranking -> ranking.add(this));
     }
 
     @Override
     public int compareTo(Candidate other) {
-      int order = Integer.compare(load, other.load);
-      return order != 0 ? order : memberId.compareTo(other.memberId);
+      int comparison = Integer.compare(load, other.load);
+      return comparison != 0 ? comparison : memberId.compareTo(other.memberId);
     }
   }
 
   /**
-   * Returns the owner that each partition should have; a partition without subscribers has none.
+   * Returns the id of the target owner of each partition. Partitions without subscribers are
+   * omitted.
    *
-   * @param partitions the number of partitions of each topic
-   * @param subscribers per topic the members that may own its partitions
-   * @param holders the present owners among the members that may own partitions
+   * @param partitionCounts the partition count of each topic
+   * @param subscribers the ids of the eligible members, by topic
+   * @param currentOwners the current owner of each partition that an eligible member owns
    */
   static SortedMap<TopicPartition, String> assign(
-      SortedMap<UUID, Integer> partitions,
+      SortedMap<UUID, Integer> partitionCounts,
       Map<UUID, SortedSet<String>> subscribers,
-      Map<TopicPartition, Holder> holders) {
+      Map<TopicPartition, CurrentOwner> currentOwners) {
     Assignor assignor = new Assignor();
-    List<Movable> free = new ArrayList<>();
-    partitions.forEach(
-        (topic, count) -> {
-          SortedSet<String> able = subscribers.getOrDefault(topic, new TreeSet<>());
+    List<MovablePartition> unassigned = new ArrayList<>();
+    partitionCounts.forEach(
+        (topicId, count) -> {
+          SortedSet<String> eligibleMembers = subscribers.getOrDefault(topicId, new TreeSet<>());
           for (int i = 0; i < count; i++) {
-            TopicPartition partition = new TopicPartition(topic, i);
-            Holder holder = holders.get(partition);
-            Movable movable = new Movable(partition, holder == null || !holder.revoking());
-            if (holder == null || !able.contains(holder.memberId())) {
-              free.add(movable);
+            TopicPartition partition = new TopicPartition(topicId, i);
+            CurrentOwner owner = currentOwners.get(partition);
+            MovablePartition movable =
+                new MovablePartition(partition, owner == null || !owner.revoking());
+            if (owner == null || !eligibleMembers.contains(owner.memberId())) {
+              unassigned.add(movable);
             } else {
-              assignor.give(movable, assignor.candidate(holder.memberId()));
+              assignor.assignTo(movable, assignor.candidate(owner.memberId()));
             }
           }
         });
-    subscribers.forEach(assignor::order);
-    free.forEach(assignor::giveToLeastLoaded);
+    subscribers.forEach(assignor::rankSubscribers);
+    unassigned.forEach(assignor::assignToLeastLoaded);
     assignor.balance();
     return assignor.owners;
   }
@@ -122,29 +130,29 @@ final class Assignor {
     return candidates.computeIfAbsent(memberId, Candidate::new);
   }
 
-  /** Sorts the topic's subscribers by their present load. */
-  private void order(UUID topic, SortedSet<String> memberIds) {
-    TreeSet<Candidate> order = new TreeSet<>();
+  /** Sorts the topic's subscribers by their current load. */
+  private void rankSubscribers(UUID topicId, SortedSet<String> memberIds) {
+    TreeSet<Candidate> ranking = new TreeSet<>();
     for (String memberId : memberIds) {
       Candidate candidate = candidate(memberId);
-      candidate.orders.add(order);
-      order.add(candidate);
+      candidate.rankings.add(ranking);
+      ranking.add(candidate);
     }
-    byLoad.put(topic, order);
+    subscribersByLoad.put(topicId, ranking);
   }
 
-  private void give(Movable movable, Candidate owner) {
+  private void assignTo(MovablePartition movable, Candidate owner) {
     owners.put(movable.partition(), owner.memberId);
-    owner.own(movable);
+    owner.addPartition(movable);
   }
 
-  private void giveToLeastLoaded(Movable movable) {
-    TreeSet<Candidate> order = byLoad.get(movable.partition().topicId());
-    if (order != null && !order.isEmpty()) {
-      Candidate least = order.first();
-      least.leaveOrders();
-      give(movable, least);
-      least.enterOrders();
+  private void assignToLeastLoaded(MovablePartition movable) {
+    TreeSet<Candidate> ranking = subscribersByLoad.get(movable.partition().topicId());
+    if (ranking != null && !ranking.isEmpty()) {
+      Candidate leastLoaded = ranking.first();
+      leastLoaded.removeFromRankings();
+      assignTo(movable, leastLoaded);
+      leastLoaded.addToRankings();
     }
   }
 
@@ -152,31 +160,34 @@ final class Assignor {
     boolean moved = true;
     while (moved) {
       moved = false;
-      for (UUID topic : byLoad.keySet()) {
-        while (moveOne(topic)) {
+      for (UUID topicId : subscribersByLoad.keySet()) {
+        while (moveOnePartition(topicId)) {
           moved = true;
         }
       }
     }
   }
 
-  /** Moves one of the topic's partitions from its most to its least loaded subscriber. */
-  private boolean moveOne(UUID topic) {
-    TreeSet<Candidate> order = byLoad.get(topic);
-    Candidate most = null;
-    for (Candidate candidate : order.descendingSet()) {
-      if (candidate.ownsSomeOf(topic)) {
-        most = candidate;
+  /**
+   * Moves one of the topic's partitions from its most loaded owner to its least loaded subscriber.
+   * Returns false if that would not improve the balance.
+   */
+  private boolean moveOnePartition(UUID topicId) {
+    TreeSet<Candidate> ranking = subscribersByLoad.get(topicId);
+    Candidate mostLoaded = null;
+    for (Candidate candidate : ranking.descendingSet()) {
+      if (candidate.ownsPartitionOf(topicId)) {
+        mostLoaded = candidate;
         break;
       }
     }
-    if (most == null || most.load - order.first().load < 2) {
+    if (mostLoaded == null || mostLoaded.load - ranking.first().load < 2) {
       return false;
     }
-    most.leaveOrders();
-    Movable movable = most.loseOneOf(topic);
-    most.enterOrders();
-    giveToLeastLoaded(movable);
+    mostLoaded.removeFromRankings();
+    MovablePartition movable = mostLoaded.removePartitionOf(topicId);
+    mostLoaded.addToRankings();
+    assignToLeastLoaded(movable);
     return true;
   }
 }

@@ -1,19 +1,19 @@
 package io.ottla.state.group;
 
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
-import io.ottla.state.group.classic.ClassicReply.Ready;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
 import io.ottla.state.group.decision.Decision;
-import io.ottla.state.group.decision.Draft;
 import io.ottla.state.group.decision.ExistingTopics;
+import io.ottla.state.group.decision.GroupDraft;
+import io.ottla.state.group.decision.GroupExpiration;
 import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.Memberships;
-import io.ottla.state.group.decision.Overlay;
-import io.ottla.state.group.decision.UnusedGroups;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupRecord;
@@ -36,171 +36,187 @@ import java.util.TreeSet;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Decides for groups of Kafka's consumer protocol (KIP-848). Members only send heartbeats, and the
- * coordinator shares out the partitions as in Ottla's own groups.
+ * The coordinator for groups that use the Kafka consumer protocol (KIP-848). Members only send
+ * heartbeats, and the coordinator assigns partitions in the same way as for HTTP groups.
  *
- * <p>Always true of the decided groups: a partition has one owner. An active owner loses a
- * partition only after it was told to let go and has said that it did. Only owners commit.
+ * <p>Invariants, which also hold for decisions that are not yet applied: a partition has at most
+ * one owner; an active owner loses a partition only after acknowledging its revocation; and only
+ * the owner can commit its offset.
  *
- * <p>Has one owner at a time, which calls it from one thread or under one lock. Uses no I/O and no
- * clock.
+ * <p>Not thread-safe. Does no I/O and reads no clock.
  */
 public final class ConsumerCoordinator {
-  /** The time between two heartbeats of a member. */
-  public static final int HEARTBEAT_MS = 2_000;
+  /** The interval at which members must send heartbeats. */
+  public static final int HEARTBEAT_INTERVAL_MS = 2_000;
 
-  /** The time for which a member may be silent, as Kafka has it. */
-  static final long SESSION_MS = 45_000;
+  /** The session timeout, equal to Kafka's default. */
+  static final long SESSION_TIMEOUT_MS = 45_000;
 
-  private static final int MOST_MEMBERS = 1_000;
-  private static final long SWEEP_EVERY_MS = 30_000;
+  private static final int MAX_MEMBERS = 1_000;
+  private static final long SWEEP_INTERVAL_MS = 30_000;
 
-  private final Overlay groups;
-  private final GroupMemoryLimit room;
-  private final ProtocolChange protocols;
+  private final GroupOverlay groups;
+  private final GroupMemoryLimit memoryLimit;
+  private final ProtocolConverter converter;
   private final Map<String, Map<String, ConsumerSession>> sessions = new HashMap<>();
-  private final BalancedGroups balanced = new BalancedGroups();
-  private long sweptAtMs = Long.MIN_VALUE;
-  private long sweptTopics = Long.MIN_VALUE;
+  private final RebalanceTracker rebalances = new RebalanceTracker();
+  private long lastSweepMs = Long.MIN_VALUE;
+  private long lastSweepTopicsVersion = Long.MIN_VALUE;
 
-  ConsumerCoordinator(Overlay groups, GroupMemoryLimit room, ProtocolChange protocols) {
+  ConsumerCoordinator(
+      GroupOverlay groups, GroupMemoryLimit memoryLimit, ProtocolConverter converter) {
     this.groups = groups;
-    this.room = room;
-    this.protocols = protocols;
+    this.memoryLimit = memoryLimit;
+    this.converter = converter;
   }
 
-  /** Takes a member's heartbeat, by which it also joins, changes and leaves. */
-  public Decision<ClassicReply<ConsumerHeartbeatResult>> heartbeat(
+  /**
+   * Handles a ConsumerGroupHeartbeat request, which members also use to join, change their
+   * subscription and leave.
+   */
+  public Decision<KafkaGroupReply<ConsumerHeartbeatResult>> heartbeat(
       ConsumerRequest request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    if (!isOwn(draft.group()) && request.epoch() == ConsumerRequest.JOINS) {
-      if (protocols.activeRefusal(draft.group()).isPresent()) {
-        return refused(ClassicGroupError.INCONSISTENT_PROTOCOL);
+    GroupDraft draft = groups.draft(request.group());
+    if (!isConsumerGroup(draft.group()) && request.epoch() == ConsumerRequest.JOIN_EPOCH) {
+      if (converter.checkNotInUse(draft.group()).isPresent()) {
+        return rejected(KafkaGroupError.INCONSISTENT_PROTOCOL);
       }
-      Memberships.takeOver(draft, GroupHeader.CONSUMER, nowMs);
+      Memberships.switchProtocol(draft, GroupHeader.CONSUMER, nowMs);
     }
-    Optional<ClassicGroupError> refusal =
-        isOwn(draft.group())
-            ? refusal(draft.group(), request)
-            : Optional.of(ClassicGroupError.UNKNOWN_MEMBER);
-    if (refusal.isPresent()) {
-      return refused(refusal.get());
+    Optional<KafkaGroupError> error =
+        isConsumerGroup(draft.group())
+            ? validateMember(draft.group(), request)
+            : Optional.of(KafkaGroupError.UNKNOWN_MEMBER);
+    if (error.isPresent()) {
+      return rejected(error.get());
     }
     if (request.epoch() < 0) {
       return leave(draft, request, topics);
     }
-    boolean isMatched = request.matches().pattern().equals(request.patternIn(draft.group()));
-    if (!isMatched || (request.epoch() > 0 && !knowsPartitionsOf(request))) {
+    boolean isResolved =
+        request.matches().pattern().equals(request.effectivePattern(draft.group()));
+    if (!isResolved || (request.epoch() > 0 && !hasOwnershipReport(request))) {
       if (request.epoch() > 0) {
         session(request.group(), request.memberId(), nowMs).touch(nowMs);
       }
-      return refused(ClassicGroupError.STATE_UNKNOWN);
+      return rejected(KafkaGroupError.FULL_HEARTBEAT_REQUIRED);
     }
-    Member member = member(draft, request, nowMs);
-    boolean isJoining = request.epoch() == ConsumerRequest.JOINS;
+    Member member = updatedMember(draft, request, nowMs);
+    boolean isJoining = request.epoch() == ConsumerRequest.JOIN_EPOCH;
     boolean isChanged = !draft.group().member(member.id()).equals(Optional.of(member));
     if (isChanged) {
-      Memberships.create(draft, nowMs);
-      draft.put(member);
+      Memberships.ensureGroup(draft, nowMs);
+      draft.putMember(member);
     }
     ConsumerSession session = session(request.group(), member.id(), nowMs);
-    session.beat(request, nowMs);
-    boolean hasLetGo = release(draft, member, session);
-    if (isChanged || hasLetGo || !balanced.contains(request.group(), topics)) {
-      balanced.balance(draft, topics);
+    session.onHeartbeat(request, nowMs);
+    boolean hasReleased = releaseRevoked(draft, member, session);
+    if (isChanged || hasReleased || !rebalances.isUpToDate(request.group(), topics)) {
+      rebalances.rebalance(draft, topics);
     }
     if ((isJoining || isChanged) && isTooLarge(draft)) {
-      end(request.group(), member.id());
-      balanced.forget(request.group());
-      return refused(ClassicGroupError.GROUP_FULL);
+      removeSession(request.group(), member.id());
+      rebalances.invalidate(request.group());
+      return rejected(KafkaGroupError.GROUP_FULL);
     }
-    Membership now =
+    Membership membership =
         Membership.of(draft.group().generation(), draft.group().member(member.id()).orElseThrow());
-    session.isSettled(now.revoking().isEmpty(), nowMs);
-    boolean isFull = isJoining || request.owned().isPresent();
+    session.updateStableTime(membership.revoking().isEmpty(), nowMs);
+    boolean forceSend = isJoining || request.owned().isPresent();
     Optional<Set<TopicPartition>> assigned =
-        session.tell(new TreeSet<>(now.assigned().keySet()), isFull);
-    return decide(draft, new Ready<>(new ConsumerHeartbeatResult(now.generation(), assigned)));
-  }
-
-  /** A pattern may stand for more topics than one record holds. */
-  private boolean isTooLarge(Draft draft) {
-    return GroupChecks.tooLarge(draft, room).isPresent()
-        || !draft.records().stream().allMatch(GroupSize::fits);
+        session.prepareAssignment(new TreeSet<>(membership.assigned().keySet()), forceSend);
+    return grant(
+        draft, new Ready<>(new ConsumerHeartbeatResult(membership.generation(), assigned)));
   }
 
   /**
-   * Returns whether it is known what the member owns. A new coordinator does not know it until the
-   * member has said it again.
+   * Returns whether the draft exceeds the memory or record size limit. A pattern can match more
+   * topics than fit in one record.
    */
-  private boolean knowsPartitionsOf(ConsumerRequest request) {
-    ConsumerSession session =
-        sessions.getOrDefault(request.group(), Map.of()).get(request.memberId());
-    return request.owned().isPresent() || (session != null && session.knowsPartitions());
+  private boolean isTooLarge(GroupDraft draft) {
+    return GroupChecks.checkSize(draft, memoryLimit).isPresent()
+        || !draft.records().stream().allMatch(GroupSize::fitsRecordLimit);
   }
 
-  private static boolean isOwn(Group group) {
+  /**
+   * Returns whether the member has reported its owned partitions, in this request or an earlier
+   * one. After a coordinator change, it must report them again.
+   */
+  private boolean hasOwnershipReport(ConsumerRequest request) {
+    ConsumerSession session =
+        sessions.getOrDefault(request.group(), Map.of()).get(request.memberId());
+    return request.owned().isPresent() || (session != null && session.hasOwnershipReport());
+  }
+
+  private static boolean isConsumerGroup(Group group) {
     return group
         .header()
         .filter(header -> header.protocol().equals(GroupHeader.CONSUMER))
         .isPresent();
   }
 
-  private static Optional<ClassicGroupError> refusal(Group group, ConsumerRequest request) {
-    Optional<Member> holder = ofInstance(group, request.metadata().instanceId());
-    boolean isJoining = request.epoch() == ConsumerRequest.JOINS;
-    if (holder.isPresent() && !holder.get().id().equals(request.memberId())) {
+  private static Optional<KafkaGroupError> validateMember(Group group, ConsumerRequest request) {
+    Optional<Member> staticMember = findStaticMember(group, request.metadata().instanceId());
+    boolean isJoining = request.epoch() == ConsumerRequest.JOIN_EPOCH;
+    if (staticMember.isPresent() && !staticMember.get().id().equals(request.memberId())) {
       if (!isJoining) {
-        return Optional.of(ClassicGroupError.FENCED_INSTANCE);
+        return Optional.of(KafkaGroupError.FENCED_INSTANCE);
       }
-      return ConsumerMetadata.of(holder.get()).isAway()
+      return ConsumerMetadata.of(staticMember.get()).leftTemporarily()
           ? Optional.empty()
-          : Optional.of(ClassicGroupError.UNRELEASED_INSTANCE);
+          : Optional.of(KafkaGroupError.UNRELEASED_INSTANCE);
     }
     if (isJoining) {
-      return group.members().size() >= MOST_MEMBERS && group.member(request.memberId()).isEmpty()
-          ? Optional.of(ClassicGroupError.GROUP_FULL)
+      return group.members().size() >= MAX_MEMBERS && group.member(request.memberId()).isEmpty()
+          ? Optional.of(KafkaGroupError.GROUP_FULL)
           : Optional.empty();
     }
     if (group.member(request.memberId()).isEmpty()) {
-      return Optional.of(ClassicGroupError.UNKNOWN_MEMBER);
+      return Optional.of(KafkaGroupError.UNKNOWN_MEMBER);
     }
     return request.epoch() > group.generation()
-        ? Optional.of(ClassicGroupError.FENCED_EPOCH)
+        ? Optional.of(KafkaGroupError.FENCED_EPOCH)
         : Optional.empty();
   }
 
-  private static Optional<Member> ofInstance(Group group, Optional<String> instance) {
-    return instance.isEmpty()
+  private static Optional<Member> findStaticMember(Group group, Optional<String> instanceId) {
+    return instanceId.isEmpty()
         ? Optional.empty()
         : group.members().values().stream()
-            .filter(member -> ConsumerMetadata.of(member).instanceId().equals(instance))
+            .filter(member -> ConsumerMetadata.of(member).instanceId().equals(instanceId))
             .findFirst();
   }
 
-  /** Returns the member as it is after the request. One that joins owns nothing. */
-  private Member member(Draft draft, ConsumerRequest request, long nowMs) {
-    Optional<Member> known = draft.group().member(request.memberId());
-    boolean isJoining = request.epoch() == ConsumerRequest.JOINS;
+  /**
+   * Returns the member's state after the request. A joining member owns no partitions, unless it
+   * replaces a static member that left temporarily.
+   */
+  private Member updatedMember(GroupDraft draft, ConsumerRequest request, long nowMs) {
+    Optional<Member> existing = draft.group().member(request.memberId());
+    boolean isJoining = request.epoch() == ConsumerRequest.JOIN_EPOCH;
     List<String> names =
-        request.topics().or(() -> known.map(ConsumerMetadata::namedTopics)).orElse(List.of());
+        request
+            .topics()
+            .or(() -> existing.map(ConsumerMetadata::explicitTopicsOf))
+            .orElse(List.of());
     List<String> topics = new ArrayList<>(names);
     topics.addAll(request.matches().topics());
-    ConsumerMetadata before =
-        isJoining ? request.metadata() : ConsumerMetadata.of(known.orElseThrow());
-    String metadata = before.reading(request.matches().pattern(), names).toJson();
-    Subscription subscription = new Subscription(topics, StartFrom.LATEST, SESSION_MS, false);
+    ConsumerMetadata baseMetadata =
+        isJoining ? request.metadata() : ConsumerMetadata.of(existing.orElseThrow());
+    String metadata = baseMetadata.withPattern(request.matches().pattern(), names).toJson();
+    Subscription subscription =
+        new Subscription(topics, StartFrom.LATEST, SESSION_TIMEOUT_MS, false);
     if (!isJoining) {
-      return known.orElseThrow().withSubscription(subscription).withMetadata(metadata);
+      return existing.orElseThrow().withSubscription(subscription).withMetadata(metadata);
     }
     sessions.getOrDefault(request.group(), new HashMap<>()).remove(request.memberId());
-    Optional<Member> former = ofInstance(draft.group(), request.metadata().instanceId());
-    former
+    Optional<Member> previous = findStaticMember(draft.group(), request.metadata().instanceId());
+    previous
         .filter(member -> !member.id().equals(request.memberId()))
         .ifPresent(
             member -> {
               draft.add(new GroupRecord.MemberRemoved(request.group(), member.id()));
-              end(request.group(), member.id());
+              removeSession(request.group(), member.id());
             });
     return new Member(
         request.memberId(),
@@ -208,155 +224,179 @@ public final class ConsumerCoordinator {
         subscription,
         true,
         nowMs,
-        former
-            .filter(member -> ConsumerMetadata.of(member).isAway())
+        previous
+            .filter(member -> ConsumerMetadata.of(member).leftTemporarily())
             .map(Member::owned)
             .orElseGet(TreeMap::new),
         metadata,
         Map.of());
   }
 
-  /** Takes the partitions from the member of which it has let go. */
-  private static boolean release(Draft draft, Member member, ConsumerSession session) {
+  /**
+   * Removes the partitions whose revocation the member has acknowledged, and returns whether there
+   * were any.
+   */
+  private static boolean releaseRevoked(GroupDraft draft, Member member, ConsumerSession session) {
     List<TopicPartition> released =
-        Membership.of(0, member).revoking().keySet().stream().filter(session::hasLetGo).toList();
+        Membership.of(0, member).revoking().keySet().stream().filter(session::hasReleased).toList();
     if (!released.isEmpty()) {
-      draft.put(Memberships.without(member, released));
+      draft.putMember(Memberships.withoutPartitions(member, released));
     }
     return !released.isEmpty();
   }
 
-  private Decision<ClassicReply<ConsumerHeartbeatResult>> leave(
-      Draft draft, ConsumerRequest request, ExistingTopics topics) {
+  private Decision<KafkaGroupReply<ConsumerHeartbeatResult>> leave(
+      GroupDraft draft, ConsumerRequest request, ExistingTopics topics) {
     Member member = draft.group().member(request.memberId()).orElseThrow();
-    boolean comesBack =
-        request.epoch() == ConsumerRequest.GOES_AWAY
+    boolean isTemporary =
+        request.epoch() == ConsumerRequest.STATIC_LEAVE_EPOCH
             && ConsumerMetadata.of(member).instanceId().isPresent();
-    if (comesBack) {
-      ConsumerMetadata away = ConsumerMetadata.of(member).away(true);
-      draft.put(member.withMetadata(away.toJson()));
+    if (isTemporary) {
+      ConsumerMetadata metadata = ConsumerMetadata.of(member).withLeftTemporarily(true);
+      draft.putMember(member.withMetadata(metadata.toJson()));
     } else {
       draft.add(new GroupRecord.MemberRemoved(request.group(), member.id()));
-      end(request.group(), member.id());
-      balanced.balance(draft, topics);
+      removeSession(request.group(), member.id());
+      rebalances.rebalance(draft, topics);
     }
-    return decide(
+    return grant(
         draft, new Ready<>(new ConsumerHeartbeatResult(request.epoch(), Optional.empty())));
   }
 
-  /** Commits a member's offsets in partitions that it owns. */
-  public Decision<ClassicReply<Acknowledged>> commit(ClassicRequest.Commit request, long nowMs) {
+  /**
+   * Commits a member's offsets. Rejects the entire request unless the member owns all its
+   * partitions.
+   */
+  public Decision<KafkaGroupReply<Acknowledged>> commit(ClassicRequest.Commit request, long nowMs) {
     return commit(request, request.offsets().keySet(), nowMs);
   }
 
-  /** Commits if the member owns these partitions. */
-  Decision<ClassicReply<Acknowledged>> commit(
+  /** Commits the request's offsets if the member owns all the given partitions. */
+  Decision<KafkaGroupReply<Acknowledged>> commit(
       ClassicRequest.Commit request, Set<TopicPartition> partitions, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<Member> member = draft.group().member(request.caller().memberId());
+    GroupDraft draft = groups.draft(request.group());
+    Optional<Member> member = draft.group().member(request.member().memberId());
     if (member.isEmpty()) {
-      return refused(ClassicGroupError.UNKNOWN_MEMBER);
+      return rejected(KafkaGroupError.UNKNOWN_MEMBER);
     }
     for (TopicPartition partition : partitions) {
-      Ownership owned = member.get().owned().get(partition);
-      if (owned == null || request.generation() < owned.epoch()) {
-        return refused(ClassicGroupError.STALE_EPOCH); // perhaps of an earlier ownership
+      Ownership ownership = member.get().owned().get(partition);
+      if (ownership == null || request.generation() < ownership.epoch()) {
+        // The commit may date from an earlier assignment of the partition.
+        return rejected(KafkaGroupError.STALE_EPOCH);
       }
     }
     session(request.group(), member.get().id(), nowMs).touch(nowMs);
     List<GroupRecord> records = new ArrayList<>();
     request
         .offsets()
-        .forEach((p, offset) -> records.add(new GroupRecord.OffsetSet(request.group(), p, offset)));
+        .forEach(
+            (partition, offset) ->
+                records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
     draft.addAll(records);
-    return GroupChecks.tooLarge(draft, room).isPresent()
-        ? refused(ClassicGroupError.GROUP_FULL)
-        : decide(draft, new Ready<>(new Acknowledged()));
+    return GroupChecks.checkSize(draft, memoryLimit).isPresent()
+        ? rejected(KafkaGroupError.GROUP_FULL)
+        : grant(draft, new Ready<>(new Acknowledged()));
   }
 
-  /** Returns whether a group follows this protocol and has members. */
+  /** Returns whether the group uses this protocol and has active members. */
   boolean isInUse(String name) {
-    return groups.group(name).filter(group -> isOwn(group) && group.hasActiveMembers()).isPresent();
+    return groups
+        .group(name)
+        .filter(group -> isConsumerGroup(group) && group.hasActiveMembers())
+        .isPresent();
   }
 
   /**
-   * Applies the passing of time: ends sessions, adapts groups to their topics, and forgets unused
-   * groups. To be called a few times a second.
+   * Expires sessions, rebalances groups after topic changes and deletes unused groups. Should be
+   * called several times per second.
    *
-   * @param ageMs gives the age of a time in the log, as far as that time is trusted
+   * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
   public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
-    boolean sweeps =
-        sweptAtMs == Long.MIN_VALUE
-            || sweptTopics != topics.version()
-            || nowMs - sweptAtMs > SWEEP_EVERY_MS;
-    List<Group> passed = new ArrayList<>();
-    if (sweeps) {
-      sweptAtMs = nowMs;
-      sweptTopics = topics.version();
-      groups.groups().stream().filter(ConsumerCoordinator::isOwn).forEach(passed::add);
-      balanced.keepOnly(passed);
-      forgetStrangers(passed);
+    boolean sweepDue =
+        lastSweepMs == Long.MIN_VALUE
+            || lastSweepTopicsVersion != topics.version()
+            || nowMs - lastSweepMs > SWEEP_INTERVAL_MS;
+    List<Group> groupsToCheck = new ArrayList<>();
+    if (sweepDue) {
+      lastSweepMs = nowMs;
+      lastSweepTopicsVersion = topics.version();
+      groups.groups().stream()
+          .filter(ConsumerCoordinator::isConsumerGroup)
+          .forEach(groupsToCheck::add);
+      rebalances.retainOnly(groupsToCheck);
+      removeOrphanedSessions(groupsToCheck);
     } else {
-      sessions.keySet().forEach(name -> groups.group(name).ifPresent(passed::add));
+      sessions.keySet().forEach(name -> groups.group(name).ifPresent(groupsToCheck::add));
     }
     List<GroupRecord> records = new ArrayList<>();
     long sequence = 0;
-    for (Group group : passed) {
-      Draft draft = new Draft(group);
-      for (Member member : isOwn(group) ? group.members().values() : List.<Member>of()) {
-        if (session(group.name(), member.id(), nowMs).isOver(member, nowMs)) {
+    for (Group group : groupsToCheck) {
+      GroupDraft draft = new GroupDraft(group);
+      for (Member member : isConsumerGroup(group) ? group.members().values() : List.<Member>of()) {
+        if (session(group.name(), member.id(), nowMs).isExpired(member, nowMs)) {
           draft.add(new GroupRecord.MemberRemoved(group.name(), member.id()));
-          end(group.name(), member.id());
+          removeSession(group.name(), member.id());
         }
       }
-      if (!draft.records().isEmpty() || (sweeps && !balanced.contains(group.name(), topics))) {
-        balanced.balance(draft, topics);
+      if (!draft.records().isEmpty()
+          || (sweepDue && !rebalances.isUpToDate(group.name(), topics))) {
+        rebalances.rebalance(draft, topics);
       }
-      if (sweeps) {
-        UnusedGroups.forget(draft, draft.group().members().isEmpty(), topics, nowMs, ageMs);
+      if (sweepDue) {
+        GroupExpiration.expire(draft, draft.group().members().isEmpty(), topics, nowMs, ageMs);
       }
       if (!draft.records().isEmpty()) {
-        sequence = groups.take(draft);
+        sequence = groups.stage(draft);
         records.addAll(draft.records());
       }
     }
     return new Decision<>(records, sequence, new Decision.Granted<>(new Acknowledged()));
   }
 
-  /** Returns the time of the next sweep, or now while there are members. */
-  long dueMs(long nowMs) {
-    return sessions.isEmpty() ? sweptAtMs + SWEEP_EVERY_MS : nowMs;
+  /**
+   * Returns when the next tick is due: immediately if there are sessions, otherwise at the next
+   * sweep.
+   */
+  long nextTickMs(long nowMs) {
+    return sessions.isEmpty() ? lastSweepMs + SWEEP_INTERVAL_MS : nowMs;
   }
 
-  /** Returns the time of the member's last heartbeat; empty if there was none here. */
-  OptionalLong lastSeenMs(MemberName member) {
+  /**
+   * Returns the time of the member's last heartbeat, or empty if it has no session on this
+   * coordinator.
+   */
+  OptionalLong lastSeenMs(MemberKey member) {
     ConsumerSession session =
         sessions.getOrDefault(member.group(), Map.of()).get(member.memberId());
     return session == null ? OptionalLong.empty() : OptionalLong.of(session.lastSeenMs());
   }
 
   /**
-   * Forgets what depends on decisions, since some were refused. The members have to say again what
-   * they own. The times of their last heartbeats count on, or a silent member could stay for ever.
+   * Resets the state derived from pending decisions after their records were rejected. Members must
+   * report their owned partitions again. Heartbeat times are preserved, since otherwise a failed
+   * member might never expire.
    */
-  void refused() {
+  void rollback() {
     sessions
         .values()
         .forEach(
-            ofGroup ->
-                ofGroup.replaceAll((_, session) -> new ConsumerSession(session.lastSeenMs())));
-    balanced.clear();
-    sweptAtMs = Long.MIN_VALUE;
+            groupSessions ->
+                groupSessions.replaceAll(
+                    (_, session) -> new ConsumerSession(session.lastSeenMs())));
+    rebalances.clear();
+    lastSweepMs = Long.MIN_VALUE;
   }
 
-  /** Forgets the sessions of members that are in no group, as their joining was refused. */
-  private void forgetStrangers(Collection<Group> present) {
+  /** Removes the sessions of members that are in no group because their join was rolled back. */
+  private void removeOrphanedSessions(Collection<Group> existingGroups) {
     Map<String, Group> byName = new HashMap<>();
-    present.forEach(group -> byName.put(group.name(), group));
+    existingGroups.forEach(group -> byName.put(group.name(), group));
     sessions.keySet().retainAll(byName.keySet());
     sessions.forEach(
-        (name, ofGroup) -> ofGroup.keySet().retainAll(byName.get(name).members().keySet()));
+        (name, groupSessions) ->
+            groupSessions.keySet().retainAll(byName.get(name).members().keySet()));
     sessions.values().removeIf(Map::isEmpty);
   }
 
@@ -366,20 +406,20 @@ public final class ConsumerCoordinator {
         .computeIfAbsent(memberId, _ -> new ConsumerSession(nowMs));
   }
 
-  private void end(String group, String memberId) {
-    Map<String, ConsumerSession> ofGroup = sessions.getOrDefault(group, new HashMap<>());
-    ofGroup.remove(memberId);
-    if (ofGroup.isEmpty()) {
+  private void removeSession(String group, String memberId) {
+    Map<String, ConsumerSession> groupSessions = sessions.getOrDefault(group, new HashMap<>());
+    groupSessions.remove(memberId);
+    if (groupSessions.isEmpty()) {
       sessions.remove(group);
-      balanced.forget(group);
+      rebalances.invalidate(group);
     }
   }
 
-  private <T> Decision<T> decide(Draft draft, T value) {
-    return new Decision<>(draft.records(), groups.take(draft), new Decision.Granted<>(value));
+  private <T> Decision<T> grant(GroupDraft draft, T value) {
+    return new Decision<>(draft.records(), groups.stage(draft), new Decision.Granted<>(value));
   }
 
-  private static <T> Decision<ClassicReply<T>> refused(ClassicGroupError refusal) {
-    return new Decision<>(List.of(), 0, new Decision.Granted<>(ClassicReply.refused(refusal)));
+  private static <T> Decision<KafkaGroupReply<T>> rejected(KafkaGroupError error) {
+    return new Decision<>(List.of(), 0, new Decision.Granted<>(KafkaGroupReply.rejected(error)));
   }
 }

@@ -5,10 +5,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The answer to a heartbeat of Kafka's consumer protocol. Immutable.
+ * The result of a heartbeat in the Kafka consumer protocol. Immutable.
  *
- * @param epoch the group's generation, or the epoch of the request of a member that leaves
- * @param assigned the partitions that it may read; empty if it knows them. It has to let go of all
- *     others
+ * @param epoch the group's generation or, for a leaving member, the epoch from its request
+ * @param assigned the member's assignment, or empty if it is unchanged; the member must release all
+ *     other partitions
  */
 public record ConsumerHeartbeatResult(int epoch, Optional<Set<TopicPartition>> assigned) {}

@@ -9,43 +9,46 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The field {@code metadata} in the records of members of Kafka's consumer protocol. Immutable.
+ * The {@code metadata} field of a member record in the Kafka consumer protocol. Immutable.
  *
  * <pre>{@code
- * {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a","rebalance_timeout_ms":300000,"away":false}
+ * {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a",
+ *  "rebalance_timeout_ms":300000,"away":false}
  * }</pre>
  *
- * A member with a pattern also has {@code "pattern":"orders.*","names":["stock"]}. Its subscription
- * then has these names and the pattern's last matches.
+ * <p>A member with a pattern subscription also has {@code "pattern":"orders.*","names":["stock"]}.
+ * Its subscription then lists those names plus the topics that last matched the pattern.
  *
- * @param host the client's address, for people
- * @param instanceId the name that a static member keeps when it is restarted
- * @param rebalanceTimeoutMs the time that the member may take to let go of partitions
- * @param isAway whether a static member has said that it will come back
- * @param pattern the pattern of topics that the member reads; {@code ""} if it has none
- * @param names the topics that it reads beside its pattern; none if it has no pattern
+ * @param host the client's address, for display only
+ * @param instanceId the {@code group.instance.id} of a static member, which is stable across
+ *     restarts
+ * @param rebalanceTimeoutMs the maximum time the member may take to release revoked partitions
+ * @param leftTemporarily whether a static member has left and is expected to rejoin
+ * @param pattern the subscribed topic pattern, or {@code ""} if there is none
+ * @param explicitTopics the topics subscribed to by name in addition to the pattern; empty if there
+ *     is no pattern
  */
 public record ConsumerMetadata(
     String clientId,
     String host,
     Optional<String> instanceId,
     long rebalanceTimeoutMs,
-    boolean isAway,
+    boolean leftTemporarily,
     String pattern,
-    List<String> names) {
+    List<String> explicitTopics) {
   private static final JsonMapper JSON = new JsonMapper();
 
-  /** Creates the metadata of a member without a pattern. */
+  /** Creates the metadata of a member without a pattern subscription. */
   public ConsumerMetadata(
       String clientId,
       String host,
       Optional<String> instanceId,
       long rebalanceTimeoutMs,
-      boolean isAway) {
-    this(clientId, host, instanceId, rebalanceTimeoutMs, isAway, "", List.of());
+      boolean leftTemporarily) {
+    this(clientId, host, instanceId, rebalanceTimeoutMs, leftTemporarily, "", List.of());
   }
 
-  /** Returns the metadata of a member. */
+  /** Parses the metadata of a member. */
   public static ConsumerMetadata of(Member member) {
     JsonNode node = JSON.readTree(member.metadata());
     return new ConsumerMetadata(
@@ -58,33 +61,35 @@ public record ConsumerMetadata(
         node.path("names").valueStream().map(JsonNode::stringValue).toList());
   }
 
-  /** Returns the topics of a member's subscription that it has asked for by name. */
-  public static List<String> namedTopics(Member member) {
+  /** Returns the topics that the member subscribed to by name rather than by pattern. */
+  public static List<String> explicitTopicsOf(Member member) {
     ConsumerMetadata metadata = of(member);
-    List<String> all = member.subscription().topics();
+    List<String> subscribedTopics = member.subscription().topics();
     return metadata.pattern.isEmpty()
-        ? all
-        : all.stream().filter(Set.copyOf(metadata.names)::contains).toList();
+        ? subscribedTopics
+        : subscribedTopics.stream().filter(Set.copyOf(metadata.explicitTopics)::contains).toList();
   }
 
-  ConsumerMetadata reading(String newPattern, List<String> named) {
-    List<String> beside =
-        newPattern.isEmpty() ? List.of() : named.stream().sorted().distinct().toList();
+  ConsumerMetadata withPattern(String newPattern, List<String> topics) {
+    List<String> sortedTopics =
+        newPattern.isEmpty() ? List.of() : topics.stream().sorted().distinct().toList();
     return new ConsumerMetadata(
-        clientId, host, instanceId, rebalanceTimeoutMs, isAway, newPattern, beside);
+        clientId, host, instanceId, rebalanceTimeoutMs, leftTemporarily, newPattern, sortedTopics);
   }
 
-  ConsumerMetadata away(boolean goesAway) {
+  ConsumerMetadata withLeftTemporarily(boolean hasLeft) {
     return new ConsumerMetadata(
-        clientId, host, instanceId, rebalanceTimeoutMs, goesAway, pattern, names);
+        clientId, host, instanceId, rebalanceTimeoutMs, hasLeft, pattern, explicitTopics);
   }
 
   String toJson() {
     ObjectNode node = JSON.createObjectNode().put("client_id", clientId).put("host", host);
     instanceId.ifPresent(instance -> node.put("instance_id", instance));
     if (!pattern.isEmpty()) {
-      names.forEach(node.put("pattern", pattern).putArray("names")::add);
+      explicitTopics.forEach(node.put("pattern", pattern).putArray("names")::add);
     }
-    return node.put("rebalance_timeout_ms", rebalanceTimeoutMs).put("away", isAway).toString();
+    return node.put("rebalance_timeout_ms", rebalanceTimeoutMs)
+        .put("away", leftTemporarily)
+        .toString();
   }
 }

@@ -7,16 +7,15 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * A heartbeat of a member of Kafka's consumer protocol, which is all that such a member sends.
- * Immutable.
+ * A heartbeat, the only membership request in the Kafka consumer protocol (KIP-848). Immutable.
  *
- * @param epoch the newest generation that the member knows, or {@link #JOINS}, {@link #LEAVES} or
- *     {@link #GOES_AWAY}
- * @param topics the topics that it reads; empty if they have not changed
- * @param pattern the pattern of more topics that it reads, or {@code ""} for none; empty if it has
- *     not changed
- * @param matches what the member's pattern stands for now
- * @param owned the partitions that it has now; empty if they have not changed
+ * @param epoch the latest generation that the member has received, or {@link #JOIN_EPOCH}, {@link
+ *     #LEAVE_EPOCH} or {@link #STATIC_LEAVE_EPOCH}
+ * @param topics the subscribed topic names; empty if unchanged
+ * @param pattern the subscribed topic pattern, or {@code ""} for none; an empty optional if
+ *     unchanged
+ * @param matches the topics that currently match the member's pattern
+ * @param owned the partitions that the member currently owns; empty if unchanged
  */
 public record ConsumerRequest(
     String group,
@@ -25,24 +24,26 @@ public record ConsumerRequest(
     ConsumerMetadata metadata,
     Optional<List<String>> topics,
     Optional<String> pattern,
-    Matches matches,
+    ResolvedPattern matches,
     Optional<Set<TopicPartition>> owned) {
-  /** The epoch of a member that joins and owns nothing. */
-  public static final int JOINS = 0;
+  /** The epoch sent by a joining member, which owns no partitions. */
+  public static final int JOIN_EPOCH = 0;
 
-  /** The epoch of a member that leaves. */
-  public static final int LEAVES = -1;
+  /** The epoch sent by a leaving member. */
+  public static final int LEAVE_EPOCH = -1;
 
-  /** The epoch of a static member that will come back within its session. */
-  public static final int GOES_AWAY = -2;
+  /**
+   * The epoch sent by a static member that leaves and intends to rejoin within its session timeout.
+   */
+  public static final int STATIC_LEAVE_EPOCH = -2;
 
-  /** A pattern, and the topics that match it and that the member may read. */
-  public record Matches(String pattern, List<String> topics) {
-    /** The matches of a member without a pattern. */
-    public static final Matches NONE = new Matches("", List.of());
+  /** A topic pattern and the matching topics that the member is authorized to read. */
+  public record ResolvedPattern(String pattern, List<String> topics) {
+    /** The value for a member without a pattern. */
+    public static final ResolvedPattern NONE = new ResolvedPattern("", List.of());
   }
 
-  /** Creates a heartbeat that says nothing of a pattern. */
+  /** Creates a heartbeat that omits the pattern. */
   ConsumerRequest(
       String group,
       String memberId,
@@ -50,17 +51,21 @@ public record ConsumerRequest(
       ConsumerMetadata metadata,
       Optional<List<String>> topics,
       Optional<Set<TopicPartition>> owned) {
-    this(group, memberId, epoch, metadata, topics, Optional.empty(), Matches.NONE, owned);
+    this(group, memberId, epoch, metadata, topics, Optional.empty(), ResolvedPattern.NONE, owned);
   }
 
-  /** Returns the member's pattern after this heartbeat; {@code ""} if it has none. */
-  public String patternIn(Group recorded) {
+  /**
+   * Returns the pattern in this heartbeat, or else the member's stored pattern, or {@code ""} if
+   * there is none.
+   */
+  public String effectivePattern(Group storedGroup) {
     return pattern
-        .or(() -> recorded.member(memberId).map(member -> ConsumerMetadata.of(member).pattern()))
+        .or(() -> storedGroup.member(memberId).map(member -> ConsumerMetadata.of(member).pattern()))
         .orElse("");
   }
 
-  public ConsumerRequest with(Matches found) {
-    return new ConsumerRequest(group, memberId, epoch, metadata, topics, pattern, found, owned);
+  public ConsumerRequest withMatches(ResolvedPattern newMatches) {
+    return new ConsumerRequest(
+        group, memberId, epoch, metadata, topics, pattern, newMatches, owned);
   }
 }

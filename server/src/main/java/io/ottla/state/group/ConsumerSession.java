@@ -7,45 +7,49 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The session of a member of Kafka's consumer protocol. Has one owner, the coordinator.
+ * The in-memory session of a member that uses the Kafka consumer protocol. Not thread-safe; owned
+ * by the coordinator.
  *
- * <p>A member reports its partitions when it has finished taking an assignment. It also repeats
- * them after an error or a missing answer, perhaps while it takes an older assignment. So a
- * repeated report counts only if it is exactly the present assignment. Otherwise the member still
- * has something to do, and will report again.
+ * <p>A member acknowledges an assignment by reporting its owned partitions once it has reconciled
+ * it. It also resends that report after an error or a lost response, possibly while still
+ * reconciling an older assignment. A resent report therefore counts as an acknowledgement only if
+ * it equals the current assignment. Otherwise the member has more to reconcile and will report
+ * again.
  *
- * <p>Such a report cannot show that the member is taking more than it has. Then it may read a
- * partition beside the new owner for a moment, as with Kafka. Its commits there are refused.
+ * <p>A resent report does not reveal partitions that the member is in the process of acquiring. As
+ * in Kafka, the member may then briefly read a partition concurrently with the new owner, but its
+ * commits for that partition are rejected.
  */
 final class ConsumerSession {
   private long lastSeenMs;
-  private long stableAtMs;
-  private Optional<Set<TopicPartition>> owned = Optional.empty();
-  private Optional<Set<TopicPartition>> told = Optional.empty();
+  private long lastStableMs;
+  private Optional<Set<TopicPartition>> reportedPartitions = Optional.empty();
+  private Optional<Set<TopicPartition>> sentAssignment = Optional.empty();
 
-  /** Whether the member has said what it owns since it was told something else than before. */
-  private boolean hasAnswered;
+  /** Whether the member has reported its partitions since it was last sent a changed assignment. */
+  private boolean acknowledged;
 
-  /** Whether the last heartbeat has repeated what the member owns. */
-  private boolean hasRepeated;
+  /** Whether the last heartbeat resent the owned partitions, as opposed to reporting a change. */
+  private boolean reportWasResent;
 
   ConsumerSession(long nowMs) {
     this.lastSeenMs = nowMs;
-    this.stableAtMs = nowMs;
+    this.lastStableMs = nowMs;
   }
 
-  /** Notes a sign of life. */
+  /** Restarts the session timeout. */
   void touch(long nowMs) {
     lastSeenMs = nowMs;
   }
 
-  /** Notes a heartbeat with the partitions that the member has, if it says so. */
-  void beat(ConsumerRequest request, long nowMs) {
+  /** Records a heartbeat and the owned partitions that it reports, if any. */
+  void onHeartbeat(ConsumerRequest request, long nowMs) {
     touch(nowMs);
-    hasRepeated = request.owned().isPresent() && (request.topics().isPresent() || told.isEmpty());
+    reportWasResent =
+        request.owned().isPresent() && (request.topics().isPresent() || sentAssignment.isEmpty());
     if (request.owned().isPresent()) {
-      owned = request.owned();
-      hasAnswered = !hasRepeated || owned.equals(told);
+      reportedPartitions = request.owned();
+      acknowledged = !reportWasResent || reportedPartitions.equals(sentAssignment);
     }
   }
 
@@ -53,45 +57,53 @@ final class ConsumerSession {
     return lastSeenMs;
   }
 
-  boolean knowsPartitions() {
-    return owned.isPresent();
+  boolean hasOwnershipReport() {
+    return reportedPartitions.isPresent();
   }
 
   /**
-   * Returns whether the member was told to let go of the partition, and has done so. An earlier
-   * report does not count, as the member may take a partition long after it was told to.
+   * Returns whether the member has acknowledged the partition's revocation. A report that predates
+   * the revocation does not count, because a member may acquire a partition long after it was
+   * assigned.
    */
-  boolean hasLetGo(TopicPartition partition) {
-    return hasAnswered
-        && told.filter(partitions -> !partitions.contains(partition)).isPresent()
-        && owned.filter(partitions -> !partitions.contains(partition)).isPresent();
+  boolean hasReleased(TopicPartition partition) {
+    return acknowledged
+        && sentAssignment.filter(partitions -> !partitions.contains(partition)).isPresent()
+        && reportedPartitions.filter(partitions -> !partitions.contains(partition)).isPresent();
   }
 
-  /** Returns the partitions that the member has to be told; empty if it knows them. */
-  Optional<Set<TopicPartition>> tell(Set<TopicPartition> assigned, boolean isAsked) {
-    Optional<Set<TopicPartition>> now = Optional.of(assigned);
-    boolean isSame = told.equals(now);
-    boolean isKnown = isSame && !isAsked;
-    hasAnswered = hasRepeated ? owned.equals(now) : hasAnswered && isSame;
-    told = now;
-    return isKnown ? Optional.empty() : now;
+  /**
+   * Records the assignment as sent, and returns it for the response. Returns empty if it was
+   * already sent, unless {@code forceSend} is set.
+   */
+  Optional<Set<TopicPartition>> prepareAssignment(Set<TopicPartition> assigned, boolean forceSend) {
+    Optional<Set<TopicPartition>> assignment = Optional.of(assigned);
+    boolean unchanged = sentAssignment.equals(assignment);
+    boolean canOmit = unchanged && !forceSend;
+    acknowledged =
+        reportWasResent ? reportedPartitions.equals(assignment) : acknowledged && unchanged;
+    sentAssignment = assignment;
+    return canOmit ? Optional.empty() : assignment;
   }
 
-  /** Notes whether the member still has to let go of partitions. */
-  void isSettled(boolean hasNothingToRevoke, long nowMs) {
+  /** Restarts the rebalance timeout if the member has no pending revocations. */
+  void updateStableTime(boolean hasNothingToRevoke, long nowMs) {
     if (hasNothingToRevoke) {
-      stableAtMs = nowMs;
+      lastStableMs = nowMs;
     }
   }
 
-  /** Returns whether the member was silent, or has kept a partition, for too long. */
-  boolean isOver(Member member, long nowMs) {
+  /**
+   * Returns whether the session timed out, or the member failed to release a revoked partition
+   * within its rebalance timeout.
+   */
+  boolean isExpired(Member member, long nowMs) {
     if (nowMs - lastSeenMs > member.subscription().sessionTimeoutMs()) {
       return true;
     }
-    long lateMs = nowMs - stableAtMs - ConsumerCoordinator.HEARTBEAT_MS;
-    return lateMs > 0
+    long revokingMs = nowMs - lastStableMs - ConsumerCoordinator.HEARTBEAT_INTERVAL_MS;
+    return revokingMs > 0
         && member.owned().values().stream().anyMatch(Ownership::revoking)
-        && lateMs > ConsumerMetadata.of(member).rebalanceTimeoutMs();
+        && revokingMs > ConsumerMetadata.of(member).rebalanceTimeoutMs();
   }
 }

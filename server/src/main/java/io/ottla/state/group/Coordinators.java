@@ -1,14 +1,14 @@
 package io.ottla.state.group;
 
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.classic.ClassicCoordinator;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.GroupMemoryLimit;
-import io.ottla.state.group.decision.Overlay;
+import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.GroupView;
 import java.util.ArrayList;
@@ -22,110 +22,122 @@ import java.util.function.LongUnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * The coordinators of all protocols, over the groups of one partition of {@code
- * __consumer_offsets}. A group follows one protocol at a time. It may change to another while it
- * has no active members, and keeps its commits.
+ * The coordinators of all group protocols for one partition of {@code __consumer_offsets}. A group
+ * uses one protocol at a time. It can switch protocols while it has no active members, and keeps
+ * its committed offsets.
  *
- * <p>Has one owner at a time, which calls it from one thread or under one lock.
+ * <p>Not thread-safe.
  */
 public final class Coordinators {
-  private final HttpGroupCoordinator own;
+  private final HttpGroupCoordinator http;
   private final ClassicCoordinator classic;
   private final ConsumerCoordinator consumer;
 
-  /** Creates coordinators with a bound on the heap that groups may take. */
-  public Coordinators(GroupView applied, GroupMemoryLimit room) {
-    Overlay groups = new Overlay(applied, room);
-    this.classic = new ClassicCoordinator(groups, room);
-    this.own = new HttpGroupCoordinator(applied, groups, room, classic::isInUse);
+  /**
+   * Creates the coordinators.
+   *
+   * @param applied the group state produced by the applied records
+   * @param memoryLimit limits the heap usage of groups
+   */
+  public Coordinators(GroupView applied, GroupMemoryLimit memoryLimit) {
+    GroupOverlay groups = new GroupOverlay(applied, memoryLimit);
+    this.classic = new ClassicCoordinator(groups, memoryLimit);
+    this.http = new HttpGroupCoordinator(applied, groups, memoryLimit, classic::isInUse);
     this.consumer =
-        new ConsumerCoordinator(groups, room, new ProtocolChange(groups, classic::isInUse));
+        new ConsumerCoordinator(
+            groups, memoryLimit, new ProtocolConverter(groups, classic::isInUse));
   }
 
-  /** The coordinator of Ottla's own protocol. */
-  public HttpGroupCoordinator own() {
-    return own;
+  /** Returns the coordinator for HTTP consumers. */
+  public HttpGroupCoordinator http() {
+    return http;
   }
 
-  /** The coordinator of Kafka's classic protocol. */
+  /** Returns the coordinator for the Kafka classic protocol. */
   public ClassicCoordinator classic() {
     return classic;
   }
 
-  /** The coordinator of Kafka's consumer protocol. */
+  /** Returns the coordinator for the Kafka consumer protocol (KIP-848). */
   public ConsumerCoordinator consumer() {
     return consumer;
   }
 
-  /** Commits offsets of a member of one of Kafka's protocols, or of a client that is no member. */
-  public Decision<ClassicReply<Acknowledged>> commit(
+  /**
+   * Commits offsets for a Kafka client, which may be a member under either Kafka protocol or not a
+   * member at all.
+   */
+  public Decision<KafkaGroupReply<Acknowledged>> commit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
     return consumer.isInUse(request.group()) && request.generation() >= 0
         ? consumer.commit(request, nowMs)
         : classic.commit(request, topics, nowMs);
   }
 
-  /** Answers as {@link #commit} would, but commits no offset. */
-  public Decision<ClassicReply<Acknowledged>> mayCommit(
+  /** Validates the request as {@link #commit} does, without committing any offsets. */
+  public Decision<KafkaGroupReply<Acknowledged>> validateCommit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
-    var empty =
+    var emptyCommit =
         new ClassicRequest.Commit(
-            request.group(), request.caller(), request.generation(), new TreeMap<>());
+            request.group(), request.member(), request.generation(), new TreeMap<>());
     return consumer.isInUse(request.group()) && request.generation() >= 0
-        ? consumer.commit(empty, request.offsets().keySet(), nowMs)
-        : classic.commit(empty, topics, nowMs);
+        ? consumer.commit(emptyCommit, request.offsets().keySet(), nowMs)
+        : classic.commit(emptyCommit, topics, nowMs);
   }
 
   /**
-   * Returns the times of the last requests of some members, whatever their protocols are. It leaves
-   * out those that have sent none to these coordinators.
+   * Returns the time of each given member's last request, under any protocol. Members without a
+   * session on these coordinators are omitted.
    */
-  public Decision<Map<MemberName, Long>> lastSeenMs(Collection<MemberName> members, long nowMs) {
-    Map<MemberName, Long> seen = new HashMap<>();
-    for (MemberName member : members) {
+  public Decision<Map<MemberKey, Long>> lastSeenMs(Collection<MemberKey> members, long nowMs) {
+    Map<MemberKey, Long> lastSeen = new HashMap<>();
+    for (MemberKey member : members) {
       Stream.of(
-              own.lastSeenMs(member, nowMs),
+              http.lastSeenMs(member, nowMs),
               classic.lastSeenMs(member.group(), member.memberId(), nowMs),
               consumer.lastSeenMs(member))
           .flatMapToLong(OptionalLong::stream)
           .max()
-          .ifPresent(timeMs -> seen.put(member, timeMs));
+          .ifPresent(timeMs -> lastSeen.put(member, timeMs));
     }
-    return new Decision<>(List.of(), 0, new Decision.Granted<>(seen));
-  }
-
-  /** Applies the passing of time to the groups of Kafka's protocols. */
-  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
-    Decision<Acknowledged> first = classic.tick(topics, nowMs, ageMs);
-    Decision<Acknowledged> second = consumer.tick(topics, nowMs, ageMs);
-    List<GroupRecord> records = new ArrayList<>(first.records());
-    records.addAll(second.records());
-    long sequence = Math.max(first.sequence(), second.sequence());
-    return new Decision<>(records, sequence, second.outcome());
+    return new Decision<>(List.of(), 0, new Decision.Granted<>(lastSeen));
   }
 
   /**
-   * Returns the time up to which a tick does nothing, unless a request comes or a topic changes.
+   * Runs the periodic tasks of both Kafka coordinators. The HTTP coordinator is ticked separately.
+   *
+   * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
-  public long dueMs(long nowMs) {
-    return Math.min(own.dueMs(), Math.min(classic.dueMs(nowMs), consumer.dueMs(nowMs)));
+  public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
+    Decision<Acknowledged> classicDecision = classic.tick(topics, nowMs, ageMs);
+    Decision<Acknowledged> consumerDecision = consumer.tick(topics, nowMs, ageMs);
+    List<GroupRecord> records = new ArrayList<>(classicDecision.records());
+    records.addAll(consumerDecision.records());
+    long sequence = Math.max(classicDecision.sequence(), consumerDecision.sequence());
+    return new Decision<>(records, sequence, consumerDecision.outcome());
   }
 
-  /** Notes that all decisions up to this sequence are applied. */
-  public void appliedUpTo(long sequence) {
-    own.appliedUpTo(sequence);
+  /** Returns when the next tick is due, assuming that no request arrives and no topic changes. */
+  public long nextTickMs(long nowMs) {
+    return Math.min(
+        http.nextTickMs(), Math.min(classic.nextTickMs(nowMs), consumer.nextTickMs(nowMs)));
   }
 
-  /** Discards all decisions that are not applied, since they were refused. */
-  public void refused() {
-    own.refused();
-    classic.drop();
-    consumer.refused();
+  /** Marks all decisions up to and including the given sequence as applied. */
+  public void markApplied(long sequence) {
+    http.markApplied(sequence);
   }
 
-  /** Ends the coordinators, which must not decide anything afterwards. */
-  public void end() {
-    own.end();
-    classic.drop();
+  /** Rolls back all pending decisions after their records were rejected. */
+  public void rollback() {
+    http.rollback();
+    classic.unloadAll();
+    consumer.rollback();
+  }
+
+  /** Discards all pending state. The coordinators must not be used afterwards. */
+  public void shutdown() {
+    http.shutdown();
+    classic.unloadAll();
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.state.group;
 
 import io.ottla.state.group.GroupReply.PollPlan;
-import io.ottla.state.group.decision.Draft;
+import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.GroupMemoryLimit;
 import io.ottla.state.group.model.Group;
@@ -11,52 +11,55 @@ import io.ottla.state.group.model.TopicPartition;
 import java.util.Optional;
 import java.util.Set;
 
-/** Checks of a request against the group's protocol, members, ownerships and size. Stateless. */
+/**
+ * Validates requests against a group's protocol, members, assignment and size. Each check returns
+ * an error, or empty if it passes. Stateless.
+ */
 final class GroupChecks {
   private GroupChecks() {}
 
-  static Optional<GroupError> pollRefusal(
-      Group group, Optional<Member> known, GroupRequest.Poll request) {
-    Optional<GroupError> refusal = otherProtocol(group);
-    if (refusal.isEmpty() && known.isEmpty() && request.ifNew().isEmpty()) {
-      refusal = Optional.of(new GroupError.UnknownMember(request.memberId()));
+  static Optional<GroupError> validatePoll(
+      Group group, Optional<Member> member, GroupRequest.Poll request) {
+    Optional<GroupError> error = checkHttpProtocol(group);
+    if (error.isEmpty() && member.isEmpty() && request.initialSubscription().isEmpty()) {
+      error = Optional.of(new GroupError.UnknownMember(request.memberId()));
     }
-    if (refusal.isEmpty() && request.cursor().isPresent()) {
-      refusal = Polls.cursorRefusal(group, request.cursor().get(), request.memberId());
+    if (error.isEmpty() && request.cursor().isPresent()) {
+      error = Polls.validateCursor(group, request.cursor().get(), request.memberId());
     }
-    return refusal;
+    return error;
   }
 
-  static GroupError ended(PollPlan plan, Optional<Member> member) {
+  static GroupError stalePollError(PollPlan plan, Optional<Member> member) {
     return member.isEmpty()
         ? new GroupError.MemberLeft(plan.memberId())
         : new GroupError.PollSuperseded();
   }
 
   /**
-   * Returns a refusal if the draft would make the group too large. Only for changes that a client
-   * requests.
+   * Returns an error if the draft exceeds the record size or memory limit. Applies only to changes
+   * that a client requests.
    */
-  static Optional<GroupError> tooLarge(Draft draft, GroupMemoryLimit room) {
-    if (draft.isUnbalanced()) {
+  static Optional<GroupError> checkSize(GroupDraft draft, GroupMemoryLimit memoryLimit) {
+    if (draft.isRebalanceSkipped()) {
       return Optional.of(new GroupError.AssignmentTooLarge());
     }
-    long growthBytes = draft.growthBytes();
-    return growthBytes > 0 && !room.hasRoomFor(growthBytes)
-        ? Optional.of(new GroupError.NoRoom())
+    long growthBytes = draft.heapDeltaBytes();
+    return growthBytes > 0 && !memoryLimit.hasCapacityFor(growthBytes)
+        ? Optional.of(new GroupError.MemoryLimitExceeded())
         : Optional.empty();
   }
 
-  static Optional<GroupError> otherProtocol(Group group) {
+  static Optional<GroupError> checkHttpProtocol(Group group) {
     return group
         .header()
         .map(GroupHeader::protocol)
         .filter(protocol -> !protocol.equals(GroupHeader.OTTLA))
-        .map(GroupError.OtherProtocol::new);
+        .map(GroupError.ProtocolMismatch::new);
   }
 
-  static Optional<GroupError> notAMember(Group group, String memberId) {
-    return otherProtocol(group)
+  static Optional<GroupError> checkMember(Group group, String memberId) {
+    return checkHttpProtocol(group)
         .or(
             () ->
                 group.member(memberId).isEmpty()
@@ -64,7 +67,7 @@ final class GroupChecks {
                     : Optional.empty());
   }
 
-  static Optional<GroupError> notOwned(
+  static Optional<GroupError> checkOwnership(
       Group group, String memberId, Set<TopicPartition> partitions) {
     Set<TopicPartition> owned = group.member(memberId).orElseThrow().owned().keySet();
     return partitions.stream()
@@ -73,7 +76,7 @@ final class GroupChecks {
         .map(GroupError.NotAssigned::new);
   }
 
-  static Optional<GroupError> active(Group group) {
+  static Optional<GroupError> checkNoActiveMembers(Group group) {
     return group.hasActiveMembers() ? Optional.of(new GroupError.GroupActive()) : Optional.empty();
   }
 }

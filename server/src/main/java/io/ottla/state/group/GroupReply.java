@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** The value of a granted request. Immutable. */
+/** The result of a successful {@link GroupRequest}. Immutable. */
 public sealed interface GroupReply {
   /**
-   * The partitions of a member.
+   * A member's assignment.
    *
-   * @param assigned the partitions that it owns and reads
-   * @param revoking the partitions that it owns and must release
+   * @param assigned the partitions that the member owns and may read
+   * @param revoking the partitions that it still owns but must release
    */
   record Membership(
       int generation,
@@ -25,24 +25,29 @@ public sealed interface GroupReply {
       SortedMap<TopicPartition, Ownership> revoking)
       implements GroupReply {
 
-    /** Returns the partitions of a member, in a group of this generation. */
+    /** Splits the member's partitions into assigned and revoking ones. */
     public static Membership of(int generation, Member member) {
       SortedMap<TopicPartition, Ownership> assigned = new TreeMap<>();
       SortedMap<TopicPartition, Ownership> revoking = new TreeMap<>();
-      member.owned().forEach((p, o) -> (o.revoking() ? revoking : assigned).put(p, o));
+      member
+          .owned()
+          .forEach(
+              (partition, ownership) ->
+                  (ownership.revoking() ? revoking : assigned).put(partition, ownership));
       return new Membership(generation, assigned, revoking);
     }
   }
 
   /**
-   * The partitions and offsets that a poll may read now.
+   * The partitions that a poll may read, and the offsets to read from.
    *
-   * @param pollId the number of the member's poll; a newer poll has a higher number
+   * @param pollId identifies the poll; later polls have higher ids
    * @param positions the next offset of each assigned partition that has a position
-   * @param leaderEpochs the leader epoch of each position. Before the first read, {@link
-   *     io.ottla.state.group.decision.LogBounds#stillIs} has to be asked
-   * @param starts the other assigned partitions. The caller looks up their first offsets and passes
-   *     them to {@link HttpGroupCoordinator#started}
+   * @param leaderEpochs the leader epoch of each position; before the first read, the caller must
+   *     check for truncation with {@link io.ottla.state.group.decision.LogBounds#validatedOffset}
+   * @param unresolvedStarts the start policy of each assigned partition without a position; the
+   *     caller resolves these to offsets and passes them to {@link
+   *     HttpGroupCoordinator#initializePositions}
    */
   record PollPlan(
       String group,
@@ -51,28 +56,31 @@ public sealed interface GroupReply {
       Membership membership,
       SortedMap<TopicPartition, Long> positions,
       SortedMap<TopicPartition, Integer> leaderEpochs,
-      SortedMap<TopicPartition, StartFrom> starts)
+      SortedMap<TopicPartition, StartFrom> unresolvedStarts)
       implements GroupReply {}
 
   /**
-   * The end of a poll.
+   * The result of completing a poll.
    *
-   * @param accepted the partitions whose events may be delivered; the member no longer owns the
-   *     others
-   * @param cursor the member's positions after this answer
+   * @param accepted the partitions whose events may be sent to the client; the others were revoked
+   *     during the poll
+   * @param cursor the member's positions after this response
    */
   record Delivered(Membership membership, Set<TopicPartition> accepted, Cursor cursor)
       implements GroupReply {}
 
-  /** The group's commits after a commit. */
+  /** The committed offsets of the requested partitions after a commit. */
   record Committed(SortedMap<TopicPartition, CommittedOffset> offsets) implements GroupReply {}
 
-  /** The request is done; there is nothing to return. */
+  /** Success without a value. */
   record Done() implements GroupReply {}
 
-  /** Former members, which were silent for too long or were removed with their group. */
-  record Forgotten(List<MemberName> members) implements GroupReply {}
+  /**
+   * The members that were removed because they were inactive for too long or their group was
+   * deleted.
+   */
+  record RemovedMembers(List<MemberKey> members) implements GroupReply {}
 
-  /** The name of a member and its group. */
-  record MemberName(String group, String memberId) {}
+  /** Identifies a member by group name and member id. */
+  record MemberKey(String group, String memberId) {}
 }

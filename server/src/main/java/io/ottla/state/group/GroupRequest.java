@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** A request of a member or an operator to a group's coordinator. Immutable. */
+/** A request from a member or an operator to the {@link HttpGroupCoordinator}. Immutable. */
 public sealed interface GroupRequest {
   String group();
 
@@ -17,26 +17,28 @@ public sealed interface GroupRequest {
       implements GroupRequest {}
 
   /**
-   * Begins a poll.
+   * Starts a poll.
    *
-   * @param topics the topics to read; empty for the member's subscription. If the member has not
-   *     subscribed to all of them, they replace its subscription
-   * @param ifNew the subscription of a new member; if it is empty, an unknown member is refused
-   * @param autoCommit overrides the subscription's
-   * @param autoCommitIntervalMs the minimum time between two automatic commits
-   * @param cursor the answer after which reading continues
-   * @param waitMs the longest time that the poll may wait; the session does not end meanwhile
-   * @param client the program behind a new member
+   * @param topics the topics to read, or empty to use the member's subscription; they replace the
+   *     subscription unless it already includes them all
+   * @param initialSubscription the subscription with which an unknown member joins; if empty, an
+   *     unknown member is rejected
+   * @param autoCommit if present, overrides the subscription's setting
+   * @param autoCommitIntervalMs the minimum interval between automatic commits
+   * @param cursor the cursor of an earlier response from which to resume, if any
+   * @param maxWaitMs the maximum time the poll may wait for events; the session does not expire
+   *     during the wait
+   * @param client the client details to record for a new member
    */
   record Poll(
       String group,
       String memberId,
       List<String> topics,
-      Optional<Subscription> ifNew,
+      Optional<Subscription> initialSubscription,
       Optional<Boolean> autoCommit,
       long autoCommitIntervalMs,
       Optional<Cursor> cursor,
-      long waitMs,
+      long maxWaitMs,
       MemberClient client)
       implements GroupRequest {}
 
@@ -44,47 +46,48 @@ public sealed interface GroupRequest {
   record Heartbeat(String group, String memberId) implements GroupRequest {}
 
   /**
-   * Leaves at once. Events that the member received since its last commit go to other members
-   * again.
+   * Removes the member immediately. Events that it received since its last commit are redelivered
+   * to other members.
    */
   record Leave(String group, String memberId) implements GroupRequest {}
 
-  /** Commits the events that the member has received so far; never lowers a commit. */
+  /** Commits the member's current positions. Never lowers a committed offset. */
   record CommitPosition(String group, String memberId) implements GroupRequest {}
 
-  /** Commits up to the answer that contained the cursor; never lowers a commit. */
+  /** Commits the positions in the cursor. Never lowers a committed offset. */
   record CommitCursor(String group, String memberId, Cursor cursor) implements GroupRequest {}
 
-  /** Commits exactly these offsets; may lower a commit. */
-  record CommitOffsets(String group, String memberId, SortedMap<TopicPartition, Target> offsets)
+  /** Commits the given offsets, even if they are lower than the committed ones. */
+  record CommitOffsets(
+      String group, String memberId, SortedMap<TopicPartition, OffsetToCommit> offsets)
       implements GroupRequest {}
 
-  /** Moves the member's positions; commits do not change. */
+  /** Sets the member's positions without changing the committed offsets. */
   record Seek(String group, String memberId, SortedMap<TopicPartition, Long> offsets)
       implements GroupRequest {}
 
   /**
-   * Sets the commits of a group without active members.
+   * Sets the committed offsets of a group that has no active members.
    *
-   * @param ofHiddenTopics whether no member can own the partitions yet, since their topics are
-   *     being restored. Active members are no obstacle then
+   * @param forRestore whether the topics are hidden because they are being restored; no member can
+   *     own their partitions yet, so the group may have active members
    */
-  record Reset(String group, SortedMap<TopicPartition, Target> offsets, boolean ofHiddenTopics)
+  record Reset(String group, SortedMap<TopicPartition, OffsetToCommit> offsets, boolean forRestore)
       implements GroupRequest {
-    public Reset(String group, SortedMap<TopicPartition, Target> offsets) {
+    public Reset(String group, SortedMap<TopicPartition, OffsetToCommit> offsets) {
       this(group, offsets, false);
     }
   }
 
-  /** Forgets a group without active members. */
+  /** Deletes a group that has no active members. */
   record Delete(String group) implements GroupRequest {}
 
   /**
    * An offset to commit.
    *
-   * @param topic the topic's name
-   * @param offset the next offset to read, from 0
-   * @param metadata the caller's own text; empty if there is none
+   * @param topic the topic name
+   * @param offset the next offset to read, at least 0
+   * @param metadata an opaque string from the client; empty if there is none
    */
-  record Target(String topic, long offset, String metadata) {}
+  record OffsetToCommit(String topic, long offset, String metadata) {}
 }

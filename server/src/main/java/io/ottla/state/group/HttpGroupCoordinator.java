@@ -3,19 +3,19 @@ package io.ottla.state.group;
 import io.ottla.state.group.GroupReply.Committed;
 import io.ottla.state.group.GroupReply.Delivered;
 import io.ottla.state.group.GroupReply.Done;
-import io.ottla.state.group.GroupReply.Forgotten;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
-import io.ottla.state.group.Sessions.EarlierSession;
+import io.ottla.state.group.GroupReply.RemovedMembers;
+import io.ottla.state.group.Sessions.Savepoint;
 import io.ottla.state.group.decision.Decision;
-import io.ottla.state.group.decision.Draft;
 import io.ottla.state.group.decision.ExistingTopics;
+import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.decision.Memberships;
-import io.ottla.state.group.decision.Overlay;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
@@ -33,516 +33,562 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 
 /**
- * Decides for the groups of one partition of {@code __consumer_offsets}, as long as that partition
- * keeps its leader. A decision sees the applied groups, changed by all earlier decisions. It
- * consists of records and an answer, which is valid once the records are applied. Nothing here is
- * durable: a new coordinator starts without sessions and positions.
+ * The coordinator for the HTTP consumer groups in one partition of {@code __consumer_offsets}. An
+ * instance lives until that partition's leader changes.
  *
- * <p>Always true of the decided groups: a partition has one owner. A commit by position or cursor
- * never lowers the committed offset. Generations only grow.
+ * <p>Each request produces a {@link Decision}: records to append, and a result that is valid once
+ * they are applied. Requests are evaluated against the applied state plus all pending decisions.
+ * Sessions and positions are kept in memory only, so a new coordinator starts without them.
  *
- * <p>Has one owner at a time, which calls it from one thread or under one lock. Uses no I/O and no
- * clock.
+ * <p>Invariants, which also hold for pending decisions: a partition has at most one owner; a commit
+ * by position or cursor never lowers the committed offset; and generations never decrease.
+ *
+ * <p>Not thread-safe. Does no I/O and reads no clock.
  */
 public final class HttpGroupCoordinator {
-  /** The time after which a silent member, or a group without members, is forgotten. */
-  public static final long FORGET_AFTER_MS = 7L * 24 * 3600 * 1000;
+  /** How long an inactive member or an empty group is retained. */
+  public static final long RETENTION_MS = 7L * 24 * 3600 * 1000;
 
   /**
-   * The time after which an unused member is forgotten. Such a member is alone in its group, has
-   * committed nothing and has polled at most once. So it loses nothing.
+   * How long an unused inactive member is retained. A member is unused if it has an implicit
+   * single-consumer group, has committed nothing and has polled at most once, so removing it loses
+   * no progress.
    */
-  public static final long FORGET_UNUSED_AFTER_MS = 3600 * 1000;
+  public static final long UNUSED_RETENTION_MS = 3600 * 1000;
 
-  private static final long SWEEP_EVERY_MS = 30_000;
+  private static final long SWEEP_INTERVAL_MS = 30_000;
 
-  private final Overlay groups;
+  private final GroupOverlay groups;
   private final GroupView applied;
-  private final GroupMemoryLimit room;
-  private final ProtocolChange protocols;
+  private final GroupMemoryLimit memoryLimit;
+  private final ProtocolConverter converter;
   private final Sessions sessions = new Sessions();
-  private final BalancedGroups balanced = new BalancedGroups();
+  private final RebalanceTracker rebalances = new RebalanceTracker();
 
-  private long sweptAtMs = Long.MIN_VALUE;
-  private long sweptTopics = Long.MIN_VALUE;
+  private long lastSweepMs = Long.MIN_VALUE;
+  private long lastSweepTopicsVersion = Long.MIN_VALUE;
 
   public HttpGroupCoordinator(GroupView applied) {
-    this(applied, GroupMemoryLimit.ENDLESS);
+    this(applied, GroupMemoryLimit.UNLIMITED);
   }
 
-  /** Creates a coordinator with a bound on the heap that groups may take. */
-  public HttpGroupCoordinator(GroupView applied, GroupMemoryLimit room) {
-    this(applied, new Overlay(applied, room), room, _ -> false);
+  /** Creates a coordinator with a limit on the heap usage of groups. */
+  public HttpGroupCoordinator(GroupView applied, GroupMemoryLimit memoryLimit) {
+    this(applied, new GroupOverlay(applied, memoryLimit), memoryLimit, _ -> false);
   }
 
   /**
-   * Creates a coordinator that shares the decided groups with those of other protocols.
+   * Creates a coordinator that uses the same overlay as the coordinators of other protocols.
    *
-   * @param inOtherUse whether a group has members of another protocol, which may not be recorded
-   *     yet
+   * @param usedByOtherProtocol tests whether a group has members under another protocol, including
+   *     members not yet persisted
    */
   HttpGroupCoordinator(
-      GroupView applied, Overlay groups, GroupMemoryLimit room, Predicate<String> inOtherUse) {
+      GroupView applied,
+      GroupOverlay groups,
+      GroupMemoryLimit memoryLimit,
+      Predicate<String> usedByOtherProtocol) {
     this.applied = applied;
     this.groups = groups;
-    this.room = room;
-    this.protocols = new ProtocolChange(groups, inOtherUse);
+    this.memoryLimit = memoryLimit;
+    this.converter = new ProtocolConverter(groups, usedByOtherProtocol);
   }
 
-  /** The groups as decided, applied or not. */
-  public GroupView decided() {
+  /** Returns a view of the groups that includes pending decisions. */
+  public GroupView latestView() {
     return groups;
   }
 
-  /** Notes that all decisions up to this sequence are applied. */
-  public void appliedUpTo(long sequence) {
-    groups.appliedUpTo(sequence);
-    sessions.appliedUpTo(sequence);
+  /** Marks all decisions up to and including the given sequence as applied. */
+  public void markApplied(long sequence) {
+    groups.markApplied(sequence);
+    sessions.markApplied(sequence);
   }
 
-  /** Ends this coordinator, which must not decide anything afterwards. */
-  public void end() {
-    groups.drop();
+  /** Discards all pending decisions. The coordinator must not be used afterwards. */
+  public void shutdown() {
+    groups.discardPending();
   }
 
-  /** Discards all decisions that are not applied, since they were refused. */
-  public void refused() {
-    groups.drop();
-    sessions.refused(applied);
-    balanced.clear();
-    sweptTopics = Long.MIN_VALUE;
+  /** Rolls back all pending decisions after their records were rejected. */
+  public void rollback() {
+    groups.discardPending();
+    sessions.rollback(applied);
+    rebalances.clear();
+    lastSweepTopicsVersion = Long.MIN_VALUE;
   }
 
   /** Adds a member, or changes its subscription. */
   public Decision<Membership> join(GroupRequest.Join request, ExistingTopics topics, long nowMs) {
-    Draft draft = protocols.draft(request.group(), nowMs);
-    Optional<GroupError> refusal = GroupChecks.otherProtocol(draft.group());
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    GroupDraft draft = converter.httpDraft(request.group(), nowMs);
+    Optional<GroupError> error = GroupChecks.checkHttpProtocol(draft.group());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    EarlierSession before = sessions.before(request.group(), request.memberId());
-    Session session = sessions.of(draft.group(), request.memberId(), nowMs);
-    Memberships.create(draft, nowMs);
+    Savepoint savepoint = sessions.savepoint(request.group(), request.memberId());
+    Session session = sessions.findOrCreate(draft.group(), request.memberId(), nowMs);
+    Memberships.ensureGroup(draft, nowMs);
     Member member =
         draft
             .group()
             .member(request.memberId())
             .orElse(
-                Member.joining(
+                Member.newHttpMember(
                     request.memberId(), request.subscription(), request.client(), nowMs));
-    enter(draft, member.withSubscription(request.subscription()), topics, nowMs);
-    refusal = GroupChecks.tooLarge(draft, room);
-    if (refusal.isPresent()) {
-      return deny(before, refusal.get());
+    activateMember(draft, member.withSubscription(request.subscription()), topics, nowMs);
+    error = GroupChecks.checkSize(draft, memoryLimit);
+    if (error.isPresent()) {
+      return reject(savepoint, error.get());
     }
     session.touch(nowMs);
-    return decide(draft, membership(draft, request.memberId()));
-  }
-
-  /** Begins a member's poll, which ends the member's older poll. */
-  public Decision<PollPlan> poll(
-      GroupRequest.Poll request, ExistingTopics topics, LogBounds bounds, long nowMs) {
-    Draft draft = protocols.draft(request.group(), nowMs);
-    Optional<Member> known = draft.group().member(request.memberId());
-    Optional<GroupError> refusal = GroupChecks.pollRefusal(draft.group(), known, request);
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
-    }
-    EarlierSession before = sessions.before(request.group(), request.memberId());
-    Session session = sessions.of(draft.group(), request.memberId(), nowMs);
-    Member member =
-        known.orElseGet(
-            () ->
-                Member.joining(
-                    request.memberId(), request.ifNew().orElseThrow(), request.client(), nowMs));
-    if (request.cursor().isPresent()) {
-      refusal = Polls.takeCursor(member, session, request.cursor().get(), bounds);
-      if (refusal.isPresent()) {
-        return Decision.denied(refusal.get());
-      }
-    }
-    Memberships.create(draft, nowMs);
-    Set<TopicPartition> going = Polls.letGo(member, session);
-    boolean wantsMore =
-        known.isEmpty() || !member.subscription().topics().containsAll(request.topics());
-    if (request.autoCommit().orElse(member.subscription().autoCommit())) {
-      // With the topics that it leaves, the member loses its positions in them.
-      boolean due = wantsMore || session.autoCommitIsDue(nowMs, request.autoCommitIntervalMs());
-      Commits.positions(
-          draft, member, session, due ? member.owned().keySet() : going, bounds, nowMs);
-      if (due) {
-        session.autoCommitted(nowMs);
-      }
-    }
-    if (wantsMore && known.isPresent()) {
-      member = member.withSubscription(member.subscription().to(request.topics()));
-    }
-    enter(draft, Memberships.without(member, going), topics, nowMs);
-    refusal = wantsMore ? GroupChecks.tooLarge(draft, room) : Optional.empty();
-    if (refusal.isPresent()) {
-      return deny(before, refusal.get());
-    }
-    session.waitsUntil(nowMs + request.waitMs());
-    Member after = draft.group().member(request.memberId()).orElseThrow();
-    session.dropStale(after);
-    PollPlan plan = Polls.plan(draft.group(), after, session, sessions.beginPoll(session));
-    return decide(draft, plan, List.of(before));
+    return grant(draft, membership(draft, request.memberId()));
   }
 
   /**
-   * Sets the first offsets of a plan's {@link PollPlan#starts}. Partitions without an offset keep
-   * waiting.
+   * Starts a poll, superseding the member's previous one. As needed, adds the member, seeks to the
+   * cursor, auto-commits and releases revoked partitions.
    */
-  public Decision<PollPlan> started(
-      PollPlan plan, Map<TopicPartition, Long> offsets, LogBounds bounds, long nowMs) {
-    Draft draft = groups.draft(plan.group());
-    Optional<Member> member = draft.group().member(plan.memberId());
-    Optional<Session> session = sessions.newest(plan);
-    if (member.isEmpty() || session.isEmpty()) {
-      return Decision.denied(GroupChecks.ended(plan, member));
+  public Decision<PollPlan> poll(
+      GroupRequest.Poll request, ExistingTopics topics, LogBounds bounds, long nowMs) {
+    GroupDraft draft = converter.httpDraft(request.group(), nowMs);
+    Optional<Member> existing = draft.group().member(request.memberId());
+    Optional<GroupError> error = GroupChecks.validatePoll(draft.group(), existing, request);
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    EarlierSession before = sessions.before(plan.group(), plan.memberId());
-    Polls.start(draft, member.get(), session.get(), plan, offsets, bounds, nowMs);
-    PollPlan begun = Polls.plan(draft.group(), member.get(), session.get(), plan.pollId());
-    return decide(draft, begun, List.of(before));
+    Savepoint savepoint = sessions.savepoint(request.group(), request.memberId());
+    Session session = sessions.findOrCreate(draft.group(), request.memberId(), nowMs);
+    Member member =
+        existing.orElseGet(
+            () ->
+                Member.newHttpMember(
+                    request.memberId(),
+                    request.initialSubscription().orElseThrow(),
+                    request.client(),
+                    nowMs));
+    if (request.cursor().isPresent()) {
+      error = Polls.seekToCursor(member, session, request.cursor().get(), bounds);
+      if (error.isPresent()) {
+        return Decision.denied(error.get());
+      }
+    }
+    Memberships.ensureGroup(draft, nowMs);
+    Set<TopicPartition> released = Polls.releasablePartitions(member, session);
+    boolean addsTopics =
+        existing.isEmpty() || !member.subscription().topics().containsAll(request.topics());
+    if (request.autoCommit().orElse(member.subscription().autoCommit())) {
+      // Always commit before a subscription change, which discards the positions in dropped topics.
+      boolean commitAll =
+          addsTopics || session.isAutoCommitDue(nowMs, request.autoCommitIntervalMs());
+      OffsetCommits.commitPositions(
+          draft, member, session, commitAll ? member.owned().keySet() : released, bounds, nowMs);
+      if (commitAll) {
+        session.recordAutoCommit(nowMs);
+      }
+    }
+    if (addsTopics && existing.isPresent()) {
+      member = member.withSubscription(member.subscription().withTopics(request.topics()));
+    }
+    activateMember(draft, Memberships.withoutPartitions(member, released), topics, nowMs);
+    error = addsTopics ? GroupChecks.checkSize(draft, memoryLimit) : Optional.empty();
+    if (error.isPresent()) {
+      return reject(savepoint, error.get());
+    }
+    session.keepActiveUntil(nowMs + request.maxWaitMs());
+    Member updated = draft.group().member(request.memberId()).orElseThrow();
+    session.removeStalePositions(updated);
+    PollPlan plan = Polls.createPlan(draft.group(), updated, session, sessions.beginPoll(session));
+    return grant(draft, plan, List.of(savepoint));
   }
 
-  /** Returns the standing of a poll. One that is not current should end by {@link #delivered}. */
-  public PollStatus standing(PollPlan plan) {
-    return Polls.standing(
+  /**
+   * Sets the initial positions of the partitions in {@link PollPlan#unresolvedStarts}, and returns
+   * the updated plan. Partitions missing from {@code offsets} remain unresolved.
+   */
+  public Decision<PollPlan> initializePositions(
+      PollPlan plan, Map<TopicPartition, Long> offsets, LogBounds bounds, long nowMs) {
+    GroupDraft draft = groups.draft(plan.group());
+    Optional<Member> member = draft.group().member(plan.memberId());
+    Optional<Session> session = sessions.findIfCurrent(plan);
+    if (member.isEmpty() || session.isEmpty()) {
+      return Decision.denied(GroupChecks.stalePollError(plan, member));
+    }
+    Savepoint savepoint = sessions.savepoint(plan.group(), plan.memberId());
+    Polls.initializePositions(draft, member.get(), session.get(), plan, offsets, bounds, nowMs);
+    PollPlan updatedPlan =
+        Polls.createPlan(draft.group(), member.get(), session.get(), plan.pollId());
+    return grant(draft, updatedPlan, List.of(savepoint));
+  }
+
+  /**
+   * Returns the status of a poll. If it is no longer current, the caller should finish it with
+   * {@link #completePoll}.
+   */
+  public PollStatus pollStatus(PollPlan plan) {
+    return Polls.status(
         plan,
         groups.group(plan.group()).flatMap(group -> group.member(plan.memberId())),
         sessions.find(plan.group(), plan.memberId()));
   }
 
   /**
-   * Ends a poll: the member's positions move behind the delivered events. A stream may call this
-   * several times.
+   * Completes a poll by advancing the member's positions past the delivered events. A stream may
+   * call this repeatedly with the same plan.
    *
-   * @param nextOffsets of the partitions whose positions have moved
+   * @param nextOffsets the new positions of the partitions that advanced
    */
-  public Decision<Delivered> delivered(
+  public Decision<Delivered> completePoll(
       PollPlan plan, Map<TopicPartition, Long> nextOffsets, LogBounds bounds, long nowMs) {
     Group group = groups.group(plan.group()).orElse(Group.empty(plan.group()));
     Optional<Member> member = group.member(plan.memberId());
-    Optional<Session> session = sessions.newest(plan);
+    Optional<Session> session = sessions.findIfCurrent(plan);
     if (member.isEmpty() || session.isEmpty()) {
-      return Decision.denied(GroupChecks.ended(plan, member));
+      return Decision.denied(GroupChecks.stalePollError(plan, member));
     }
-    // An answer describes only the applied state, since decisions may still be refused.
-    Group told = groups.applied(plan.group());
-    if (told.member(plan.memberId()).isEmpty()) {
+    // The response must reflect only applied state, because pending decisions may be rolled back.
+    Group appliedGroup = groups.appliedGroup(plan.group());
+    if (appliedGroup.member(plan.memberId()).isEmpty()) {
       return Decision.denied(new GroupError.PollSuperseded());
     }
-    session.get().waitsUntil(nowMs);
-    Delivered reply = Polls.deliver(told, member.get(), session.get(), plan, nextOffsets, bounds);
+    session.get().keepActiveUntil(nowMs);
+    Delivered reply =
+        Polls.complete(appliedGroup, member.get(), session.get(), plan, nextOffsets, bounds);
     return new Decision<>(List.of(), 0, new Decision.Granted<>(reply));
   }
 
   /**
-   * Notes that the connection of a waiting poll has ended. The member's session ends after {@code
-   * withinMs} or its session timeout, whichever is shorter, unless the member sends another
-   * request.
+   * Handles a client disconnect during a poll. Unless the member sends another request, its session
+   * expires after {@code graceMs} or the session timeout, whichever is shorter.
    */
-  public Decision<Done> disconnected(PollPlan plan, long withinMs, long nowMs) {
-    sessions.isAway(plan, nowMs, withinMs);
+  public Decision<Done> onDisconnect(PollPlan plan, long graceMs, long nowMs) {
+    sessions.onDisconnect(plan, nowMs, graceMs);
     return new Decision<>(List.of(), 0, new Decision.Granted<>(new Done()));
   }
 
-  /** Keeps a member's session alive. */
+  /**
+   * Keeps a member's session alive, reactivating the member if it had expired, and returns its
+   * assignment.
+   */
   public Decision<Membership> heartbeat(
       GroupRequest.Heartbeat request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal = GroupChecks.notAMember(draft.group(), request.memberId());
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error = GroupChecks.checkMember(draft.group(), request.memberId());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    sessions.of(draft.group(), request.memberId(), nowMs).touch(nowMs);
-    enter(draft, draft.group().member(request.memberId()).orElseThrow(), topics, nowMs);
-    return decide(draft, membership(draft, request.memberId()));
+    sessions.findOrCreate(draft.group(), request.memberId(), nowMs).touch(nowMs);
+    activateMember(draft, draft.group().member(request.memberId()).orElseThrow(), topics, nowMs);
+    return grant(draft, membership(draft, request.memberId()));
   }
 
-  /** Removes a member that leaves. */
+  /** Removes a member and rebalances its group. */
   public Decision<Done> leave(GroupRequest.Leave request, ExistingTopics topics) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal = GroupChecks.notAMember(draft.group(), request.memberId());
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error = GroupChecks.checkMember(draft.group(), request.memberId());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    Memberships.remove(draft, request.memberId());
-    balanced.balance(draft, topics);
-    EarlierSession ended = sessions.end(request.group(), request.memberId());
-    return decide(draft, new Done(), List.of(ended));
+    Memberships.removeMember(draft, request.memberId());
+    rebalances.rebalance(draft, topics);
+    Savepoint savepoint = sessions.end(request.group(), request.memberId());
+    return grant(draft, new Done(), List.of(savepoint));
   }
 
-  /** Commits the events that the member has received so far. */
+  /** Commits the member's current positions. Never lowers a committed offset. */
   public Decision<Committed> commit(
       GroupRequest.CommitPosition request, ExistingTopics topics, LogBounds bounds, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal = GroupChecks.notAMember(draft.group(), request.memberId());
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error = GroupChecks.checkMember(draft.group(), request.memberId());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
     Member member = draft.group().member(request.memberId()).orElseThrow();
-    Session session = sessions.of(draft.group(), member.id(), nowMs);
+    Session session = sessions.findOrCreate(draft.group(), member.id(), nowMs);
     session.touch(nowMs);
-    refusal = Commits.positionRefusal(member, session, topics, bounds);
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    error = OffsetCommits.validatePositions(member, session, topics, bounds);
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    Commits.positions(draft, member, session, member.owned().keySet(), bounds, nowMs);
-    return decide(draft, Commits.committed(draft.group(), member.owned().keySet()));
+    OffsetCommits.commitPositions(draft, member, session, member.owned().keySet(), bounds, nowMs);
+    return grant(draft, OffsetCommits.committedOffsets(draft.group(), member.owned().keySet()));
   }
 
-  /** Commits up to the answer that contained the cursor. */
+  /** Commits the positions in the cursor. Never lowers a committed offset. */
   public Decision<Committed> commit(
       GroupRequest.CommitCursor request, ExistingTopics topics, LogBounds bounds, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal =
-        GroupChecks.notAMember(draft.group(), request.memberId())
-            .or(() -> Polls.cursorRefusal(draft.group(), request.cursor(), request.memberId()));
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error =
+        GroupChecks.checkMember(draft.group(), request.memberId())
+            .or(() -> Polls.validateCursor(draft.group(), request.cursor(), request.memberId()));
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
     Member member = draft.group().member(request.memberId()).orElseThrow();
-    sessions.of(draft.group(), member.id(), nowMs).touch(nowMs);
-    refusal = Commits.cursor(draft, member, request.cursor(), topics, bounds, nowMs);
-    return refusal.isPresent()
-        ? Decision.denied(refusal.get())
-        : decide(draft, Commits.committed(draft.group(), request.cursor().places().keySet()));
+    sessions.findOrCreate(draft.group(), member.id(), nowMs).touch(nowMs);
+    error = OffsetCommits.commitCursor(draft, member, request.cursor(), topics, bounds, nowMs);
+    return error.isPresent()
+        ? Decision.denied(error.get())
+        : grant(
+            draft,
+            OffsetCommits.committedOffsets(draft.group(), request.cursor().positions().keySet()));
   }
 
-  /** Commits exactly the offsets that the member gives. */
+  /**
+   * Commits the given offsets, even if they are lower than the committed ones. The member must own
+   * all the partitions.
+   */
   public Decision<Committed> commit(
       GroupRequest.CommitOffsets request, LogBounds bounds, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal =
-        GroupChecks.notAMember(draft.group(), request.memberId())
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error =
+        GroupChecks.checkMember(draft.group(), request.memberId())
             .or(
                 () ->
-                    GroupChecks.notOwned(
+                    GroupChecks.checkOwnership(
                         draft.group(), request.memberId(), request.offsets().keySet()));
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    sessions.of(draft.group(), request.memberId(), nowMs).touch(nowMs);
-    refusal =
-        Commits.exactly(draft, request.offsets(), bounds, nowMs)
-            .or(() -> GroupChecks.tooLarge(draft, room));
-    return refusal.isPresent()
-        ? Decision.denied(refusal.get())
-        : decide(draft, Commits.committed(draft.group(), request.offsets().keySet()));
+    sessions.findOrCreate(draft.group(), request.memberId(), nowMs).touch(nowMs);
+    error =
+        OffsetCommits.commitExact(draft, request.offsets(), bounds, nowMs)
+            .or(() -> GroupChecks.checkSize(draft, memoryLimit));
+    return error.isPresent()
+        ? Decision.denied(error.get())
+        : grant(draft, OffsetCommits.committedOffsets(draft.group(), request.offsets().keySet()));
   }
 
-  /** Moves a member's positions, which ends its current poll. */
+  /** Sets a member's positions and invalidates its current poll. */
   public Decision<Done> seek(GroupRequest.Seek request, LogBounds bounds, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal =
-        GroupChecks.notAMember(draft.group(), request.memberId())
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error =
+        GroupChecks.checkMember(draft.group(), request.memberId())
             .or(
                 () ->
-                    GroupChecks.notOwned(
+                    GroupChecks.checkOwnership(
                         draft.group(), request.memberId(), request.offsets().keySet()));
     for (Map.Entry<TopicPartition, Long> entry : request.offsets().entrySet()) {
-      refusal = refusal.or(() -> Commits.isCommittable(entry.getKey(), entry.getValue(), bounds));
+      error =
+          error.or(() -> OffsetCommits.checkCommittable(entry.getKey(), entry.getValue(), bounds));
     }
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
     Member member = draft.group().member(request.memberId()).orElseThrow();
-    EarlierSession before = sessions.before(request.group(), member.id());
-    Session session = sessions.of(draft.group(), member.id(), nowMs);
+    Savepoint savepoint = sessions.savepoint(request.group(), member.id());
+    Session session = sessions.findOrCreate(draft.group(), member.id(), nowMs);
     session.touch(nowMs);
     sessions.supersedePoll(session);
     request
         .offsets()
-        .forEach((p, offset) -> session.moveTo(p, member.owned().get(p).epoch(), offset, bounds));
-    return decide(draft, new Done(), List.of(before));
+        .forEach(
+            (partition, offset) ->
+                session.moveTo(partition, member.owned().get(partition).epoch(), offset, bounds));
+    return grant(draft, new Done(), List.of(savepoint));
   }
 
-  /** Sets the commits of a group without active members. Creates the group if it does not exist. */
+  /**
+   * Sets the committed offsets of a group that has no active members. Creates the group if it does
+   * not exist.
+   */
   public Decision<Committed> reset(GroupRequest.Reset request, LogBounds bounds, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    Optional<GroupError> refusal =
-        request.ofHiddenTopics() ? Optional.empty() : protocols.activeRefusal(draft.group());
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    GroupDraft draft = groups.draft(request.group());
+    Optional<GroupError> error =
+        request.forRestore() ? Optional.empty() : converter.checkNotInUse(draft.group());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    Memberships.create(draft, nowMs);
-    refusal =
-        Commits.exactly(draft, request.offsets(), bounds, nowMs)
-            .or(() -> GroupChecks.tooLarge(draft, room));
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    Memberships.ensureGroup(draft, nowMs);
+    error =
+        OffsetCommits.commitExact(draft, request.offsets(), bounds, nowMs)
+            .or(() -> GroupChecks.checkSize(draft, memoryLimit));
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    Memberships.release(draft, request.offsets().keySet());
-    return decide(draft, Commits.committed(draft.group(), request.offsets().keySet()));
+    Memberships.releasePartitions(draft, request.offsets().keySet());
+    return grant(draft, OffsetCommits.committedOffsets(draft.group(), request.offsets().keySet()));
   }
 
-  /** Forgets a group without active members, together with its silent members. */
-  public Decision<Forgotten> delete(GroupRequest.Delete request) {
-    Draft draft = groups.draft(request.group());
+  /**
+   * Deletes a group, including its inactive members and committed offsets. Rejected if any member
+   * is active.
+   */
+  public Decision<RemovedMembers> delete(GroupRequest.Delete request) {
+    GroupDraft draft = groups.draft(request.group());
     if (draft.group().isEmpty()) {
       return Decision.denied(new GroupError.UnknownGroup(request.group()));
     }
-    Optional<GroupError> refusal = protocols.activeRefusal(draft.group());
-    if (refusal.isPresent()) {
-      return Decision.denied(refusal.get());
+    Optional<GroupError> error = converter.checkNotInUse(draft.group());
+    if (error.isPresent()) {
+      return Decision.denied(error.get());
     }
-    List<MemberName> members = ProtocolChange.ownMembers(draft.group());
-    List<EarlierSession> ended = sessions.endAll(draft.group());
-    Memberships.removeAll(draft);
-    return decide(draft, new Forgotten(members), ended);
+    List<MemberKey> members = ProtocolConverter.httpMembers(draft.group());
+    List<Savepoint> savepoints = sessions.endAll(draft.group());
+    Memberships.deleteGroup(draft);
+    return grant(draft, new RemovedMembers(members), savepoints);
   }
 
   /**
-   * Applies the passing of time: ends sessions, forgets members silent for {@link
-   * #FORGET_AFTER_MS}, and adapts groups to their topics. To be called a few times a second.
+   * Expires sessions, removes members that have been inactive for {@link #RETENTION_MS}, and
+   * rebalances groups after topic changes. Should be called several times per second.
    *
-   * @param crowded whether there are too many consumers. A lone consumer without a commit is then
-   *     forgotten after {@link #FORGET_UNUSED_AFTER_MS} of silence, however often it has polled
-   * @param ageMs gives the age of a time in the log, as far as that time is trusted
+   * @param underPressure whether there are too many consumers; if so, an inactive consumer with an
+   *     implicit group and no commits is removed after {@link #UNUSED_RETENTION_MS}, however often
+   *     it has polled
+   * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
-  public Decision<Forgotten> tick(
-      ExistingTopics topics, long nowMs, boolean crowded, LongUnaryOperator ageMs) {
-    Forgetting forgetting = new Forgetting(sessions, crowded, ageMs);
-    if (sweptTopics != topics.version() || nowMs - sweptAtMs > SWEEP_EVERY_MS) {
-      sweptTopics = topics.version();
-      sweptAtMs = nowMs;
-      return sweep(topics, nowMs, forgetting);
+  public Decision<RemovedMembers> tick(
+      ExistingTopics topics, long nowMs, boolean underPressure, LongUnaryOperator ageMs) {
+    ExpirationPolicy expiration = new ExpirationPolicy(sessions, underPressure, ageMs);
+    if (lastSweepTopicsVersion != topics.version() || nowMs - lastSweepMs > SWEEP_INTERVAL_MS) {
+      lastSweepTopicsVersion = topics.version();
+      lastSweepMs = nowMs;
+      return sweep(topics, nowMs, expiration);
     }
-    return pass(sessions.groupsWithSilentMembers(groups, nowMs), topics, nowMs, forgetting);
+    return expireAndRebalance(
+        sessions.groupsWithExpiredSessions(groups, nowMs), topics, nowMs, expiration);
   }
 
-  /**
-   * Returns the time up to which a tick does nothing, unless a request comes or a topic changes.
-   */
-  long dueMs() {
-    return Math.min(sweptAtMs + SWEEP_EVERY_MS, sessions.firstEndMs(groups));
+  /** Returns when the next tick is due, assuming that no request arrives and no topic changes. */
+  long nextTickMs() {
+    return Math.min(lastSweepMs + SWEEP_INTERVAL_MS, sessions.nextExpirationMs(groups));
   }
 
-  /** Runs the slow tick, which checks every group, even those without requests. */
-  private Decision<Forgotten> sweep(ExistingTopics topics, long nowMs, Forgetting forgetting) {
-    List<Group> all = new ArrayList<>(groups.groups());
-    all.removeIf(group -> GroupChecks.otherProtocol(group).isPresent());
-    balanced.keepOnly(all);
-    for (Group group : all) {
+  /** Checks every HTTP group, including those that have sent no request to this coordinator. */
+  private Decision<RemovedMembers> sweep(
+      ExistingTopics topics, long nowMs, ExpirationPolicy expiration) {
+    List<Group> httpGroups = new ArrayList<>(groups.groups());
+    httpGroups.removeIf(group -> GroupChecks.checkHttpProtocol(group).isPresent());
+    rebalances.retainOnly(httpGroups);
+    for (Group group : httpGroups) {
       group.members().values().stream()
           .filter(Member::active)
-          .forEach(member -> sessions.of(group, member.id(), nowMs));
+          .forEach(member -> sessions.findOrCreate(group, member.id(), nowMs));
     }
-    return pass(all, topics, nowMs, forgetting);
+    return expireAndRebalance(httpGroups, topics, nowMs, expiration);
   }
 
-  private Decision<Forgotten> pass(
-      List<Group> passed, ExistingTopics topics, long nowMs, Forgetting forgetting) {
+  private Decision<RemovedMembers> expireAndRebalance(
+      List<Group> groupsToCheck, ExistingTopics topics, long nowMs, ExpirationPolicy expiration) {
     List<GroupRecord> records = new ArrayList<>();
-    List<MemberName> forgotten = new ArrayList<>();
+    List<MemberKey> removed = new ArrayList<>();
     long sequence = 0;
-    for (Group group : passed) {
-      Draft draft = new Draft(group);
-      forgetting.lookAtEmpty(draft, nowMs);
-      List<EarlierSession> ended = new ArrayList<>();
+    for (Group group : groupsToCheck) {
+      GroupDraft draft = new GroupDraft(group);
+      expiration.expireIfEmpty(draft, nowMs);
+      List<Savepoint> savepoints = new ArrayList<>();
       for (Member member : group.members().values()) {
-        if (member.active() && sessions.isOver(group, member.id(), nowMs)) {
-          draft.put(member.withActive(false, nowMs));
-        } else if (forgetting.isDue(group, member)) {
-          Memberships.remove(draft, member.id());
-          forgotten.add(new MemberName(group.name(), member.id()));
-          ended.add(sessions.end(group.name(), member.id()));
+        if (member.active() && sessions.isExpired(group, member.id(), nowMs)) {
+          draft.putMember(member.withActive(false, nowMs));
+        } else if (expiration.isExpired(group, member)) {
+          Memberships.removeMember(draft, member.id());
+          removed.add(new MemberKey(group.name(), member.id()));
+          savepoints.add(sessions.end(group.name(), member.id()));
         }
       }
-      if (!draft.records().isEmpty() || !balanced.contains(group.name(), topics)) {
-        balanced.balance(draft, topics);
+      if (!draft.records().isEmpty() || !rebalances.isUpToDate(group.name(), topics)) {
+        rebalances.rebalance(draft, topics);
       }
-      long taken = groups.take(draft);
-      sessions.changed(ended, taken);
-      sequence = Math.max(sequence, taken);
+      long groupSequence = groups.stage(draft);
+      sessions.recordChanges(savepoints, groupSequence);
+      sequence = Math.max(sequence, groupSequence);
       records.addAll(draft.records());
     }
-    return new Decision<>(records, sequence, new Decision.Granted<>(new Forgotten(forgotten)));
+    return new Decision<>(records, sequence, new Decision.Granted<>(new RemovedMembers(removed)));
   }
 
-  /** Returns the next offset of each of the group's partitions, where this coordinator knows it. */
+  /**
+   * Returns the next offset to deliver for each of the group's partitions that has a position on
+   * this coordinator.
+   */
   public Map<TopicPartition, Long> positions(String group) {
     return groups.group(group).map(sessions::positions).orElse(Map.of());
   }
 
-  /** Returns the time of the member's last request; empty if there was none here. */
-  OptionalLong lastSeenMs(MemberName member, long nowMs) {
+  /**
+   * Returns the time of the member's last request, or empty if it has no session on this
+   * coordinator.
+   */
+  OptionalLong lastSeenMs(MemberKey member, long nowMs) {
     Optional<Session> session = sessions.find(member.group(), member.memberId());
-    return session.map(s -> OptionalLong.of(s.lastSeenMs(nowMs))).orElse(OptionalLong.empty());
+    return session
+        .map(found -> OptionalLong.of(found.lastSeenMs(nowMs)))
+        .orElse(OptionalLong.empty());
   }
 
-  /** Puts the member into the group as active, and balances the group if that changed anything. */
-  private void enter(Draft draft, Member member, ExistingTopics topics, long nowMs) {
-    Member alive = member.active() ? member : member.withActive(true, nowMs);
-    if (!draft.group().member(alive.id()).equals(Optional.of(alive))) {
-      draft.put(alive);
-      balanced.balance(draft, topics);
-    } else if (!balanced.contains(draft.group().name(), topics)) {
-      balanced.balance(draft, topics);
+  /** Stores the member as active, and rebalances the group if the member or the topics changed. */
+  private void activateMember(GroupDraft draft, Member member, ExistingTopics topics, long nowMs) {
+    Member activeMember = member.active() ? member : member.withActive(true, nowMs);
+    if (!draft.group().member(activeMember.id()).equals(Optional.of(activeMember))) {
+      draft.putMember(activeMember);
+      rebalances.rebalance(draft, topics);
+    } else if (!rebalances.isUpToDate(draft.group().name(), topics)) {
+      rebalances.rebalance(draft, topics);
     }
   }
 
-  /** Refuses a request, and restores the member's session. */
-  private <T> Decision<T> deny(EarlierSession before, GroupError refusal) {
-    balanced.forget(before.group());
-    sessions.undo(before);
-    return Decision.denied(refusal);
+  /** Rejects a request and restores the member's session from the savepoint. */
+  private <T> Decision<T> reject(Savepoint savepoint, GroupError error) {
+    rebalances.invalidate(savepoint.group());
+    sessions.restore(savepoint);
+    return Decision.denied(error);
   }
 
-  private <T> Decision<T> decide(Draft draft, T value) {
-    return new Decision<>(draft.records(), groups.take(draft), new Decision.Granted<>(value));
+  private <T> Decision<T> grant(GroupDraft draft, T value) {
+    return new Decision<>(draft.records(), groups.stage(draft), new Decision.Granted<>(value));
   }
 
-  /** Decides, and notes the earlier state of the sessions that the decision has changed. */
-  private <T> Decision<T> decide(Draft draft, T value, List<EarlierSession> before) {
-    Decision<T> decision = decide(draft, value);
-    sessions.changed(before, decision.sequence());
+  /**
+   * Grants a request, and keeps the savepoints of the sessions it changed in case of a rollback.
+   */
+  private <T> Decision<T> grant(GroupDraft draft, T value, List<Savepoint> savepoints) {
+    Decision<T> decision = grant(draft, value);
+    sessions.recordChanges(savepoints, decision.sequence());
     return decision;
   }
 
-  private static Membership membership(Draft draft, String memberId) {
+  private static Membership membership(GroupDraft draft, String memberId) {
     Member member = draft.group().member(memberId).orElseThrow();
     return Membership.of(draft.group().generation(), member);
   }
 
   /**
-   * The rules by which silent members and unused groups are forgotten. Immutable, except for the
+   * Determines when inactive members and empty groups are removed. Immutable, except for the
    * sessions that it reads.
    *
-   * @param crowded whether there are so many consumers that unused ones are forgotten sooner
-   * @param ageMs gives the age of a time in the log, as far as that time is trusted
+   * @param underPressure whether there are so many consumers that unused ones are removed early
+   * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
-  private record Forgetting(Sessions sessions, boolean crowded, LongUnaryOperator ageMs) {
-    boolean isDue(Group group, Member member) {
+  private record ExpirationPolicy(
+      Sessions sessions, boolean underPressure, LongUnaryOperator ageMs) {
+    boolean isExpired(Group group, Member member) {
       return !member.active()
-          && ageMs.applyAsLong(member.sinceMs()) > sessions.forgetAfterMs(group, member, crowded);
+          && ageMs.applyAsLong(member.sinceMs())
+              > sessions.retentionMs(group, member, underPressure);
     }
 
     /**
-     * Notes the time since which the group is empty. Removes the group if that time is long ago, or
-     * if nobody can join the group.
+     * Records when the group was first found empty, and deletes it once the retention time has
+     * passed. An empty implicit group is deleted immediately, since no consumer can join it.
      */
-    void lookAtEmpty(Draft draft, long nowMs) {
+    void expireIfEmpty(GroupDraft draft, long nowMs) {
       Group group = draft.group();
-      if (group.isOfNobody()) {
-        Memberships.removeAll(draft);
+      if (group.isOrphaned()) {
+        Memberships.deleteGroup(draft);
         return;
       }
       if (group.header().isEmpty() || !group.members().isEmpty()) {
         return;
       }
       GroupHeader header = group.header().get();
-      long usedAtMs = header.emptySinceMs();
+      long lastUsedMs = header.emptySinceMs();
       for (CommittedOffset offset : group.offsets().values()) {
-        usedAtMs = Math.max(usedAtMs, offset.committedAtMs());
+        lastUsedMs = Math.max(lastUsedMs, offset.committedAtMs());
       }
       if (header.emptySinceMs() == 0) {
         draft.add(new GroupRecord.GroupSet(group.name(), header.withEmptySince(nowMs)));
-      } else if (ageMs.applyAsLong(usedAtMs) > HttpGroupCoordinator.FORGET_AFTER_MS) {
-        Memberships.removeAll(draft);
+      } else if (ageMs.applyAsLong(lastUsedMs) > HttpGroupCoordinator.RETENTION_MS) {
+        Memberships.deleteGroup(draft);
       }
     }
   }

@@ -1,15 +1,15 @@
 package io.ottla.state.group;
 
-/** The standing of a poll since its plan was granted. */
+/** Indicates whether a poll's plan is still valid and, if not, why. */
 public enum PollStatus {
   /** The poll may continue. */
   CURRENT,
-  /** The member owns other partitions now, or its session has ended: poll again. */
+  /** The member's assignment changed or its session expired. The caller should poll again. */
   REASSIGNED,
-  /** The member's positions were moved: poll again, without a cursor. */
-  MOVED,
-  /** A newer poll has begun. */
+  /** A seek changed the member's positions. The caller should poll again without a cursor. */
+  REPOSITIONED,
+  /** The member has started a newer poll. */
   SUPERSEDED,
-  /** The member has left. */
-  GONE
+  /** The member has left the group. */
+  MEMBER_LEFT
 }

@@ -3,10 +3,10 @@ package io.ottla.state.group;
 import io.ottla.state.group.GroupReply.Delivered;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.Session.Position;
 import io.ottla.state.group.cursor.Cursor;
-import io.ottla.state.group.decision.Draft;
+import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
@@ -26,57 +26,72 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The steps of a poll: take the cursor, commit, release partitions, plan, start, deliver.
- * Stateless.
+ * The steps of an HTTP poll: seeking to the cursor, releasing revoked partitions, planning the
+ * read, initializing positions and advancing them after delivery. Stateless.
  */
 final class Polls {
   private Polls() {}
 
   /**
-   * Returns a refusal if the cursor belongs to another member, or to an older group of this name.
+   * Returns an error if the cursor belongs to another member, or to an earlier group with the same
+   * name.
    */
-  static Optional<GroupError> cursorRefusal(Group group, Cursor cursor, String memberId) {
-    boolean mine =
+  static Optional<GroupError> validateCursor(Group group, Cursor cursor, String memberId) {
+    boolean matches =
         cursor.memberId().equals(memberId)
-            && group.header().map(h -> h.createdAtMs() == cursor.groupCreatedAtMs()).orElse(false);
-    return mine ? Optional.empty() : Optional.of(new GroupError.ForeignCursor(cursor.memberId()));
+            && group
+                .header()
+                .map(header -> header.createdAtMs() == cursor.groupCreatedAtMs())
+                .orElse(false);
+    return matches
+        ? Optional.empty()
+        : Optional.of(new GroupError.ForeignCursor(cursor.memberId()));
   }
 
   /**
-   * Moves the positions to those of the cursor. Other partitions continue from their commit: those
-   * that the cursor lacks, and those whose owner has changed since.
+   * Replaces the session's positions with the cursor's. Partitions that are missing from the
+   * cursor, or have been reassigned since it was issued, resume from their committed offset.
+   *
+   * @return an error if a position is beyond the end offset, in which case nothing changes
    */
-  static Optional<GroupError> takeCursor(
+  static Optional<GroupError> seekToCursor(
       Member member, Session session, Cursor cursor, LogBounds bounds) {
-    Map<TopicPartition, Cursor.Place> valid = new TreeMap<>(cursor.places());
-    valid.entrySet().removeIf(e -> !member.owns(e.getKey(), e.getValue().epoch()));
-    for (Map.Entry<TopicPartition, Cursor.Place> entry : valid.entrySet()) {
-      Optional<GroupError> refusal =
-          Commits.isWithin(entry.getKey(), Commits.stillIs(entry, bounds), bounds);
-      if (refusal.isPresent()) {
-        return refusal;
+    Map<TopicPartition, Cursor.CursorPosition> validPositions = new TreeMap<>(cursor.positions());
+    validPositions
+        .entrySet()
+        .removeIf(entry -> !member.owns(entry.getKey(), entry.getValue().epoch()));
+    for (Map.Entry<TopicPartition, Cursor.CursorPosition> entry : validPositions.entrySet()) {
+      Optional<GroupError> error =
+          OffsetCommits.checkNotBeyondEnd(
+              entry.getKey(), OffsetCommits.validatedOffset(entry, bounds), bounds);
+      if (error.isPresent()) {
+        return error;
       }
     }
     session.positions().clear();
-    valid.forEach(
-        (p, place) ->
+    validPositions.forEach(
+        (partition, position) ->
             session.resumeAt(
-                p, new Position(place.epoch(), place.nextOffset(), place.leaderEpoch())));
+                partition,
+                new Position(position.epoch(), position.nextOffset(), position.leaderEpoch())));
     return Optional.empty();
   }
 
-  /** Returns the partitions that must move and whose owner was told so by its last answer. */
-  static Set<TopicPartition> letGo(Member member, Session session) {
-    Set<TopicPartition> going = new HashSet<>(session.toldToLetGo());
-    going.retainAll(Membership.of(0, member).revoking().keySet());
-    return going;
+  /**
+   * Returns the partitions that are being revoked and that the member's last response already
+   * listed as such.
+   */
+  static Set<TopicPartition> releasablePartitions(Member member, Session session) {
+    Set<TopicPartition> releasable = new HashSet<>(session.announcedRevocations());
+    releasable.retainAll(Membership.of(0, member).revoking().keySet());
+    return releasable;
   }
 
   /**
-   * Returns the partitions and offsets that the member may read now. Partitions without a position
-   * start at the group's commits.
+   * Returns the partitions and offsets that the member may read. Partitions without a position
+   * start at the group's committed offset, if there is one.
    */
-  static PollPlan plan(Group group, Member member, Session session, long pollId) {
+  static PollPlan createPlan(Group group, Member member, Session session, long pollId) {
     Membership membership = Membership.of(group.generation(), member);
     SortedMap<TopicPartition, Long> positions = new TreeMap<>();
     SortedMap<TopicPartition, Integer> leaderEpochs = new TreeMap<>();
@@ -94,128 +109,142 @@ final class Polls {
                 position = session.position(member, partition);
               }
               position.ifPresentOrElse(
-                  p -> {
-                    positions.put(partition, p.nextOffset());
-                    leaderEpochs.put(partition, p.leaderEpoch());
+                  current -> {
+                    positions.put(partition, current.nextOffset());
+                    leaderEpochs.put(partition, current.leaderEpoch());
                   },
-                  () -> starts.put(partition, start(group, member, partition)));
+                  () -> starts.put(partition, startPolicy(group, member, partition)));
             });
     return new PollPlan(
         group.name(), member.id(), pollId, membership, positions, leaderEpochs, starts);
   }
 
-  private static StartFrom start(Group group, Member member, TopicPartition partition) {
-    int firstPartitions =
+  /**
+   * Returns where to start a partition that has no committed offset. Partitions created after the
+   * group subscribed are always read from the beginning.
+   */
+  private static StartFrom startPolicy(Group group, Member member, TopicPartition partition) {
+    int initialPartitionCount =
         group
             .header()
             .map(header -> header.topics().get(partition.topicId()))
-            .map(GroupTopic::firstPartitions)
+            .map(GroupTopic::initialPartitionCount)
             .orElse(Integer.MAX_VALUE);
-    return partition.partition() < firstPartitions
+    return partition.partition() < initialPartitionCount
         ? member.subscription().from()
         : StartFrom.EARLIEST;
   }
 
   /**
-   * Starts partitions at the offsets that were looked up, unless they have a position or a commit
-   * by now. A start other than the earliest is committed, so that a later start does not skip the
-   * events that arrive now.
+   * Sets the resolved start offsets, except in partitions that have since acquired a position or a
+   * committed offset. Unless the policy is earliest, also commits the offset, because resolving it
+   * again later could skip events that arrive in between.
    */
-  static void start(
-      Draft draft,
+  static void initializePositions(
+      GroupDraft draft,
       Member member,
       Session session,
       PollPlan plan,
       Map<TopicPartition, Long> offsets,
       LogBounds bounds,
       long nowMs) {
-    SortedMap<TopicPartition, Target> commits = new TreeMap<>();
-    plan.starts()
+    SortedMap<TopicPartition, OffsetToCommit> commits = new TreeMap<>();
+    plan.unresolvedStarts()
         .forEach(
             (partition, from) -> {
               Long offset = offsets.get(partition);
-              Ownership given = plan.membership().assigned().get(partition);
+              Ownership plannedOwnership = plan.membership().assigned().get(partition);
               if (offset == null
-                  || !member.owns(partition, given.epoch())
+                  || !member.owns(partition, plannedOwnership.epoch())
                   || session.position(member, partition).isPresent()
                   || draft.group().offset(partition).isPresent()) {
                 return;
               }
-              session.moveTo(partition, given.epoch(), offset, bounds);
+              session.moveTo(partition, plannedOwnership.epoch(), offset, bounds);
               if (!from.equals(StartFrom.EARLIEST)) {
-                commits.put(partition, new Target(given.topic(), offset, ""));
+                commits.put(partition, new OffsetToCommit(plannedOwnership.topic(), offset, ""));
               }
             });
-    Commits.raise(draft, commits, bounds, nowMs);
+    OffsetCommits.commitIfHigher(draft, commits, bounds, nowMs);
   }
 
   /**
-   * Moves the positions behind the delivered events. Other positions keep their leader epochs, as
-   * they may not have been compared with the log yet.
+   * Advances the positions past the delivered events. Positions that did not advance keep their
+   * leader epoch, because they may not have been checked for truncation yet.
    *
-   * @param told the applied group, which contains the member; the answer describes this group
-   * @param decided the member as decided; partitions that it is about to lose are not delivered
+   * @param appliedGroup the applied state of the group, which the response reflects; must contain
+   *     the member
+   * @param latestMember the member including pending decisions; partitions that it is about to lose
+   *     are not delivered
    */
-  static Delivered deliver(
-      Group told,
-      Member decided,
+  static Delivered complete(
+      Group appliedGroup,
+      Member latestMember,
       Session session,
       PollPlan plan,
       Map<TopicPartition, Long> nextOffsets,
       LogBounds bounds) {
-    Member member = told.member(decided.id()).orElseThrow();
-    Membership now = Membership.of(told.generation(), member);
+    Member member = appliedGroup.member(latestMember.id()).orElseThrow();
+    Membership membership = Membership.of(appliedGroup.generation(), member);
     Set<TopicPartition> accepted = new HashSet<>();
     plan.membership()
         .assigned()
         .forEach(
-            (partition, given) -> {
-              if (isAssigned(member, partition, given) && isAssigned(decided, partition, given)) {
+            (partition, plannedOwnership) -> {
+              if (isAssigned(member, partition, plannedOwnership)
+                  && isAssigned(latestMember, partition, plannedOwnership)) {
                 accepted.add(partition);
-                Long next = nextOffsets.get(partition);
-                if (next != null) {
-                  session.moveTo(partition, given.epoch(), next, bounds);
+                Long nextOffset = nextOffsets.get(partition);
+                if (nextOffset != null) {
+                  session.moveTo(partition, plannedOwnership.epoch(), nextOffset, bounds);
                 }
               }
             });
-    session.toldToLetGo().clear();
-    session.toldToLetGo().addAll(now.revoking().keySet());
-    session.dropStale(decided, member);
-    return new Delivered(now, accepted, cursor(told, member, session));
+    session.announcedRevocations().clear();
+    session.announcedRevocations().addAll(membership.revoking().keySet());
+    session.removeStalePositions(latestMember, member);
+    return new Delivered(membership, accepted, createCursor(appliedGroup, member, session));
   }
 
-  private static boolean isAssigned(Member member, TopicPartition partition, Ownership given) {
-    Ownership owned = member.owned().get(partition);
-    return owned != null && owned.epoch() == given.epoch() && !owned.revoking();
+  private static boolean isAssigned(
+      Member member, TopicPartition partition, Ownership plannedOwnership) {
+    Ownership ownership = member.owned().get(partition);
+    return ownership != null
+        && ownership.epoch() == plannedOwnership.epoch()
+        && !ownership.revoking();
   }
 
-  private static Cursor cursor(Group group, Member member, Session session) {
-    SortedMap<TopicPartition, Cursor.Place> places = new TreeMap<>();
+  private static Cursor createCursor(Group group, Member member, Session session) {
+    SortedMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
     for (TopicPartition partition : List.copyOf(member.owned().keySet())) {
       session
           .position(member, partition)
           .ifPresent(
-              p ->
-                  places.put(
-                      partition, new Cursor.Place(p.epoch(), p.nextOffset(), p.leaderEpoch())));
+              position ->
+                  positions.put(
+                      partition,
+                      new Cursor.CursorPosition(
+                          position.epoch(), position.nextOffset(), position.leaderEpoch())));
     }
     long createdAtMs = group.header().map(GroupHeader::createdAtMs).orElse(0L);
-    return new Cursor(member.id(), createdAtMs, places);
+    return new Cursor(member.id(), createdAtMs, positions);
   }
 
-  /** Returns the standing of a poll, given the present member and session. */
-  static PollStatus standing(PollPlan plan, Optional<Member> member, Optional<Session> session) {
+  /** Returns the status of a poll, given the current state of its member and session. */
+  static PollStatus status(PollPlan plan, Optional<Member> member, Optional<Session> session) {
     if (member.isEmpty()) {
-      return PollStatus.GONE;
+      return PollStatus.MEMBER_LEFT;
     }
-    if (session.isPresent() && !session.get().isNewest(plan.pollId())) {
-      return session.get().isNewestBegun(plan.pollId()) ? PollStatus.MOVED : PollStatus.SUPERSEDED;
+    if (session.isPresent() && !session.get().isCurrentPoll(plan.pollId())) {
+      return session.get().isLastStartedPoll(plan.pollId())
+          ? PollStatus.REPOSITIONED
+          : PollStatus.SUPERSEDED;
     }
-    boolean isSame =
+    boolean unchanged =
         session.isPresent()
             && member.get().active()
             && Membership.of(plan.membership().generation(), member.get())
                 .equals(plan.membership());
-    return isSame ? PollStatus.CURRENT : PollStatus.REASSIGNED;
+    return unchanged ? PollStatus.CURRENT : PollStatus.REASSIGNED;
   }
 }

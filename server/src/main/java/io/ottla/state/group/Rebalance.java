@@ -1,8 +1,8 @@
 package io.ottla.state.group;
 
-import io.ottla.state.group.decision.Draft;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.ExistingTopics.TopicLayout;
+import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.decision.Memberships;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
@@ -25,90 +25,102 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Adapts a group's ownerships to its members and topics. A partition without an owner is assigned
- * at once. A partition that must move away from an active member is marked as revoking, until this
- * member has released it. A silent member keeps a partition until another member needs it. A member
- * loses the partitions of topics outside its subscription at once. A member of Kafka's consumer
- * protocol has to release these, too, as it may still read them.
+ * Computes the records that move a group's assignment towards the target for its current members
+ * and topics.
+ *
+ * <ul>
+ *   <li>An unowned partition is assigned immediately.
+ *   <li>A partition that must move from an active member is marked as revoking until the member
+ *       releases it.
+ *   <li>An inactive member keeps a partition until it is assigned to another member.
+ *   <li>An HTTP member immediately loses the partitions of topics it no longer subscribes to. A
+ *       member using the Kafka consumer protocol must release them first, because it may still be
+ *       reading them.
+ * </ul>
  */
 final class Rebalance {
-  private final Group before;
-  private final Set<String> followed;
+  private final Group group;
+  private final Set<String> previouslySubscribed;
   private final ExistingTopics topics;
-  private final SortedMap<UUID, GroupTopic> known;
+  private final SortedMap<UUID, GroupTopic> groupTopics;
   private final int nextGeneration;
 
   /**
-   * @param followed the topic names to which members had already subscribed. If a topic is new to
-   *     the group but its name is one of these, it was created since
+   * Creates a rebalance of the group.
+   *
+   * @param previouslySubscribed the topic names that members subscribed to before this decision; a
+   *     topic with such a name that is new to the group was created after the subscription
    */
-  private Rebalance(Group before, Set<String> followed, ExistingTopics topics) {
-    this.before = before;
-    this.followed = followed;
+  private Rebalance(Group group, Set<String> previouslySubscribed, ExistingTopics topics) {
+    this.group = group;
+    this.previouslySubscribed = previouslySubscribed;
     this.topics = topics;
-    this.known = new TreeMap<>(before.header().orElseThrow().topics());
-    this.nextGeneration = before.generation() + 1;
+    this.groupTopics = new TreeMap<>(group.header().orElseThrow().topics());
+    this.nextGeneration = group.generation() + 1;
   }
 
-  /** Adds the necessary changes to the draft; none if the group is balanced. */
-  static void run(Draft draft, ExistingTopics topics) {
+  /** Adds the rebalance records to the draft. Adds none if the group is already balanced. */
+  static void run(GroupDraft draft, ExistingTopics topics) {
     if (draft.group().header().isPresent()) {
-      Set<String> followed = new HashSet<>();
-      draft.before().members().values().stream()
+      Set<String> previouslySubscribed = new HashSet<>();
+      draft.original().members().values().stream()
           .map(member -> member.subscription().topics())
-          .forEach(followed::addAll);
-      draft.balance(new Rebalance(draft.group(), followed, topics).records());
+          .forEach(previouslySubscribed::addAll);
+      draft.addRebalanceRecords(
+          new Rebalance(draft.group(), previouslySubscribed, topics).computeRecords());
     }
   }
 
-  private List<GroupRecord> records() {
-    List<GroupRecord> records = new ArrayList<>(forgetDeletedTopics());
+  private List<GroupRecord> computeRecords() {
+    List<GroupRecord> records = new ArrayList<>(removeDeletedTopics());
     Map<String, Map<UUID, GroupTopic>> subscribed = new HashMap<>();
     Map<List<String>, Map<UUID, GroupTopic>> resolved = new HashMap<>();
-    before
+    group
         .members()
         .forEach(
             (id, member) -> {
               List<String> names = member.subscription().topics();
-              subscribed.put(id, resolved.computeIfAbsent(names, this::resolve));
+              subscribed.put(id, resolved.computeIfAbsent(names, this::resolveTopics));
             });
-    SortedMap<TopicPartition, String> target = target(subscribed);
-    Map<String, List<TopicPartition>> gains = gains(target, activelyHeld(subscribed));
+    SortedMap<TopicPartition, String> target = targetAssignment(subscribed);
+    Map<String, List<TopicPartition>> gains =
+        gainsByMember(target, heldByActiveMembers(subscribed));
     List<Member> changed = new ArrayList<>();
-    for (Member member : before.members().values()) {
+    for (Member member : group.members().values()) {
       List<TopicPartition> gained = gains.getOrDefault(member.id(), List.of());
       SortedMap<TopicPartition, Ownership> owned =
-          owned(member, subscribed.get(member.id()), target, gained);
+          computeOwnerships(member, subscribed.get(member.id()), target, gained);
       if (!owned.equals(member.owned())) {
         changed.add(member.withOwned(owned));
       }
     }
-    GroupHeader header = before.header().orElseThrow().withTopics(known);
+    GroupHeader header = group.header().orElseThrow().withTopics(groupTopics);
     if (!changed.isEmpty()) {
       header = header.withGeneration(nextGeneration);
     }
-    if (!header.equals(before.header().orElseThrow())) {
-      records.add(new GroupRecord.GroupSet(before.name(), header));
+    if (!header.equals(group.header().orElseThrow())) {
+      records.add(new GroupRecord.GroupSet(group.name(), header));
     }
-    // Losses come before gains, so that no prefix of the records gives a partition two owners.
+    // Write removals before additions, so that no prefix of the records gives a partition two
+    // owners.
     for (Member member : changed) {
       List<TopicPartition> gained = gains.getOrDefault(member.id(), List.of());
-      Member losing = Memberships.without(member, gained);
-      if (gained.isEmpty() || losesSome(losing)) {
-        records.add(new GroupRecord.MemberSet(before.name(), losing));
+      Member withoutGains = Memberships.withoutPartitions(member, gained);
+      if (gained.isEmpty() || losesPartitions(withoutGains)) {
+        records.add(new GroupRecord.MemberSet(group.name(), withoutGains));
       }
     }
     changed.removeIf(member -> !gains.containsKey(member.id()));
-    changed.forEach(m -> records.add(new GroupRecord.MemberSet(before.name(), m)));
+    changed.forEach(member -> records.add(new GroupRecord.MemberSet(group.name(), member)));
     return records;
   }
 
-  private boolean losesSome(Member member) {
-    Member now = before.members().get(member.id());
-    return !member.owned().keySet().containsAll(now.owned().keySet());
+  private boolean losesPartitions(Member member) {
+    Member previous = group.members().get(member.id());
+    return !member.owned().keySet().containsAll(previous.owned().keySet());
   }
 
-  private static Map<String, List<TopicPartition>> gains(
+  private static Map<String, List<TopicPartition>> gainsByMember(
       SortedMap<TopicPartition, String> target, Set<TopicPartition> held) {
     Map<String, List<TopicPartition>> gains = new HashMap<>();
     target.forEach(
@@ -120,35 +132,37 @@ final class Rebalance {
     return gains;
   }
 
-  private List<GroupRecord> forgetDeletedTopics() {
-    if (!topics.certain()) {
+  private List<GroupRecord> removeDeletedTopics() {
+    if (!topics.isAuthoritative()) {
       return List.of();
     }
-    known.keySet().removeIf(id -> topics.withId(id).isEmpty());
-    List<GroupRecord> gone = new ArrayList<>();
-    before
+    groupTopics.keySet().removeIf(id -> topics.findById(id).isEmpty());
+    List<GroupRecord> tombstones = new ArrayList<>();
+    group
         .offsets()
         .forEach(
             (partition, offset) -> {
-              if (topics.withId(partition.topicId()).isEmpty()) {
-                gone.add(new GroupRecord.OffsetRemoved(before.name(), partition, offset.topic()));
+              if (topics.findById(partition.topicId()).isEmpty()) {
+                tombstones.add(
+                    new GroupRecord.OffsetRemoved(group.name(), partition, offset.topic()));
               }
             });
-    return gone;
+    return tombstones;
   }
 
   /**
-   * Returns the named topics as they are now. Adds new and grown topics to the group's known ones.
+   * Resolves topic names against the current metadata, and adds new topics and partitions to {@link
+   * #groupTopics}.
    */
-  private Map<UUID, GroupTopic> resolve(List<String> names) {
+  private Map<UUID, GroupTopic> resolveTopics(List<String> names) {
     Map<UUID, GroupTopic> resolved = new HashMap<>();
     for (String name : names) {
-      Optional<TopicLayout> layout = topics.named(name);
+      Optional<TopicLayout> layout = topics.findByName(name);
       if (layout.isPresent()) {
-        GroupTopic topic = meet(layout.get());
+        GroupTopic topic = registerTopic(layout.get());
         resolved.put(topic.id(), topic);
-      } else if (!topics.certain()) {
-        known.values().stream()
+      } else if (!topics.isAuthoritative()) {
+        groupTopics.values().stream()
             .filter(topic -> topic.name().equals(name))
             .forEach(topic -> resolved.put(topic.id(), topic));
       }
@@ -156,39 +170,44 @@ final class Rebalance {
     return resolved;
   }
 
-  private GroupTopic meet(TopicLayout layout) {
-    int firstPartitions = followed.contains(layout.name()) ? 0 : layout.partitions();
-    return known.merge(
+  private GroupTopic registerTopic(TopicLayout layout) {
+    int initialPartitionCount =
+        previouslySubscribed.contains(layout.name()) ? 0 : layout.partitions();
+    return groupTopics.merge(
         layout.id(),
-        new GroupTopic(layout.id(), layout.name(), layout.partitions(), firstPartitions),
-        (old, now) ->
+        new GroupTopic(layout.id(), layout.name(), layout.partitions(), initialPartitionCount),
+        (previous, current) ->
             new GroupTopic(
-                old.id(),
-                now.name(),
-                Math.max(old.partitions(), now.partitions()),
-                old.firstPartitions()));
+                previous.id(),
+                current.name(),
+                Math.max(previous.partitions(), current.partitions()),
+                previous.initialPartitionCount()));
   }
 
-  private SortedMap<TopicPartition, String> target(Map<String, Map<UUID, GroupTopic>> subscribed) {
-    SortedMap<UUID, Integer> partitions = new TreeMap<>();
+  private SortedMap<TopicPartition, String> targetAssignment(
+      Map<String, Map<UUID, GroupTopic>> subscribed) {
+    SortedMap<UUID, Integer> partitionCounts = new TreeMap<>();
     Map<UUID, SortedSet<String>> subscribers = new HashMap<>();
-    Map<TopicPartition, Assignor.Holder> holders = new HashMap<>();
-    for (Member member : before.members().values()) {
+    Map<TopicPartition, Assignor.CurrentOwner> currentOwners = new HashMap<>();
+    for (Member member : group.members().values()) {
       if (!member.active()) {
         continue;
       }
       for (GroupTopic topic : subscribed.get(member.id()).values()) {
-        partitions.put(topic.id(), topic.partitions());
+        partitionCounts.put(topic.id(), topic.partitions());
         subscribers.computeIfAbsent(topic.id(), _ -> new TreeSet<>()).add(member.id());
       }
       member
           .owned()
-          .forEach((p, o) -> holders.put(p, new Assignor.Holder(member.id(), o.revoking())));
+          .forEach(
+              (partition, ownership) ->
+                  currentOwners.put(
+                      partition, new Assignor.CurrentOwner(member.id(), ownership.revoking())));
     }
-    return Assignor.assign(partitions, subscribers, holders);
+    return Assignor.assign(partitionCounts, subscribers, currentOwners);
   }
 
-  private SortedMap<TopicPartition, Ownership> owned(
+  private SortedMap<TopicPartition, Ownership> computeOwnerships(
       Member member,
       Map<UUID, GroupTopic> subscribed,
       SortedMap<TopicPartition, String> target,
@@ -200,40 +219,46 @@ final class Rebalance {
             (partition, ownership) -> {
               GroupTopic topic = subscribed.get(partition.topicId());
               if (topic == null && mustRelease(member, partition)) {
-                owned.put(partition, ownership.revoked(true));
+                owned.put(partition, ownership.withRevoking(true));
                 return;
               }
               if (topic == null || partition.partition() >= topic.partitions()) {
                 return;
               }
               if (target.getOrDefault(partition, member.id()).equals(member.id())) {
-                owned.put(partition, ownership.revoked(false));
+                owned.put(partition, ownership.withRevoking(false));
               } else if (member.active()) {
-                owned.put(partition, ownership.revoked(true));
+                owned.put(partition, ownership.withRevoking(true));
               }
             });
     for (TopicPartition partition : gained) {
-      String topic = known.get(partition.topicId()).name();
+      String topic = groupTopics.get(partition.topicId()).name();
       owned.put(partition, new Ownership(topic, nextGeneration, false));
     }
     return owned;
   }
 
-  /** Returns whether a member has to let go of a partition of a topic that it reads no more. */
+  /**
+   * Returns whether the member must explicitly release a partition of a topic it no longer
+   * subscribes to.
+   */
   private boolean mustRelease(Member member, TopicPartition partition) {
     return member.active()
         && member.protocol().equals(GroupHeader.CONSUMER)
-        && known.containsKey(partition.topicId());
+        && groupTopics.containsKey(partition.topicId());
   }
 
-  /** Returns the partitions that active members own and may keep. */
-  private Set<TopicPartition> activelyHeld(Map<String, Map<UUID, GroupTopic>> subscribed) {
+  /** Returns the partitions that cannot be reassigned until their active owner releases them. */
+  private Set<TopicPartition> heldByActiveMembers(Map<String, Map<UUID, GroupTopic>> subscribed) {
     Set<TopicPartition> held = new HashSet<>();
-    for (Member member : before.members().values()) {
+    for (Member member : group.members().values()) {
       if (member.active()) {
-        Set<UUID> allowed = subscribed.get(member.id()).keySet();
+        Set<UUID> subscribedTopicIds = subscribed.get(member.id()).keySet();
         member.owned().keySet().stream()
-            .filter(p -> allowed.contains(p.topicId()) || mustRelease(member, p))
+            .filter(
+                partition ->
+                    subscribedTopicIds.contains(partition.topicId())
+                        || mustRelease(member, partition))
             .forEach(held::add);
       }
     }

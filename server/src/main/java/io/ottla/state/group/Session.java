@@ -10,130 +10,140 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * The coordinator's unrecorded knowledge of a member: its last request, its newest poll and its
- * positions. A new coordinator starts without it. Has one owner at a time, the coordinator.
+ * The in-memory state of an HTTP group member: its last activity, current poll and positions. It is
+ * not persisted, so it is lost on a coordinator change. Not thread-safe; owned by the coordinator.
  */
 final class Session {
   private final Map<TopicPartition, Position> positions = new HashMap<>();
-  private final Set<TopicPartition> toldToLetGo = new HashSet<>();
+  private final Set<TopicPartition> announcedRevocations = new HashSet<>();
 
   /**
-   * True if the session began with the member itself. This coordinator then knows every position
-   * that the member was given.
+   * True if the member joined through this coordinator, so that none of its positions can have been
+   * lost in a coordinator change.
    */
-  private final boolean complete;
+  private final boolean hasAllPositions;
 
-  private long quietSinceMs;
+  private long idleSinceMs;
 
   /**
-   * The time at which the session ends because its connection has ended, even if the session
-   * timeout is longer.
+   * The time by which a disconnected member must send another request, even if its session timeout
+   * is longer. {@code Long.MAX_VALUE} unless it is disconnected.
    */
-  private long returnUntilMs = Long.MAX_VALUE;
+  private long reconnectDeadlineMs = Long.MAX_VALUE;
 
   private long lastAutoCommitMs;
   private long pollId;
   private boolean polledAgain;
 
   /**
-   * The number of the newest poll. If {@link #pollId} is higher, the positions were moved since.
+   * The id of the last poll that started. If {@link #pollId} is higher, a seek has invalidated that
+   * poll.
    */
-  private long begunPollId;
+  private long lastStartedPollId;
 
   /** The sequence up to which decisions must be applied before this session's state is valid. */
-  private long restsOn;
+  private long requiredSequence;
 
-  Session(boolean complete, long nowMs) {
-    this.complete = complete;
-    this.quietSinceMs = nowMs;
+  Session(boolean hasAllPositions, long nowMs) {
+    this.hasAllPositions = hasAllPositions;
+    this.idleSinceMs = nowMs;
     this.lastAutoCommitMs = nowMs;
   }
 
   /**
-   * The next offset to deliver.
+   * The next offset to deliver from a partition.
    *
-   * @param epoch the epoch of the ownership to which this position belongs
-   * @param leaderEpoch see {@link LogBounds#stillIs}
+   * @param epoch the ownership epoch in which this position is valid
+   * @param leaderEpoch the leader epoch used to detect truncation; see {@link
+   *     LogBounds#validatedOffset}
    */
   record Position(int epoch, long nextOffset, int leaderEpoch) {}
 
-  /** The state that a decision may change, at one moment. Immutable. */
+  /** A copy of the session state that a decision can change, used for rollback. Immutable. */
   record Snapshot(
       Map<TopicPartition, Position> positions,
       long lastAutoCommitMs,
       long pollId,
       boolean polledAgain,
-      long begunPollId) {}
+      long lastStartedPollId) {}
 
-  boolean complete() {
-    return complete;
+  boolean hasAllPositions() {
+    return hasAllPositions;
   }
 
-  /** Notes that the member is alive. A poll that may wait longer keeps its time. */
+  /** Restarts the session timeout, unless a waiting poll has already extended it further. */
   void touch(long nowMs) {
-    quietSinceMs = Math.max(quietSinceMs, nowMs);
-    returnUntilMs = Long.MAX_VALUE;
-  }
-
-  /** Sets the time until which the newest poll may wait; the present time if the poll has ended. */
-  void waitsUntil(long timeMs) {
-    quietSinceMs = timeMs;
-    returnUntilMs = Long.MAX_VALUE;
+    idleSinceMs = Math.max(idleSinceMs, nowMs);
+    reconnectDeadlineMs = Long.MAX_VALUE;
   }
 
   /**
-   * Notes that the client no longer waits for the newest poll. The member must return within {@code
-   * withinMs}.
+   * Makes the session timeout count from the given time: the deadline of a waiting poll, or the
+   * current time once the poll has completed.
    */
-  void isAway(long nowMs, long withinMs) {
-    quietSinceMs = nowMs;
-    returnUntilMs = nowMs + withinMs;
+  void keepActiveUntil(long timeMs) {
+    idleSinceMs = timeMs;
+    reconnectDeadlineMs = Long.MAX_VALUE;
   }
 
-  /** Returns the time of the member's last request. A member whose poll waits is seen now. */
+  /**
+   * Records that the client disconnected during its latest poll. The member must send another
+   * request within {@code graceMs}.
+   */
+  void onDisconnect(long nowMs, long graceMs) {
+    idleSinceMs = nowMs;
+    reconnectDeadlineMs = nowMs + graceMs;
+  }
+
+  /** Returns the time of the member's last request, or {@code nowMs} while a poll is waiting. */
   long lastSeenMs(long nowMs) {
-    return Math.min(quietSinceMs, nowMs);
+    return Math.min(idleSinceMs, nowMs);
   }
 
-  /** Returns the last moment of the session, unless its member is heard again. */
-  long lastsUntilMs(long timeoutMs) {
-    return Math.min(quietSinceMs + timeoutMs, returnUntilMs);
+  /** Returns the time after which the session expires unless the member sends another request. */
+  long expiresAtMs(long timeoutMs) {
+    return Math.min(idleSinceMs + timeoutMs, reconnectDeadlineMs);
   }
 
-  void beginPoll(long poll) {
+  void beginPoll(long id) {
     polledAgain |= pollId != 0;
-    pollId = poll;
-    begunPollId = poll;
+    pollId = id;
+    lastStartedPollId = id;
   }
 
-  /** Ends the current poll, since a request other than a poll moves the positions. */
-  void supersedePoll(long number) {
-    pollId = number;
+  /** Invalidates the current poll because a seek is changing the positions. */
+  void supersedePoll(long newPollId) {
+    pollId = newPollId;
   }
 
-  /** Returns whether no newer poll has begun, though the positions may have been moved. */
-  boolean isNewestBegun(long poll) {
-    return begunPollId == poll;
+  /**
+   * Returns whether no later poll has started. The poll may still have been invalidated by a seek.
+   */
+  boolean isLastStartedPoll(long id) {
+    return lastStartedPollId == id;
   }
 
-  /** Returns whether the member was created at this coordinator and has polled at most once. */
+  /** Returns whether the member joined through this coordinator and has polled at most once. */
   boolean isUnused() {
-    return complete && !polledAgain;
+    return hasAllPositions && !polledAgain;
   }
 
-  boolean isNewest(long poll) {
-    return pollId == poll;
+  boolean isCurrentPoll(long id) {
+    return pollId == id;
   }
 
-  boolean autoCommitIsDue(long nowMs, long intervalMs) {
+  boolean isAutoCommitDue(long nowMs, long intervalMs) {
     return nowMs - lastAutoCommitMs >= intervalMs;
   }
 
-  void autoCommitted(long nowMs) {
+  void recordAutoCommit(long nowMs) {
     lastAutoCommitMs = nowMs;
   }
 
-  /** Returns the position under the member's present ownership, if there is one. */
+  /**
+   * Returns the partition's position, or empty if there is none for the member's current ownership
+   * epoch.
+   */
   Optional<Position> position(Member member, TopicPartition partition) {
     Position position = positions.get(partition);
     return position != null && member.owns(partition, position.epoch())
@@ -145,59 +155,68 @@ final class Session {
     return positions;
   }
 
-  /** Sets a position at which the log was just read or looked at. */
+  /** Sets a position that was just obtained from the log, and looks up its leader epoch. */
   void moveTo(TopicPartition partition, int epoch, long nextOffset, LogBounds bounds) {
     int leaderEpoch = bounds.epochBefore(partition, nextOffset);
     positions.put(partition, new Position(epoch, nextOffset, leaderEpoch));
   }
 
-  /** Sets a position that was kept elsewhere. The log may have lost records since. */
-  void resumeAt(TopicPartition partition, Position kept) {
-    positions.put(partition, kept);
+  /**
+   * Sets a position from a cursor or committed offset. Keeps its leader epoch, because the log may
+   * have been truncated since.
+   */
+  void resumeAt(TopicPartition partition, Position position) {
+    positions.put(partition, position);
   }
 
-  /** Removes positions under ownerships that have ended. */
-  void dropStale(Member member) {
+  /** Removes the positions whose ownership epoch has ended. */
+  void removeStalePositions(Member member) {
     positions.entrySet().removeIf(entry -> !member.owns(entry.getKey(), entry.getValue().epoch()));
   }
 
-  /** Removes positions under ownerships that have ended, both as decided and as applied. */
-  void dropStale(Member decided, Member applied) {
+  /**
+   * Removes the positions whose ownership epoch is in neither the latest nor the applied state of
+   * the member.
+   */
+  void removeStalePositions(Member latest, Member applied) {
     positions
         .entrySet()
         .removeIf(
             entry -> {
               int epoch = entry.getValue().epoch();
-              return !decided.owns(entry.getKey(), epoch) && !applied.owns(entry.getKey(), epoch);
+              return !latest.owns(entry.getKey(), epoch) && !applied.owns(entry.getKey(), epoch);
             });
   }
 
-  long restsOn() {
-    return restsOn;
+  long requiredSequence() {
+    return requiredSequence;
   }
 
-  /** Notes that the decision with this sequence has changed the session. */
-  void restOn(long sequence) {
-    restsOn = sequence;
+  /** Records that the decision with the given sequence changed this session. */
+  void requireSequence(long sequence) {
+    requiredSequence = sequence;
   }
 
   Snapshot snapshot() {
-    return new Snapshot(Map.copyOf(positions), lastAutoCommitMs, pollId, polledAgain, begunPollId);
+    return new Snapshot(
+        Map.copyOf(positions), lastAutoCommitMs, pollId, polledAgain, lastStartedPollId);
   }
 
-  /** Restores the state before a refused decision; the time of the last request does not change. */
-  void goBack(Snapshot before) {
+  /**
+   * Restores the state from before a rejected decision. The time of the last request is preserved.
+   */
+  void restore(Snapshot snapshot) {
     positions.clear();
-    positions.putAll(before.positions());
-    lastAutoCommitMs = before.lastAutoCommitMs();
-    pollId = before.pollId();
-    polledAgain = before.polledAgain();
-    begunPollId = before.begunPollId();
-    restsOn = 0;
+    positions.putAll(snapshot.positions());
+    lastAutoCommitMs = snapshot.lastAutoCommitMs();
+    pollId = snapshot.pollId();
+    polledAgain = snapshot.polledAgain();
+    lastStartedPollId = snapshot.lastStartedPollId();
+    requiredSequence = 0;
   }
 
-  /** The partitions that the member was told to release by its last answer. */
-  Set<TopicPartition> toldToLetGo() {
-    return toldToLetGo;
+  /** Returns the mutable set of partitions that the member's last response listed as revoking. */
+  Set<TopicPartition> announcedRevocations() {
+    return announcedRevocations;
   }
 }

@@ -13,41 +13,46 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * The sessions of a coordinator's members. No record contains them, so the effects of a refused
- * decision must be undone here. Has one owner at a time, the coordinator.
+ * The sessions of an HTTP group coordinator's members. Sessions are not derived from records, so
+ * this class keeps an undo log to roll back the effects of rejected decisions. Not thread-safe;
+ * owned by the coordinator.
  *
- * <p>Always true: while a member owns a partition under one epoch, its position there changes only
- * by delivered events, its cursor or its seek. Some decisions move positions, begin a poll or end a
- * session. They pass the earlier state to {@link #changed}. A refusal restores this state, whatever
- * was decided later. Nothing else changes the state meanwhile, since no plan is used before it is
- * applied.
+ * <p>Invariant: within one ownership epoch, a member's position in a partition changes only through
+ * delivered events, its cursor or a seek. A decision that changes positions, starts a poll or ends
+ * a session passes a savepoint to {@link #recordChanges}. A rollback restores that savepoint
+ * regardless of later decisions. Nothing else can change the session in between, because a poll
+ * plan is not used until its decision is applied.
  */
 final class Sessions {
   private final Map<String, Map<String, Session>> byGroup = new HashMap<>();
 
   /**
-   * The changes by decisions that are not known to be applied. Those of one group are in the order
-   * of the decisions.
+   * The savepoints of decisions not yet known to be applied. Entries of the same group are in
+   * decision order.
    */
-  private final List<SessionChange> changes = new ArrayList<>();
+  private final List<UndoEntry> undoLog = new ArrayList<>();
 
-  private long appliedUpTo;
+  private long appliedSequence;
 
   /**
-   * The number of the last poll, counted over all members. So a member that leaves and returns
-   * never gets the same number twice.
+   * The last poll id issued. One counter serves all members, so that a member that leaves and
+   * rejoins never gets the same id twice.
    */
-  private long polls;
+  private long lastPollId;
 
-  /** A member's session as it was before a decision; empty if there was none. */
-  record EarlierSession(String group, String memberId, Optional<Was> was) {}
+  /**
+   * The state of a member's session before a decision.
+   *
+   * @param saved empty if the member had no session
+   */
+  record Savepoint(String group, String memberId, Optional<SavedSession> saved) {}
 
-  record Was(Session session, Session.Snapshot snapshot) {}
+  record SavedSession(Session session, Session.Snapshot snapshot) {}
 
-  private record SessionChange(EarlierSession before, long sequence) {}
+  private record UndoEntry(Savepoint savepoint, long sequence) {}
 
-  /** Returns the member's session; begins one if there is none. */
-  Session of(Group group, String memberId, long nowMs) {
+  /** Returns the member's session, creating it if necessary. */
+  Session findOrCreate(Group group, String memberId, long nowMs) {
     return byGroup
         .computeIfAbsent(group.name(), _ -> new HashMap<>())
         .computeIfAbsent(memberId, _ -> new Session(group.member(memberId).isEmpty(), nowMs));
@@ -57,17 +62,19 @@ final class Sessions {
     return Optional.ofNullable(byGroup.getOrDefault(group, Map.of()).get(memberId));
   }
 
-  /** Returns the present state of the member's session. */
-  EarlierSession before(String group, String memberId) {
-    return new EarlierSession(
-        group, memberId, find(group, memberId).map(s -> new Was(s, s.snapshot())));
+  /** Captures the current state of the member's session. */
+  Savepoint savepoint(String group, String memberId) {
+    return new Savepoint(
+        group,
+        memberId,
+        find(group, memberId).map(session -> new SavedSession(session, session.snapshot())));
   }
 
-  /** Ends the member's session; returns its last state. */
-  EarlierSession end(String group, String memberId) {
-    EarlierSession ended = before(group, memberId);
+  /** Removes the member's session and returns a savepoint that restores it. */
+  Savepoint end(String group, String memberId) {
+    Savepoint savepoint = savepoint(group, memberId);
     remove(group, memberId);
-    return ended;
+    return savepoint;
   }
 
   private void remove(String group, String memberId) {
@@ -79,91 +86,100 @@ final class Sessions {
         });
   }
 
-  /** Ends the sessions of the group's members; returns their last states. */
-  List<EarlierSession> endAll(Group group) {
+  /** Removes the sessions of all members of the group and returns their savepoints. */
+  List<Savepoint> endAll(Group group) {
     return group.members().keySet().stream().map(id -> end(group.name(), id)).toList();
   }
 
-  /** Begins a poll, which ends the member's older poll. */
+  /** Starts a poll, superseding the member's previous one, and returns its id. */
   long beginPoll(Session session) {
-    polls++;
-    session.beginPoll(polls);
-    return polls;
+    lastPollId++;
+    session.beginPoll(lastPollId);
+    return lastPollId;
   }
 
-  /** Ends the member's current poll for a reason other than a newer poll. */
+  /** Invalidates the member's current poll without starting a new one. */
   void supersedePoll(Session session) {
-    polls++;
-    session.supersedePoll(polls);
+    lastPollId++;
+    session.supersedePoll(lastPollId);
   }
 
   /**
-   * Returns the session whose newest poll has this plan.
+   * Returns the member's session, or empty unless the plan belongs to its current poll.
    *
-   * @throws IllegalStateException when the plan is not applied, since its member must not have it
-   *     yet
+   * @throws IllegalStateException if the plan is used before its decision is applied
    */
-  Optional<Session> newest(PollPlan plan) {
+  Optional<Session> findIfCurrent(PollPlan plan) {
     Optional<Session> session =
-        find(plan.group(), plan.memberId()).filter(s -> s.isNewest(plan.pollId()));
-    if (session.isPresent() && session.get().restsOn() > appliedUpTo) {
-      throw new IllegalStateException("used before it is applied: poll " + plan.pollId());
+        find(plan.group(), plan.memberId())
+            .filter(candidate -> candidate.isCurrentPoll(plan.pollId()));
+    if (session.isPresent() && session.get().requiredSequence() > appliedSequence) {
+      throw new IllegalStateException(
+          "poll plan used before it was applied: pollId=" + plan.pollId());
     }
     return session;
   }
 
-  /** Notes that the client no longer waits for this poll, if the poll is the member's newest. */
-  void isAway(PollPlan plan, long nowMs, long withinMs) {
+  /**
+   * Records that the client disconnected during the poll. Does nothing if a later poll has started.
+   */
+  void onDisconnect(PollPlan plan, long nowMs, long graceMs) {
     find(plan.group(), plan.memberId())
-        .filter(session -> session.isNewestBegun(plan.pollId()))
-        .ifPresent(session -> session.isAway(nowMs, withinMs));
+        .filter(session -> session.isLastStartedPoll(plan.pollId()))
+        .ifPresent(session -> session.onDisconnect(nowMs, graceMs));
   }
 
-  /** Returns whether the member is active and was silent for too long. */
-  boolean isOver(Group group, String memberId, long nowMs) {
-    return nowMs > lastsUntilMs(group, memberId);
+  /** Returns whether the member is still marked active although its session has timed out. */
+  boolean isExpired(Group group, String memberId, long nowMs) {
+    return nowMs > expiresAtMs(group, memberId);
   }
 
-  private long lastsUntilMs(Group group, String memberId) {
+  private long expiresAtMs(Group group, String memberId) {
     return group
         .member(memberId)
         .filter(Member::active)
         .map(member -> member.subscription().sessionTimeoutMs())
-        .flatMap(timeoutMs -> find(group.name(), memberId).map(s -> s.lastsUntilMs(timeoutMs)))
+        .flatMap(
+            timeoutMs ->
+                find(group.name(), memberId).map(session -> session.expiresAtMs(timeoutMs)))
         .orElse(Long.MAX_VALUE);
   }
 
-  /** Returns the time after which the first session ends; the largest number if none does. */
-  long firstEndMs(GroupView groups) {
+  /**
+   * Returns the earliest expiration time of any session, or {@code Long.MAX_VALUE} if there is
+   * none.
+   */
+  long nextExpirationMs(GroupView groups) {
     return byGroup.keySet().stream()
         .flatMap(name -> groups.group(name).stream())
         .flatMapToLong(
-            group -> group.members().keySet().stream().mapToLong(id -> lastsUntilMs(group, id)))
+            group -> group.members().keySet().stream().mapToLong(id -> expiresAtMs(group, id)))
         .min()
         .orElse(Long.MAX_VALUE);
   }
 
-  /** Returns the time after which the silent member is forgotten. */
-  long forgetAfterMs(Group group, Member member, boolean crowded) {
-    boolean hasNothing =
-        group.name().equals(Group.LONE_PREFIX + member.id()) && group.offsets().isEmpty();
+  /** Returns how long the member is retained after it becomes inactive. */
+  long retentionMs(Group group, Member member, boolean underPressure) {
+    boolean isDisposable =
+        group.name().equals(Group.IMPLICIT_PREFIX + member.id()) && group.offsets().isEmpty();
     boolean isUnused =
-        crowded || find(group.name(), member.id()).filter(Session::isUnused).isPresent();
-    return hasNothing && isUnused
-        ? HttpGroupCoordinator.FORGET_UNUSED_AFTER_MS
-        : HttpGroupCoordinator.FORGET_AFTER_MS;
+        underPressure || find(group.name(), member.id()).filter(Session::isUnused).isPresent();
+    return isDisposable && isUnused
+        ? HttpGroupCoordinator.UNUSED_RETENTION_MS
+        : HttpGroupCoordinator.RETENTION_MS;
   }
 
-  /** The groups with a member whose session is over. */
-  List<Group> groupsWithSilentMembers(GroupView groups, long nowMs) {
-    List<Group> silent = new ArrayList<>();
+  /** Returns the groups in which an active member's session has timed out. */
+  List<Group> groupsWithExpiredSessions(GroupView groups, long nowMs) {
+    List<Group> result = new ArrayList<>();
     byGroup.forEach(
         (name, members) ->
             groups
                 .group(name)
-                .filter(group -> members.keySet().stream().anyMatch(id -> isOver(group, id, nowMs)))
-                .ifPresent(silent::add));
-    return silent;
+                .filter(
+                    group -> members.keySet().stream().anyMatch(id -> isExpired(group, id, nowMs)))
+                .ifPresent(result::add));
+    return result;
   }
 
   /** Returns the next offset of each of the group's partitions whose owner has a position. */
@@ -180,62 +196,71 @@ final class Sessions {
                           partition ->
                               session
                                   .position(member, partition)
-                                  .ifPresent(p -> positions.put(partition, p.nextOffset()))));
+                                  .ifPresent(
+                                      position ->
+                                          positions.put(partition, position.nextOffset()))));
     }
     return positions;
   }
 
   /**
-   * Notes that a decision changed these sessions. The sequence is 0 when the decision waits for
-   * nothing.
+   * Adds the savepoints of the sessions that a decision changed to the undo log.
+   *
+   * @param sequence the decision's sequence, or 0 if it depends on no pending records and so cannot
+   *     be rolled back
    */
-  void changed(List<EarlierSession> before, long sequence) {
+  void recordChanges(List<Savepoint> savepoints, long sequence) {
     if (sequence == 0) {
       return;
     }
-    for (EarlierSession old : before) {
-      changes.add(new SessionChange(old, sequence));
-      find(old.group(), old.memberId()).ifPresent(session -> session.restOn(sequence));
+    for (Savepoint savepoint : savepoints) {
+      undoLog.add(new UndoEntry(savepoint, sequence));
+      find(savepoint.group(), savepoint.memberId())
+          .ifPresent(session -> session.requireSequence(sequence));
     }
   }
 
-  void appliedUpTo(long sequence) {
-    appliedUpTo = Math.max(appliedUpTo, sequence);
-    changes.removeIf(change -> change.sequence() <= sequence);
+  void markApplied(long sequence) {
+    appliedSequence = Math.max(appliedSequence, sequence);
+    undoLog.removeIf(change -> change.sequence() <= sequence);
   }
 
   /**
-   * Undoes all changes that are not applied, since they never will be. Positions under refused
-   * ownerships are removed, because the next ownership can have the same epoch. All other positions
-   * are restored.
+   * Rolls back the session changes of all pending decisions. Positions that belong to a rolled-back
+   * assignment are removed, because a later assignment can reuse its epoch. All other positions are
+   * restored.
    *
-   * @param applied the groups without the refused decisions
+   * @param applied the group state without the rejected decisions
    */
-  void refused(GroupView applied) {
-    changes.reversed().forEach(change -> undo(change.before())); // the oldest change is undone last
-    changes.clear();
+  void rollback(GroupView applied) {
+    // Undo in reverse order, so that the oldest savepoint wins.
+    undoLog.reversed().forEach(change -> restore(change.savepoint()));
+    undoLog.clear();
     byGroup
         .entrySet()
         .removeIf(
             entry -> {
               Optional<Group> group = applied.group(entry.getKey());
               Map<String, Session> members = entry.getValue();
-              members.keySet().removeIf(id -> group.flatMap(known -> known.member(id)).isEmpty());
-              members.forEach((id, session) -> session.dropStale(group.get().members().get(id)));
+              members
+                  .keySet()
+                  .removeIf(id -> group.flatMap(appliedGroup -> appliedGroup.member(id)).isEmpty());
+              members.forEach(
+                  (id, session) -> session.removeStalePositions(group.get().members().get(id)));
               return members.isEmpty();
             });
   }
 
-  /** Restores the member's session to an earlier state. */
-  void undo(EarlierSession before) {
-    if (before.was().isEmpty()) {
-      remove(before.group(), before.memberId());
+  /** Restores a member's session from the savepoint. */
+  void restore(Savepoint savepoint) {
+    if (savepoint.saved().isEmpty()) {
+      remove(savepoint.group(), savepoint.memberId());
       return;
     }
-    Was was = before.was().get();
-    was.session().goBack(was.snapshot());
+    SavedSession saved = savepoint.saved().get();
+    saved.session().restore(saved.snapshot());
     byGroup
-        .computeIfAbsent(before.group(), _ -> new HashMap<>())
-        .put(before.memberId(), was.session());
+        .computeIfAbsent(savepoint.group(), _ -> new HashMap<>())
+        .put(savepoint.memberId(), saved.session());
   }
 }

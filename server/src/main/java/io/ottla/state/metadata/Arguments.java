@@ -1,24 +1,27 @@
 package io.ottla.state.metadata;
 
-/** Checks of a caller's arguments. A failed check is a bug of the caller. */
+/**
+ * Argument precondition checks. A failure indicates a bug in the caller and throws {@code
+ * IllegalArgumentException}.
+ */
 final class Arguments {
   private Arguments() {}
 
-  /** Throws if the value is not in [{@code lowest}, {@code highest}]. */
-  static void check(String what, long value, long lowest, long highest) {
-    if (value < lowest || value > highest) {
+  /** Requires the value to be between {@code min} and {@code max}, inclusive. */
+  static void checkRange(String name, long value, long min, long max) {
+    if (value < min || value > max) {
       throw new IllegalArgumentException(
-          what + " is " + value + ", must be from " + lowest + " to " + highest);
+          name + " must be between " + min + " and " + max + ", but was " + value);
     }
   }
 
   /**
-   * Throws if the hours are neither -1 (for ever) nor in [0, {@link
-   * TopicConfig#MAX_RETENTION_HOURS}].
+   * Requires the retention to be -1 (unlimited) or between 0 and {@link
+   * TopicConfig#MAX_RETENTION_HOURS}, inclusive.
    */
   static void checkRetentionHours(double hours) {
     if (hours != -1 && !(hours >= 0 && hours <= TopicConfig.MAX_RETENTION_HOURS)) {
-      throw new IllegalArgumentException("retention hours are " + hours);
+      throw new IllegalArgumentException("retention hours out of range: " + hours);
     }
   }
 }

@@ -2,15 +2,15 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** The ways to clean up a topic's old records. */
+/** Determines how a topic's old records are removed, like {@code cleanup.policy} in Kafka. */
 public enum CleanupPolicy {
-  /** Records are removed by their age and by the partition's size. */
+  /** Records are deleted by time-based and size-based retention. */
   @JsonProperty("delete")
   DELETE("delete"),
-  /** The newest record of each key stays, for ever. */
+  /** The latest record for each key is retained indefinitely. */
   @JsonProperty("compact")
   COMPACT("compact"),
-  /** Both at once: retention removes records that compaction keeps. */
+  /** The log is compacted, and retention also applies to the records that survive compaction. */
   @JsonProperty("compact,delete")
   COMPACT_AND_DELETE("compact,delete");
 
@@ -20,7 +20,7 @@ public enum CleanupPolicy {
     this.text = text;
   }
 
-  /** Returns the policy as settings write it, which is Kafka's text. */
+  /** Returns the configuration value of this policy, which is the same as in Kafka. */
   public String text() {
     return text;
   }

@@ -11,19 +11,20 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * The properties of a cluster. They are fixed, except that a split of its cells adds brokers.
+ * The permanent properties of a cluster. They change only when a cell split adds brokers.
  * Immutable.
  *
- * @param number the cluster's number in the deployment, never reused; the upper half of every id
- *     that the cluster gives
+ * @param number the cluster's number within the deployment, never reused; forms the upper 32 bits
+ *     of the producer and consumer ids that the cluster allocates
  * @param logDirectory the log directory, relative to the data directories
- * @param defaultPartitions the number of partitions of a topic that is created without one
- * @param retentionHours the retention of a topic that is created without one; fractions allowed, -1
- *     = for ever
+ * @param defaultPartitions the default partition count for new topics
+ * @param retentionHours the default retention for new topics; may be fractional, and -1 means
+ *     unlimited
  * @param offsetsTopicId the topic id of {@link Names#CONSUMER_OFFSETS}
- * @param brokers all brokers: broker k is element k - 1; there is one data group for each
- * @param inCells whether there are more than three brokers, and they form cells and not a ring
- * @param formerSizes the number of brokers before each split, the first one first
+ * @param brokers all brokers, with broker k at index k - 1; there is one data group per broker
+ * @param usesCells whether the cluster has more than three brokers and arranges them in cells
+ *     instead of a ring
+ * @param previousBrokerCounts the broker count before each split, oldest first
  */
 public record ClusterIdentity(
     @JsonProperty("cluster_id") UUID clusterId,
@@ -38,46 +39,56 @@ public record ClusterIdentity(
     @JsonProperty("in_cells")
         @JacksonInject(value = "false", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-        boolean inCells,
+        boolean usesCells,
     @JsonProperty("former_sizes")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
-        List<Integer> formerSizes) {
-  /** The most brokers a cluster may have. */
+        List<Integer> previousBrokerCounts) {
+  /** The maximum number of brokers in a cluster. */
   public static final int MAX_BROKERS = 99;
 
-  /** The most brokers of a cluster in one process. */
+  /**
+   * The maximum number of brokers in a cluster without cells, such as one that runs in a single
+   * process.
+   */
   public static final int MAX_RING_BROKERS = 9;
 
-  /** The highest cluster number. It keeps ids below 2^53, which every JSON reader reads exactly. */
+  /**
+   * The maximum cluster number. Keeps ids below 2^53, so that JSON parsers read them without loss
+   * of precision.
+   */
   public static final int MAX_NUMBER = (1 << 21) - 1;
 
   public ClusterIdentity {
     Objects.requireNonNull(clusterId, "clusterId");
     Objects.requireNonNull(logDirectory, "logDirectory");
     Objects.requireNonNull(offsetsTopicId, "offsetsTopicId");
-    Arguments.check("cluster number", number, 0, MAX_NUMBER);
-    Arguments.check("default partitions", defaultPartitions, 1, Topic.MAX_PARTITIONS);
+    Arguments.checkRange("cluster number", number, 0, MAX_NUMBER);
+    Arguments.checkRange("default partitions", defaultPartitions, 1, Topic.MAX_PARTITIONS);
     Arguments.checkRetentionHours(retentionHours);
     brokers = List.copyOf(brokers);
-    formerSizes = List.copyOf(formerSizes);
-    Arguments.check(
-        "number of brokers", brokers.size(), 1, inCells ? MAX_BROKERS : MAX_RING_BROKERS);
+    previousBrokerCounts = List.copyOf(previousBrokerCounts);
+    Arguments.checkRange(
+        "number of brokers", brokers.size(), 1, usesCells ? MAX_BROKERS : MAX_RING_BROKERS);
     if (!Names.isClusterName(name)) {
-      throw new IllegalArgumentException("not a cluster name: " + name);
+      throw new IllegalArgumentException("invalid cluster name: " + name);
     }
     for (int i = 0; i < brokers.size(); i++) {
       if (brokers.get(i).id() != i + 1) {
-        throw new IllegalArgumentException("broker " + brokers.get(i).id() + " at position " + i);
+        throw new IllegalArgumentException(
+            "broker ids must be consecutive from 1, but found id "
+                + brokers.get(i).id()
+                + " at index "
+                + i);
       }
     }
   }
 
-  /** Returns the same cluster with another number. */
-  public ClusterIdentity withNumber(int other) {
+  /** Returns a copy with the given cluster number. */
+  public ClusterIdentity withNumber(int newNumber) {
     return new ClusterIdentity(
         clusterId,
-        other,
+        newNumber,
         name,
         logDirectory,
         defaultPartitions,
@@ -85,18 +96,20 @@ public record ClusterIdentity(
         offsetsTopicId,
         brokers,
         createdAtMs,
-        inCells,
-        formerSizes);
+        usesCells,
+        previousBrokerCounts);
   }
 
-  /** Returns the cluster after each of its cells has become {@code factor} cells. */
+  /** Returns the identity that results from splitting each cell into {@code factor} cells. */
   public ClusterIdentity split(int factor, long nowMs) {
-    List<BrokerIdentity> more = new ArrayList<>(brokers);
-    while (more.size() < factor * brokers.size()) {
-      BrokerIdentity parent = brokers.get(more.size() % brokers.size());
-      more.add(new BrokerIdentity(more.size() + 1, parent.host(), parent.port(), nowMs));
+    List<BrokerIdentity> newBrokers = new ArrayList<>(brokers);
+    while (newBrokers.size() < factor * brokers.size()) {
+      BrokerIdentity parent = brokers.get(newBrokers.size() % brokers.size());
+      newBrokers.add(
+          new BrokerIdentity(newBrokers.size() + 1, parent.host(), parent.port(), nowMs));
     }
-    List<Integer> sizes = Stream.concat(formerSizes.stream(), Stream.of(brokers.size())).toList();
+    List<Integer> brokerCounts =
+        Stream.concat(previousBrokerCounts.stream(), Stream.of(brokers.size())).toList();
     return new ClusterIdentity(
         clusterId,
         number,
@@ -105,51 +118,60 @@ public record ClusterIdentity(
         defaultPartitions,
         retentionHours,
         offsetsTopicId,
-        more,
+        newBrokers,
         createdAtMs,
         true,
-        sizes);
-  }
-
-  /** Returns the number of brokers and data groups before the last split; 0 if there was none. */
-  public int parents() {
-    return formerSizes.isEmpty() ? 0 : formerSizes.getLast();
+        brokerCounts);
   }
 
   /**
-   * Returns the broker or data group from which the last split has made this one. One that was
-   * there before is its own parent.
+   * Returns the number of brokers, and thus data groups, before the latest split, or 0 if the
+   * cluster has never split.
+   */
+  public int parentCount() {
+    return previousBrokerCounts.isEmpty() ? 0 : previousBrokerCounts.getLast();
+  }
+
+  /**
+   * Returns the broker or data group from which the latest split created {@code child}. One that
+   * existed before the split is its own parent. The cluster must have split at least once.
    */
   public int parentOf(int child) {
-    return 1 + (child - 1) % parents();
+    return 1 + (child - 1) % parentCount();
   }
 
-  /** Returns the number of data groups that coordinate consumer groups. It never changes. */
-  public int coordinators() {
-    return formerSizes.isEmpty() ? brokers.size() : formerSizes.getFirst();
+  /** Returns the number of data groups that coordinate consumer groups. Splits do not change it. */
+  public int coordinatorCount() {
+    return previousBrokerCounts.isEmpty() ? brokers.size() : previousBrokerCounts.getFirst();
   }
 
-  /** Returns the number of data groups: one for each broker. */
-  public int dataGroups() {
+  /** Returns the number of data groups, which equals the number of brokers. */
+  public int dataGroupCount() {
     return brokers.size();
   }
 
-  /** Returns the counter of an id. It is out of the range of counters for another cluster's id. */
+  /**
+   * Extracts the counter value from a producer or consumer id. For an id of another cluster, the
+   * result is outside the valid counter range.
+   */
   public long counterOf(long id) {
     return id - idOf(0);
   }
 
-  /** Returns the id for this counter. Counters start at 1. */
+  /**
+   * Combines the cluster number and a counter value into a producer or consumer id. Counters start
+   * at 1.
+   */
   long idOf(long counter) {
     return ((long) number << Integer.SIZE) + counter;
   }
 
   /**
-   * One broker of a cluster, as it was created. Immutable.
+   * The properties of a broker at the time of its creation. Immutable.
    *
-   * @param id the broker's number in its cluster, from 1
-   * @param host the host that served the cluster when it was created
-   * @param port the port that served the cluster when it was created, 0 to 65535
+   * @param id the broker id within the cluster, starting at 1
+   * @param host the host that served the cluster at creation time
+   * @param port the port that served the cluster at creation time, from 0 to 65535
    */
   public record BrokerIdentity(
       @JsonProperty("id") int id,
@@ -158,8 +180,8 @@ public record ClusterIdentity(
       @JsonProperty("created_at_ms") long createdAtMs) {
     public BrokerIdentity {
       Objects.requireNonNull(host, "host");
-      Arguments.check("broker id", id, 1, ClusterIdentity.MAX_BROKERS);
-      Arguments.check("port", port, 0, 65_535);
+      Arguments.checkRange("broker id", id, 1, ClusterIdentity.MAX_BROKERS);
+      Arguments.checkRange("port", port, 0, 65_535);
     }
   }
 }

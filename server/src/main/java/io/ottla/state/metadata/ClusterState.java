@@ -8,15 +8,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A {@link ClusterView} as the checkpoint holds it. Immutable. Every replica has the same state at
- * the same index: topics are ordered by name, consumers and producers by id.
+ * The serializable representation of a {@link ClusterView}, as stored in a checkpoint. Immutable.
  *
- * @param consumersRegistered the number of consumers ever registered: the last one's counter
- * @param producersRegistered the number of producer ids ever given: the last one's counter
- * @param partitionsPlaced the number of partitions of users' topics that were ever given to a data
- *     group; it decides which group gets the next one
- * @param restoring the topics of the open restore
- * @param queues left out if there are none, as in checkpoints from before there were queues
+ * <p>Topics are sorted by name, and consumers and producers by id, so all replicas have identical
+ * state at the same index.
+ *
+ * @param consumersRegistered the number of consumer ids allocated so far, which is the counter
+ *     value of the latest
+ * @param producersRegistered the number of producer ids allocated so far, which is the counter
+ *     value of the latest
+ * @param partitionsPlaced the number of user topic partitions ever assigned to a data group; the
+ *     cursor for round-robin placement
+ * @param restoringTopics the topics of the restore in progress
+ * @param queues omitted from the JSON if empty, for compatibility with checkpoints that predate
+ *     queues
  */
 record ClusterState(
     @JsonProperty("applied_index") long appliedIndex,
@@ -27,7 +32,7 @@ record ClusterState(
     @JsonProperty("topics") List<Topic> topics,
     @JsonProperty("consumers") List<Consumer> consumers,
     @JsonProperty("producers") List<Producer> producers,
-    @JsonProperty("restoring") List<Topic> restoring,
+    @JsonProperty("restoring") List<Topic> restoringTopics,
     @JsonProperty("deleted_topics") List<DeletedTopic> deletedTopics,
     @JsonProperty("queues")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)

@@ -9,11 +9,11 @@ import java.util.UUID;
 import org.pcollections.TreePMap;
 
 /**
- * The desired state of a cluster at one index of the metadata group's journal. Immutable.
+ * An immutable snapshot of the cluster metadata at one index of the metadata group's journal.
  *
- * <p>It consists of persistent sorted maps, so a new version shares all but one path of the tree.
- * Registering the 100,001st consumer costs a few small objects and no copy. Readers may keep any
- * version as long as they like.
+ * <p>Backed by persistent sorted maps: an update copies a single path of the tree and reuses the
+ * rest, so it allocates only a few small objects even with 100,000 consumers. Readers may hold a
+ * view indefinitely.
  */
 public final class ClusterView {
   private static final ClusterView EMPTY =
@@ -51,13 +51,13 @@ public final class ClusterView {
     this.queues = queues;
   }
 
-  /** The numbers of registrations and placements so far; see {@link ClusterState}. */
+  /** The id allocation and partition placement counters; see {@link ClusterState}. */
   record Counters(long consumersRegistered, long producersRegistered, long partitionsPlaced) {
-    Counters consumerRegistered() {
+    Counters plusConsumer() {
       return new Counters(consumersRegistered + 1, producersRegistered, partitionsPlaced);
     }
 
-    Counters producerRegistered() {
+    Counters plusProducer() {
       return new Counters(consumersRegistered, producersRegistered + 1, partitionsPlaced);
     }
 
@@ -68,7 +68,7 @@ public final class ClusterView {
           partitionsPlaced);
     }
 
-    Counters placed(int partitions) {
+    Counters plusPartitions(int partitions) {
       return new Counters(consumersRegistered, producersRegistered, partitionsPlaced + partitions);
     }
   }
@@ -88,28 +88,28 @@ public final class ClusterView {
     }
 
     TopicIndex with(DeletedTopic topic) {
-      TreePMap<String, DeletedTopic> more = deleted.plus(topic.name(), topic);
-      if (more.size() > DeletedTopic.MOST) {
-        more =
-            more.minus(
-                Collections.min(more.values(), Comparator.comparingLong(DeletedTopic::index))
+      TreePMap<String, DeletedTopic> updated = deleted.plus(topic.name(), topic);
+      if (updated.size() > DeletedTopic.MAX_TRACKED_NAMES) {
+        updated =
+            updated.minus(
+                Collections.min(updated.values(), Comparator.comparingLong(DeletedTopic::index))
                     .name());
       }
-      return new TopicIndex(byName, byId, restoring, more);
+      return new TopicIndex(byName, byId, restoring, updated);
     }
   }
 
-  /** Returns the view before the first entry, which has no identity and no content. */
+  /** Returns the initial view, which has no identity and no content. */
   public static ClusterView empty() {
     return EMPTY;
   }
 
-  /** The index of the newest entry that this view includes; 0 before the first. */
+  /** Returns the index of the last entry applied to this view, or 0 if there is none. */
   public long appliedIndex() {
     return appliedIndex;
   }
 
-  /** The cluster's identity; empty until the cluster is initialized. */
+  /** Returns the cluster's identity, or empty until the cluster is initialized. */
   public Optional<ClusterIdentity> identity() {
     return identity;
   }
@@ -125,10 +125,12 @@ public final class ClusterView {
   }
 
   /**
-   * Returns the data group in which a topic of this name must have its partition 0, or {@link
-   * Topic#ANY_GROUP}. Each partition of a name stays in one group, also if the topic is created
-   * again. So its leader epoch, which is the group's term, only grows. Clients ignore a leader
-   * whose epoch is lower than one that they know.
+   * Returns the data group that must hold partition 0 of a topic with this name, or {@link
+   * Topic#ANY_GROUP} if there is no constraint.
+   *
+   * <p>A recreated topic reuses the placement of its predecessor, so that each partition's leader
+   * epoch, which is the group's Raft term, never decreases. Clients ignore a leader whose epoch is
+   * lower than one they have already seen.
    */
   public int firstGroupOf(String name) {
     return topic(name)
@@ -138,29 +140,30 @@ public final class ClusterView {
   }
 
   /**
-   * Returns whether a producer's id is old enough to have written to a deleted topic of this name.
+   * Returns whether the producer id was allocated before a topic with this name was deleted, so
+   * that the producer may have written to that topic.
    */
-  public boolean mayKnowDeletedTopic(long producerId, String name) {
+  public boolean mayHaveWrittenToDeletedTopic(long producerId, String name) {
     DeletedTopic deleted = topics.deleted.get(name);
     return deleted != null
         && producerId <= identity.orElseThrow().idOf(deleted.producersRegistered());
   }
 
-  /** All topics, including internal ones, ordered by name. */
+  /** Returns all topics, including internal ones, sorted by name. */
   public Collection<Topic> topics() {
     return topics.byName.values();
   }
 
   /**
-   * The topics of the restore that is open, ordered by id. No client sees them, but the data groups
-   * keep their partitions and commits.
+   * Returns the topics of the restore in progress, sorted by id. They are hidden from clients, but
+   * the data groups retain their partitions and committed offsets.
    */
-  public Collection<Topic> restoring() {
+  public Collection<Topic> restoringTopics() {
     return topics.restoring.values();
   }
 
-  /** Returns the topic with this id, if the open restore has it. */
-  public Optional<Topic> restoring(UUID id) {
+  /** Returns the topic with this id if it belongs to the restore in progress. */
+  public Optional<Topic> restoringTopic(UUID id) {
     return Optional.ofNullable(topics.restoring.get(id));
   }
 
@@ -169,7 +172,7 @@ public final class ClusterView {
     return Optional.ofNullable(consumers.get(id));
   }
 
-  /** All consumers, oldest first. */
+  /** Returns all consumers in registration order. */
   public Collection<Consumer> consumers() {
     return consumers.values();
   }
@@ -180,25 +183,26 @@ public final class ClusterView {
   }
 
   /**
-   * Returns whether this id was ever given to a producer, even if that producer has since expired.
+   * Returns whether this producer id was ever allocated, even if the producer has since expired.
    */
   public boolean hasRegisteredProducer(long id) {
     return identity
-        .filter(known -> id >= known.idOf(1) && id <= known.idOf(counters.producersRegistered))
+        .filter(
+            cluster -> id >= cluster.idOf(1) && id <= cluster.idOf(counters.producersRegistered))
         .isPresent();
   }
 
-  /** The number of consumer ids that the cluster has given, or counts as given. */
+  /** Returns the number of consumer ids that have been allocated or skipped. */
   public long consumersRegistered() {
     return counters.consumersRegistered;
   }
 
-  /** The number of producer ids that the cluster has given, or counts as given. */
+  /** Returns the number of producer ids that have been allocated or skipped. */
   public long producersRegistered() {
     return counters.producersRegistered;
   }
 
-  /** All producers, oldest first. */
+  /** Returns all producers in registration order. */
   public Collection<Producer> producers() {
     return producers.values();
   }
@@ -208,21 +212,22 @@ public final class ClusterView {
     return Optional.ofNullable(queues.get(name));
   }
 
-  /** All queues, ordered by name. */
+  /** Returns all queues, sorted by name. */
   public Collection<Queue> queues() {
     return queues.values();
   }
 
+  /** Returns a copy in which the named queue is set, or removed if {@code queue} is empty. */
   ClusterView withQueue(String name, Optional<Queue> queue) {
-    var changed = queue.isPresent() ? queues.plus(name, queue.get()) : queues.minus(name);
-    return new ClusterView(appliedIndex, identity, counters, topics, consumers, producers, changed);
+    var updated = queue.isPresent() ? queues.plus(name, queue.get()) : queues.minus(name);
+    return new ClusterView(appliedIndex, identity, counters, topics, consumers, producers, updated);
   }
 
   Counters counters() {
     return counters;
   }
 
-  ClusterView at(long index) {
+  ClusterView withAppliedIndex(long index) {
     return new ClusterView(index, identity, counters, topics, consumers, producers, queues);
   }
 
@@ -295,7 +300,7 @@ public final class ClusterView {
         appliedIndex, identity, counters, topics, consumers, producers.minusAll(ids), queues);
   }
 
-  /** Returns this view in the form that a checkpoint holds. */
+  /** Converts this view to its checkpoint representation. */
   ClusterState toState() {
     return new ClusterState(
         appliedIndex,
@@ -306,7 +311,7 @@ public final class ClusterView {
         List.copyOf(topics()),
         List.copyOf(consumers()),
         List.copyOf(producers()),
-        List.copyOf(restoring()),
+        List.copyOf(restoringTopics()),
         List.copyOf(topics.deleted.values()),
         List.copyOf(queues()));
   }
@@ -314,8 +319,8 @@ public final class ClusterView {
   static ClusterView of(ClusterState state) {
     ClusterView view =
         EMPTY
-            .at(state.appliedIndex())
-            .withRestoring(state.restoring())
+            .withAppliedIndex(state.appliedIndex())
+            .withRestoring(state.restoringTopics())
             .with(
                 new Counters(
                     state.consumersRegistered(),

@@ -14,7 +14,7 @@ public record Consumer(
     @JsonProperty("created_at_ms") long createdAtMs) {
   public Consumer {
     if (!Names.isLabel(group)) {
-      throw new IllegalArgumentException("not a group name");
+      throw new IllegalArgumentException("invalid group name");
     }
   }
 }

@@ -10,25 +10,25 @@ import tools.jackson.databind.cfg.EnumFeature;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The bytes of commands and the checkpointed state. Thread-safe.
+ * Serializes metadata commands and checkpoints. Thread-safe.
  *
- * <h2>The bytes</h2>
+ * <h2>Format</h2>
  *
  * <pre>{@code
  * 0        1
  * version  JSON, UTF-8: {"kind":"create_topic","id":"…","name":"liked",…}
  * }</pre>
  *
- * The form is JSON rather than a compact one, because these entries are few and small. A person can
- * read them in a journal or a checkpoint. The library writes records without code of ours. The
- * kinds' names are annotations, so renaming a class changes no bytes. There is no checksum: the
- * journal and the checkpoint have their own.
+ * Metadata entries are few and small, so they do not need a compact encoding. JSON is
+ * human-readable in a journal or checkpoint, and needs no hand-written serializers. The {@code
+ * kind} values are set by annotations, so renaming a class does not change the format. There is no
+ * checksum, because the journal and the checkpoint have their own.
  *
  * <h2>Failure</h2>
  *
- * Decoding is strict. Another version, an unknown kind or field, a missing or mistyped field, or
- * bytes behind the end cause an {@code IOException}. A replica that skipped such an entry would
- * differ from the others for ever, so it must fail instead.
+ * Decoding is strict. An unsupported version, an unknown kind or field, a missing or mistyped
+ * field, or trailing bytes cause an {@code IOException}. A replica that skipped such an entry would
+ * diverge permanently, so it must fail instead.
  */
 public final class MetadataCodec {
   private static final byte VERSION = 1;
@@ -47,15 +47,21 @@ public final class MetadataCodec {
 
   private MetadataCodec() {}
 
-  /** Returns the command's bytes, which are a payload for the metadata group. */
+  /** Encodes a command as the payload of a metadata group entry. */
   public static ByteBuffer encode(MetadataCommand command) {
     return ByteBuffer.wrap(write(MetadataCommand.class, command));
   }
 
+  /** Encodes a view in the checkpoint format. */
   public static byte[] encodeView(ClusterView view) {
     return encodeState(view.toState());
   }
 
+  /**
+   * Decodes the output of {@link #encodeView}.
+   *
+   * @throws IOException if the bytes are malformed or have an unsupported version
+   */
   public static ClusterView decodeView(byte[] bytes) throws IOException {
     return ClusterView.of(decodeState(bytes));
   }
@@ -83,20 +89,20 @@ public final class MetadataCodec {
   private static <T> T read(Class<T> type, byte[] bytes) throws IOException {
     if (bytes.length == 0 || bytes[0] != VERSION) {
       throw new IOException(
-          "metadata of an unknown version: bytes="
+          "unsupported metadata version: bytes="
               + bytes.length
               + (bytes.length == 0 ? "" : " version=" + bytes[0])
-              + " known="
+              + " supported="
               + VERSION);
     }
     try {
       T value = JSON.readerFor(type).readValue(bytes, 1, bytes.length - 1);
       if (value == null) {
-        throw new IOException("metadata without content");
+        throw new IOException("metadata is null");
       }
       return value;
     } catch (JacksonException e) {
-      throw new IOException("metadata that is not understood: " + e.getOriginalMessage(), e);
+      throw new IOException("malformed metadata: " + e.getOriginalMessage(), e);
     }
   }
 

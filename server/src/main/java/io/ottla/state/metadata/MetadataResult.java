@@ -7,10 +7,10 @@ import com.fasterxml.jackson.annotation.JsonTypeName;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface MetadataResult {
   /**
-   * The cluster has an identity.
+   * The cluster is initialized.
    *
-   * @param identity the identity from the first command; if it differs from the caller's, this
-   *     group belongs to another cluster
+   * @param identity the stored identity; if it differs from the caller's, this metadata group
+   *     belongs to another cluster
    */
   @JsonTypeName("initialized")
   record Initialized(ClusterIdentity identity) implements MetadataResult {}
@@ -21,59 +21,59 @@ public sealed interface MetadataResult {
   @JsonTypeName("topic_created")
   record TopicCreated(Topic topic) implements MetadataResult {}
 
-  /** The topic was altered. The record holds its new state. */
+  /** The topic was altered; {@code topic} is its new state. */
   @JsonTypeName("topic_altered")
   record TopicAltered(Topic topic) implements MetadataResult {}
 
-  /** The topic was deleted. The record holds its last state. */
+  /** The topic was deleted; {@code topic} is its last state. */
   @JsonTypeName("topic_deleted")
   record TopicDeleted(Topic topic) implements MetadataResult {}
 
-  /** Nothing was done: another topic has this name or, by a caller's bug, this id. */
+  /** Rejected: another topic has the same name or, due to a bug in the caller, the same id. */
   @JsonTypeName("topic_exists")
   record TopicExists(Topic topic) implements MetadataResult {}
 
-  /** Nothing was done: there is no topic with this id. */
+  /** Rejected: no topic has the given id. */
   @JsonTypeName("topic_unknown")
   record TopicUnknown() implements MetadataResult {}
 
-  /** Nothing was done: the topic is internal. */
+  /** Rejected: internal topics cannot be altered or deleted. */
   @JsonTypeName("topic_internal")
   record TopicInternal(Topic topic) implements MetadataResult {}
 
-  /** Nothing was done: the topic has {@code current} partitions, more than requested. */
+  /** Rejected: the requested partition count is less than the {@code current} one. */
   @JsonTypeName("partitions_shrink")
-  record PartitionsShrink(int current) implements MetadataResult {}
+  record CannotReducePartitions(int current) implements MetadataResult {}
 
   /** The consumer is registered. */
   @JsonTypeName("consumer_registered")
   record ConsumerRegistered(Consumer consumer) implements MetadataResult {}
 
-  /** The consumer is not known any more, or never was. */
+  /** The consumer was unregistered, or did not exist. */
   @JsonTypeName("consumer_unregistered")
-  record ConsumerForgotten() implements MetadataResult {}
+  record ConsumerUnregistered() implements MetadataResult {}
 
   /** The producer is registered. */
   @JsonTypeName("producer_registered")
   record ProducerRegistered(Producer producer) implements MetadataResult {}
 
-  /** The ids from this one on are reserved, as many as were asked for. */
+  /** The requested number of consecutive ids was allocated, starting at {@code firstId}. */
   @JsonTypeName("producer_ids_allocated")
   record ProducerIdsAllocated(long firstId) implements MetadataResult {}
 
-  /** Nothing was done: the cluster has given all its producer ids. */
+  /** Rejected: the cluster has run out of producer ids. */
   @JsonTypeName("producer_ids_exhausted")
   record ProducerIdsExhausted() implements MetadataResult {}
 
-  /** The producers are not known any more. */
+  /** The producers are no longer registered. */
   @JsonTypeName("producers_expired")
   record ProducersExpired() implements MetadataResult {}
 
-  /** The topics of a restore are announced. */
+  /** The restore is in progress. Its topics are not yet visible to clients. */
   @JsonTypeName("restore_begun")
   record RestoreBegun() implements MetadataResult {}
 
-  /** The restore is not open, and this command has made no topic visible. */
+  /** The restore is no longer in progress, and this command made no topic visible. */
   @JsonTypeName("restore_abandoned")
   record RestoreAbandoned() implements MetadataResult {}
 
@@ -81,15 +81,20 @@ public sealed interface MetadataResult {
   @JsonTypeName("topics_restored")
   record TopicsRestored() implements MetadataResult {}
 
-  /** The ids count as given. */
+  /** The skipped ids will never be allocated. */
   @JsonTypeName("ids_skipped")
   record IdsSkipped() implements MetadataResult {}
 
-  /** Nothing was done: the cluster has no identity yet. */
+  /** Rejected: the cluster is not initialized yet. */
   @JsonTypeName("not_initialized")
   record NotInitialized() implements MetadataResult {}
 
-  /** The queue is as the command wants it, unless another change came first. */
+  /**
+   * The result of a compare-and-set on a queue.
+   *
+   * @param succeeded true if the queue now has the requested state, false if a conflicting change
+   *     was applied first
+   */
   @JsonTypeName("queue_replaced")
-  record QueueReplaced(boolean isDone) implements MetadataResult {}
+  record QueueReplaced(boolean succeeded) implements MetadataResult {}
 }

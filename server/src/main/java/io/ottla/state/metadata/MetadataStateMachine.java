@@ -10,11 +10,11 @@ import io.ottla.state.metadata.MetadataCommand.CreateTopic;
 import io.ottla.state.metadata.MetadataCommand.DeleteTopic;
 import io.ottla.state.metadata.MetadataCommand.ExpireProducers;
 import io.ottla.state.metadata.MetadataCommand.FinishRestore;
-import io.ottla.state.metadata.MetadataCommand.ForgetConsumer;
 import io.ottla.state.metadata.MetadataCommand.InitializeCluster;
 import io.ottla.state.metadata.MetadataCommand.RegisterConsumer;
 import io.ottla.state.metadata.MetadataCommand.RegisterProducer;
 import io.ottla.state.metadata.MetadataCommand.SkipIds;
+import io.ottla.state.metadata.MetadataCommand.UnregisterConsumer;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,15 +25,15 @@ import java.util.UUID;
 import java.util.function.BiConsumer;
 
 /**
- * One replica of a cluster's desired state, which the metadata group replicates. It has no files of
- * its own: a checkpoint holds the whole state.
+ * The replicated state machine of the metadata group. It owns no files: the checkpoint contains the
+ * entire state.
  *
- * <p>It is deterministic: ids come from counters in the state, times from the entry, and placement
- * from a cursor in the state.
+ * <p>Applying an entry is deterministic. Ids and partition placement derive from counters in the
+ * state, and timestamps come from the entry.
  *
  * <h2>Threads</h2>
  *
- * One thread at a time applies or restores; any thread may read {@link #view}.
+ * Calls to {@code apply} and {@code restore} must not overlap. Any thread may call {@link #view}.
  */
 public final class MetadataStateMachine implements ReplicatedState {
   private final java.util.function.Consumer<ClusterView> onChange;
@@ -41,18 +41,20 @@ public final class MetadataStateMachine implements ReplicatedState {
   private volatile ClusterView view = ClusterView.empty();
 
   /**
-   * Creates an empty replica.
+   * Creates an empty state machine.
    *
    * @param onChange called with the new view after every entry and after {@link #restore}, once
-   *     {@link #view} shows it. It runs on the thread that applies or restores, so it must not
-   *     block or throw. An entry that changed nothing still moves {@link ClusterView#appliedIndex}
+   *     {@link #view} returns it. Runs on the applying or restoring thread, and must not block or
+   *     throw. Even an entry without effect advances {@link ClusterView#appliedIndex}
    */
   public MetadataStateMachine(java.util.function.Consumer<ClusterView> onChange) {
     this(onChange, (_, _) -> {});
   }
 
   /**
-   * @param onEntry told of each entry, with the view to which it is applied; must not block
+   * Creates an empty state machine with an additional entry listener.
+   *
+   * @param onEntry called with each entry and the view that precedes it; must not block
    */
   public MetadataStateMachine(
       java.util.function.Consumer<ClusterView> onChange, BiConsumer<ClusterView, Entry> onEntry) {
@@ -60,7 +62,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     this.onChange = Objects.requireNonNull(onChange, "onChange");
   }
 
-  /** The newest view. */
+  /** Returns the latest view. */
   public ClusterView view() {
     return view;
   }
@@ -78,20 +80,23 @@ public final class MetadataStateMachine implements ReplicatedState {
     ClusterView before = view;
     if (entry.index() <= before.appliedIndex()) {
       throw new IllegalStateException(
-          "entry " + entry.index() + " after " + before.appliedIndex() + " was applied");
+          "entry out of order: index=" + entry.index() + " appliedIndex=" + before.appliedIndex());
     }
     MetadataCommand command = MetadataCodec.decodeCommand(entry.payload());
-    Transition step = apply(before, command, entry.appendTimeMs());
+    Transition transition = apply(before, command, entry.appendTimeMs());
     onEntry.accept(before, entry);
-    publish(step.view.at(entry.index()));
-    return step.result;
+    publish(transition.view.withAppliedIndex(entry.index()));
+    return transition.result;
   }
 
-  /** Returns the view after the next entry, for a node without a replica. */
-  public static ClusterView after(ClusterView view, Entry next) throws IOException {
+  /**
+   * Returns the view that results from applying the next entry. Used by nodes without a metadata
+   * replica.
+   */
+  public static ClusterView applyToView(ClusterView view, Entry next) throws IOException {
     return apply(view, MetadataCodec.decodeCommand(next.payload()), next.appendTimeMs())
         .view
-        .at(next.index());
+        .withAppliedIndex(next.index());
   }
 
   private void publish(ClusterView newView) {
@@ -116,8 +121,9 @@ public final class MetadataStateMachine implements ReplicatedState {
       case AlterTopic alter -> alterTopic(view, identity, alter);
       case DeleteTopic delete -> deleteTopic(view, delete);
       case RegisterConsumer register -> registerConsumer(view, identity, register, nowMs);
-      case ForgetConsumer forget ->
-          new Transition(view.withoutConsumer(forget.id()), new MetadataResult.ConsumerForgotten());
+      case UnregisterConsumer unregister ->
+          new Transition(
+              view.withoutConsumer(unregister.id()), new MetadataResult.ConsumerUnregistered());
       case RegisterProducer register -> registerProducer(view, identity, register, nowMs);
       case AllocateProducerIds allocate -> allocateProducerIds(view, identity, allocate.count());
       case ExpireProducers expire ->
@@ -128,7 +134,9 @@ public final class MetadataStateMachine implements ReplicatedState {
       case FinishRestore finish -> finishRestore(view, finish.topicIds());
       case AbandonRestore abandon ->
           new Transition(
-              view.restoring(abandon.topicId()).isPresent() ? view.withRestoring(List.of()) : view,
+              view.restoringTopic(abandon.topicId()).isPresent()
+                  ? view.withRestoring(List.of())
+                  : view,
               new MetadataResult.RestoreAbandoned());
 
       case MetadataCommand.PutTopics put -> putTopics(view, put.topics());
@@ -144,70 +152,71 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (view.identity().isPresent()) {
       return new Transition(view, new MetadataResult.Initialized(view.identity().get()));
     }
-    List<Integer> everyGroup = new ArrayList<>();
-    for (int group = 1; group <= identity.dataGroups(); group++) {
-      everyGroup.add(group);
+    List<Integer> allGroups = new ArrayList<>();
+    for (int group = 1; group <= identity.dataGroupCount(); group++) {
+      allGroups.add(group);
     }
-    Topic offsets =
+    Topic offsetsTopic =
         new Topic(
             identity.offsetsTopicId(),
             Names.CONSUMER_OFFSETS,
-            everyGroup,
+            allGroups,
             TopicConfig.ofConsumerOffsets(),
             nowMs);
     return new Transition(
-        view.with(identity).with(offsets), new MetadataResult.Initialized(identity));
+        view.with(identity).with(offsetsTopic), new MetadataResult.Initialized(identity));
   }
 
   /**
-   * A topic whose partitions took turns among the old groups takes turns among all groups
-   * afterwards. So a topic that is created again finds each partition in its former group, or in a
-   * child of that.
+   * Distributes each group's partitions among that group and its children. A topic that was placed
+   * round-robin over the old groups ends up round-robin over all groups. Each partition of a
+   * recreated topic is therefore assigned to its previous group or to a child of that group.
    */
   private static Transition split(
-      ClusterView view, ClusterIdentity before, ClusterIdentity larger) {
-    int parents = before.dataGroups();
-    if (larger.parents() != parents) {
-      return new Transition(view, new MetadataResult.Initialized(before));
+      ClusterView view, ClusterIdentity oldIdentity, ClusterIdentity newIdentity) {
+    int parentCount = oldIdentity.dataGroupCount();
+    if (newIdentity.parentCount() != parentCount) {
+      return new Transition(view, new MetadataResult.Initialized(oldIdentity));
     }
-    ClusterView after = view.with(larger);
-    int factor = larger.dataGroups() / parents;
-    int[] dealt = new int[parents + 1];
-    for (Topic topic : view.topics().stream().filter(one -> !one.internal()).toList()) {
-      int first = topic.groupOfPartition().getFirst();
-      int firstTurn = dealt[first];
+    ClusterView updated = view.with(newIdentity);
+    int factor = newIdentity.dataGroupCount() / parentCount;
+    int[] assignedByParent = new int[parentCount + 1];
+    for (Topic topic : view.topics().stream().filter(t -> !t.internal()).toList()) {
+      int firstGroup = topic.groupOfPartition().getFirst();
+      int firstSlot = assignedByParent[firstGroup];
       List<Integer> groups = new ArrayList<>();
       for (int parent : topic.groupOfPartition()) {
-        int turn = firstTurn + (first - 1 + groups.size()) / parents;
-        groups.add(parent + parents * (turn % factor));
-        dealt[parent]++;
+        int slot = firstSlot + (firstGroup - 1 + groups.size()) / parentCount;
+        groups.add(parent + parentCount * (slot % factor));
+        assignedByParent[parent]++;
       }
-      after =
-          after.with(
+      updated =
+          updated.with(
               new Topic(topic.id(), topic.name(), groups, topic.config(), topic.createdAtMs()));
     }
-    return new Transition(after, new MetadataResult.Initialized(larger));
+    return new Transition(updated, new MetadataResult.Initialized(newIdentity));
   }
 
   private static Transition createTopic(
       ClusterView view, ClusterIdentity identity, CreateTopic command, long nowMs) {
-    Optional<Topic> inTheWay = view.topic(command.name()).or(() -> view.topic(command.id()));
-    if (inTheWay.isPresent()) {
-      Topic topic = inTheWay.get();
+    Optional<Topic> existing = view.topic(command.name()).or(() -> view.topic(command.id()));
+    if (existing.isPresent()) {
+      Topic topic = existing.get();
       return new Transition(
           view,
-          isSame(topic, command.id(), command.name())
+          hasIdAndName(topic, command.id(), command.name())
               ? new MetadataResult.TopicCreated(topic)
               : new MetadataResult.TopicExists(topic));
     }
-    List<Integer> groups = place(view, identity, command.firstGroup(), 0, command.partitions());
+    List<Integer> groups =
+        assignGroups(view, identity, command.firstGroup(), 0, command.partitions());
     Topic topic = new Topic(command.id(), command.name(), groups, command.config(), nowMs);
     return new Transition(
-        view.with(topic).with(view.counters().placed(command.partitions())),
+        view.with(topic).with(view.counters().plusPartitions(command.partitions())),
         new MetadataResult.TopicCreated(topic));
   }
 
-  private static boolean isSame(Topic topic, UUID id, String name) {
+  private static boolean hasIdAndName(Topic topic, UUID id, String name) {
     return topic.id().equals(id) && topic.name().equals(name);
   }
 
@@ -215,7 +224,7 @@ public final class MetadataStateMachine implements ReplicatedState {
     if (ids.stream().anyMatch(id -> view.topic(id).isPresent())) {
       return new Transition(view, new MetadataResult.TopicsRestored());
     }
-    List<Topic> topics = ids.stream().flatMap(id -> view.restoring(id).stream()).toList();
+    List<Topic> topics = ids.stream().flatMap(id -> view.restoringTopic(id).stream()).toList();
     if (topics.isEmpty() || topics.size() < ids.size()) {
       return new Transition(view, new MetadataResult.RestoreAbandoned());
     }
@@ -223,69 +232,72 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   private static Transition restoreTopics(ClusterView view, List<Topic> topics) {
-    ClusterView after = view;
+    ClusterView updated = view;
     int partitions = 0;
     for (Topic topic : topics) {
-      ClusterView soFar = after;
-      Optional<Topic> inTheWay = soFar.topic(topic.name()).or(() -> soFar.topic(topic.id()));
-      if (inTheWay.isEmpty()) {
-        after = after.with(topic);
+      ClusterView current = updated;
+      Optional<Topic> existing = current.topic(topic.name()).or(() -> current.topic(topic.id()));
+      if (existing.isEmpty()) {
+        updated = updated.with(topic);
         partitions += topic.partitions();
-      } else if (!isSame(inTheWay.get(), topic.id(), topic.name())) {
-        return new Transition(view, new MetadataResult.TopicExists(inTheWay.get()));
+      } else if (!hasIdAndName(existing.get(), topic.id(), topic.name())) {
+        return new Transition(view, new MetadataResult.TopicExists(existing.get()));
       }
     }
     return new Transition(
-        after.with(view.counters().placed(partitions)), new MetadataResult.TopicsRestored());
+        updated.with(view.counters().plusPartitions(partitions)),
+        new MetadataResult.TopicsRestored());
   }
 
   private static Transition putTopics(ClusterView view, List<Topic> topics) {
-    ClusterView after = view;
+    ClusterView updated = view;
     for (Topic topic : topics) {
-      Optional<Topic> other = after.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
-      after = other.map(after::without).orElse(after).with(topic);
+      Optional<Topic> replaced =
+          updated.topic(topic.name()).filter(old -> !old.id().equals(topic.id()));
+      updated = replaced.map(updated::without).orElse(updated).with(topic);
     }
-    return new Transition(after, new MetadataResult.TopicsRestored());
+    return new Transition(updated, new MetadataResult.TopicsRestored());
   }
 
   private static Transition replaceQueue(ClusterView view, MetadataCommand.ReplaceQueue command) {
-    Optional<Queue> present = view.queue(command.name());
-    boolean applies = present.equals(command.before()) || present.equals(command.after());
+    Optional<Queue> current = view.queue(command.name());
+    boolean matches = current.equals(command.expected()) || current.equals(command.replacement());
     return new Transition(
-        applies ? view.withQueue(command.name(), command.after()) : view,
-        new MetadataResult.QueueReplaced(applies));
+        matches ? view.withQueue(command.name(), command.replacement()) : view,
+        new MetadataResult.QueueReplaced(matches));
   }
 
   private static Transition alterTopic(
       ClusterView view, ClusterIdentity identity, AlterTopic command) {
-    Optional<Topic> found = view.topic(command.id());
-    if (found.isEmpty()) {
+    Optional<Topic> existing = view.topic(command.id());
+    if (existing.isEmpty()) {
       return new Transition(view, new MetadataResult.TopicUnknown());
     }
-    Topic topic = found.get();
+    Topic topic = existing.get();
     if (topic.internal()) {
       return new Transition(view, new MetadataResult.TopicInternal(topic));
     }
-    int more = command.partitions() - topic.partitions();
-    if (more < 0) {
-      return new Transition(view, new MetadataResult.PartitionsShrink(topic.partitions()));
+    int addedPartitions = command.partitions() - topic.partitions();
+    if (addedPartitions < 0) {
+      return new Transition(view, new MetadataResult.CannotReducePartitions(topic.partitions()));
     }
     List<Integer> groups = new ArrayList<>(topic.groupOfPartition());
     groups.addAll(
-        place(view, identity, command.firstGroup(), topic.partitions(), command.partitions()));
+        assignGroups(
+            view, identity, command.firstGroup(), topic.partitions(), command.partitions()));
     Topic altered =
         new Topic(topic.id(), topic.name(), groups, command.config(), topic.createdAtMs());
     return new Transition(
-        view.with(altered).with(view.counters().placed(more)),
+        view.with(altered).with(view.counters().plusPartitions(addedPartitions)),
         new MetadataResult.TopicAltered(altered));
   }
 
   private static Transition deleteTopic(ClusterView view, DeleteTopic command) {
-    Optional<Topic> found = view.topic(command.id());
-    if (found.isEmpty()) {
+    Optional<Topic> existing = view.topic(command.id());
+    if (existing.isEmpty()) {
       return new Transition(view, new MetadataResult.TopicUnknown());
     }
-    Topic topic = found.get();
+    Topic topic = existing.get();
     return topic.internal()
         ? new Transition(view, new MetadataResult.TopicInternal(topic))
         : new Transition(view.without(topic), new MetadataResult.TopicDeleted(topic));
@@ -293,7 +305,7 @@ public final class MetadataStateMachine implements ReplicatedState {
 
   private static Transition registerConsumer(
       ClusterView view, ClusterIdentity identity, RegisterConsumer command, long nowMs) {
-    ClusterView.Counters counters = view.counters().consumerRegistered();
+    ClusterView.Counters counters = view.counters().plusConsumer();
     long id = identity.idOf(counters.consumersRegistered());
     Consumer consumer = new Consumer(id, command.group().orElse("consumer-" + id), nowMs);
     return new Transition(
@@ -302,7 +314,7 @@ public final class MetadataStateMachine implements ReplicatedState {
 
   private static Transition registerProducer(
       ClusterView view, ClusterIdentity identity, RegisterProducer command, long nowMs) {
-    ClusterView.Counters counters = view.counters().producerRegistered();
+    ClusterView.Counters counters = view.counters().plusProducer();
     Producer producer =
         new Producer(identity.idOf(counters.producersRegistered()), command.name(), nowMs);
     return new Transition(
@@ -310,31 +322,31 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   /**
-   * Reserves ids. The bound is that of {@link SkipIds}, by which a restored cluster leaves out the
-   * ids of the old one.
+   * Allocates a block of producer ids. The counter is capped at the limit of {@link SkipIds}, so
+   * that a restored cluster can always skip all ids of the original.
    */
   private static Transition allocateProducerIds(
       ClusterView view, ClusterIdentity identity, int count) {
-    long given = view.counters().producersRegistered();
-    if (given + count > Integer.MAX_VALUE) {
+    long allocated = view.counters().producersRegistered();
+    if (allocated + count > Integer.MAX_VALUE) {
       return new Transition(view, new MetadataResult.ProducerIdsExhausted());
     }
     return new Transition(
-        view.with(view.counters().atLeast(0, given + count)),
-        new MetadataResult.ProducerIdsAllocated(identity.idOf(given + 1)));
+        view.with(view.counters().atLeast(0, allocated + count)),
+        new MetadataResult.ProducerIdsAllocated(identity.idOf(allocated + 1)));
   }
 
   /**
-   * Returns the data groups of a topic's partitions {@code [from, to)}. Without a first group, the
-   * groups take turns over all topics.
+   * Returns the data groups for partitions {@code [from, to)} of a topic. With {@link
+   * Topic#ANY_GROUP}, round-robin placement continues from the cluster-wide cursor.
    */
-  private static List<Integer> place(
+  private static List<Integer> assignGroups(
       ClusterView view, ClusterIdentity identity, int firstGroup, int from, int to) {
-    int groups = identity.dataGroups();
+    int groupCount = identity.dataGroupCount();
     return firstGroup == Topic.ANY_GROUP
-        ? Topic.groupsFrom(
-            1 + (int) (view.counters().partitionsPlaced() % groups), to - from, groups)
-        : Topic.groupsFrom(firstGroup, to, groups).subList(from, to);
+        ? Topic.assignRoundRobin(
+            1 + (int) (view.counters().partitionsPlaced() % groupCount), to - from, groupCount)
+        : Topic.assignRoundRobin(firstGroup, to, groupCount).subList(from, to);
   }
 
   @Override
@@ -343,7 +355,8 @@ public final class MetadataStateMachine implements ReplicatedState {
   }
 
   /**
-   * A captured view. It is immutable, so no copy is needed; the checkpoint thread makes the bytes.
+   * A view captured for a checkpoint. It is immutable, so the checkpoint thread can serialize it
+   * without a copy.
    */
   private record MetadataCapture(ClusterView view) implements Capture {
     @Override

@@ -2,33 +2,35 @@ package io.ottla.state.metadata;
 
 import java.util.regex.Pattern;
 
-/** The names that clusters, topics and groups may have. */
+/** Validation rules for the names of clusters, topics, groups and producers. */
 public final class Names {
-  /** The internal topic of committed offsets and group state. */
+  /** The internal topic that stores committed offsets and group state. */
   public static final String CONSUMER_OFFSETS = "__consumer_offsets";
 
-  /** The longest group name or producer label, in UTF-16 units. */
+  /** The maximum length of a group or producer name, in UTF-16 code units. */
   public static final int MAX_LABEL_LENGTH = 249;
 
-  /** The form of a cluster's name, as a regular expression. */
-  public static final String CLUSTER_FORM = "[A-Za-z0-9][A-Za-z0-9._-]{0,99}";
+  /** The regular expression that a cluster name must match. */
+  public static final String CLUSTER_REGEX = "[A-Za-z0-9][A-Za-z0-9._-]{0,99}";
 
-  /** The form of a topic's name, as a regular expression. It must not be . or .. either. */
-  public static final String TOPIC_FORM = "[A-Za-z0-9._-]{1,249}";
+  /** The regular expression that a topic name must match. In addition, "." and ".." are invalid. */
+  public static final String TOPIC_REGEX = "[A-Za-z0-9._-]{1,249}";
 
-  private static final Pattern CLUSTER = Pattern.compile(CLUSTER_FORM);
-  private static final Pattern TOPIC = Pattern.compile(TOPIC_FORM);
+  private static final Pattern CLUSTER_PATTERN = Pattern.compile(CLUSTER_REGEX);
+  private static final Pattern TOPIC_PATTERN = Pattern.compile(TOPIC_REGEX);
 
   private Names() {}
 
   /** Returns whether this is a valid cluster name. */
   public static boolean isClusterName(String name) {
-    return CLUSTER.matcher(name).matches();
+    return CLUSTER_PATTERN.matcher(name).matches();
   }
 
-  /** Returns whether this is a valid topic name, by Kafka's rule. Internal names are valid, too. */
+  /**
+   * Returns whether this is a valid topic name under Kafka's rules. Internal topic names are valid.
+   */
   public static boolean isTopicName(String name) {
-    return TOPIC.matcher(name).matches() && !name.equals(".") && !name.equals("..");
+    return TOPIC_PATTERN.matcher(name).matches() && !name.equals(".") && !name.equals("..");
   }
 
   /**
@@ -40,9 +42,9 @@ public final class Names {
   }
 
   /**
-   * Returns whether this is a valid name for a group or a producer. Such a name has 1 to {@link
-   * #MAX_LABEL_LENGTH} UTF-16 units and no control characters. It has no lone surrogate, so that it
-   * survives UTF-8.
+   * Returns whether this is a valid group or producer name: 1 to {@link #MAX_LABEL_LENGTH} UTF-16
+   * code units, without control characters. Unpaired surrogates are invalid, because they cannot be
+   * encoded in UTF-8.
    */
   public static boolean isLabel(String name) {
     return !name.isEmpty()

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
  * A registered producer. Immutable.
  *
  * @param id unique in the deployment, never reused
- * @param name a label; several producers may have the same one
+ * @param name a label, which need not be unique
  */
 public record Producer(
     @JsonProperty("id") long id,
@@ -14,7 +14,7 @@ public record Producer(
     @JsonProperty("created_at_ms") long createdAtMs) {
   public Producer {
     if (!Names.isLabel(name)) {
-      throw new IllegalArgumentException("not a producer name");
+      throw new IllegalArgumentException("invalid producer name");
     }
   }
 }

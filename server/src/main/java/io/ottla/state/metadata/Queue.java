@@ -6,11 +6,11 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A queue, which Kafka's clients know as a share group. Its events' states are in the data groups.
- * Immutable.
+ * The definition of a queue, which Kafka clients see as a share group. The delivery state of its
+ * events is stored in the data groups. Immutable.
  *
- * @param id a queue that is created again under the same name gets another id
- * @param webhook present if the server itself is the worker
+ * @param id the unique id; a queue that is recreated under the same name gets a new one
+ * @param webhook present if the server delivers the events to an HTTP endpoint
  */
 public record Queue(
     @JsonProperty("id") UUID id,
@@ -23,20 +23,23 @@ public record Queue(
   }
 
   /**
-   * A topic of a queue.
+   * A topic that a queue consumes.
    *
-   * @param id the name of the queue's states in the topic's partitions
-   * @param topicId the topic that had the name when the queue got it
-   * @param startOffsets where the queue begins in the partitions that this topic had then
+   * @param id identifies the queue's delivery state in each partition of the topic
+   * @param topicId the id of the topic at the time it was added to the queue
+   * @param startOffsets the queue's start offset in each partition that existed at that time
    */
   public record QueueSource(
       @JsonProperty("id") long id,
       @JsonProperty("topic") String topic,
       @JsonProperty("topic_id") UUID topicId,
       @JsonProperty("start_offsets") List<Long> startOffsets) {
-    /** Returns where the queue begins. Later partitions and topics begin at their first event. */
-    public long startOffset(Topic now, int partition) {
-      return now.id().equals(topicId) && partition < startOffsets.size()
+    /**
+     * Returns the queue's start offset in a partition, which is 0 if the partition was added or the
+     * topic was recreated later.
+     */
+    public long startOffset(Topic currentTopic, int partition) {
+      return currentTopic.id().equals(topicId) && partition < startOffsets.size()
           ? startOffsets.get(partition)
           : 0;
     }
@@ -45,8 +48,12 @@ public record Queue(
   /**
    * The settings of a queue.
    *
-   * @param fromMs where the queue begins in a topic that it gets: a time, {@link #EARLIEST} or
+   * @param fromMs the start position in a newly added topic: a timestamp, {@link #EARLIEST} or
    *     {@link #LATEST}
+   * @param leaseMs how long a worker may hold an event before it can be redelivered
+   * @param maxDeliveries the number of failed deliveries after which an event is dead-lettered
+   * @param ordered whether each partition's events are delivered in offset order
+   * @param paused whether delivery is suspended
    */
   public record QueueSettings(
       @JsonProperty("from_ms") long fromMs,
@@ -58,9 +65,9 @@ public record Queue(
     public static final long LATEST = -1;
     public static final int MIN_LEASE_MS = 1000;
     public static final int MAX_LEASE_MS = 43_200_000;
-    public static final int MOST_DELIVERIES = 1000;
+    public static final int MAX_DELIVERIES_LIMIT = 1000;
 
-    public static QueueSettings usual(long fromMs) {
+    public static QueueSettings defaults(long fromMs) {
       return new QueueSettings(fromMs, 30_000, 5, false, false);
     }
   }

@@ -2,12 +2,12 @@ package io.ottla.state.metadata;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
 
-/** The sources of a record's time. */
+/** Determines the source of record timestamps, like {@code message.timestamp.type} in Kafka. */
 public enum TimestampType {
-  /** A record keeps the time that its producer gave it. */
+  /** Records keep the timestamp set by the producer. */
   @JsonProperty("create_time")
   CREATE_TIME("create_time"),
-  /** A record gets the time of the entry that appends it. */
+  /** Records get the append time of their journal entry. */
   @JsonProperty("log_append_time")
   LOG_APPEND_TIME("log_append_time");
 
@@ -17,7 +17,7 @@ public enum TimestampType {
     this.text = text;
   }
 
-  /** Returns the type as settings write it. */
+  /** Returns the configuration value of this type. */
   public String text() {
     return text;
   }

@@ -7,10 +7,10 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * One topic. Immutable.
+ * The metadata of a topic. Immutable.
  *
- * @param id the topic's id for ever; a topic created again under the same name gets another id
- * @param groupOfPartition element p is the number of the data group that holds partition p
+ * @param id the permanent id; a topic that is recreated under the same name gets a new one
+ * @param groupOfPartition the data group that holds each partition, indexed by partition number
  */
 public record Topic(
     @JsonProperty("id") UUID id,
@@ -18,28 +18,29 @@ public record Topic(
     @JsonProperty("group_of_partition") List<Integer> groupOfPartition,
     @JsonProperty("config") TopicConfig config,
     @JsonProperty("created_at_ms") long createdAtMs) {
-  /** The most partitions a topic may have. */
+  /** The maximum number of partitions per topic. */
   public static final int MAX_PARTITIONS = 1000;
 
-  /** Stands for a data group where the cluster is to choose one. */
+  /** A placeholder for a data group number that requests automatic placement. */
   public static final int ANY_GROUP = 0;
 
   public Topic {
     Objects.requireNonNull(id, "id");
-    config.check();
+    config.requireValid();
     groupOfPartition = List.copyOf(groupOfPartition);
-    Arguments.check("partitions", groupOfPartition.size(), 1, MAX_PARTITIONS);
+    Arguments.checkRange("partitions", groupOfPartition.size(), 1, MAX_PARTITIONS);
     if (!Names.isTopicName(name)) {
-      throw new IllegalArgumentException("not a topic name: " + name);
+      throw new IllegalArgumentException("invalid topic name: " + name);
     }
   }
 
   /**
-   * Returns the data groups of a topic's partitions. The groups take turns, from the first one on.
+   * Returns the data group of each partition, assigned round-robin starting at {@code firstGroup}.
+   * Groups are numbered from 1.
    */
-  public static List<Integer> groupsFrom(int firstGroup, int partitions, int dataGroups) {
+  public static List<Integer> assignRoundRobin(int firstGroup, int partitions, int groupCount) {
     return IntStream.range(0, partitions)
-        .mapToObj(p -> 1 + (firstGroup - 1 + p) % dataGroups)
+        .mapToObj(p -> 1 + (firstGroup - 1 + p) % groupCount)
         .toList();
   }
 
@@ -53,7 +54,7 @@ public record Topic(
     return partition >= 0 && partition < partitions();
   }
 
-  /** Returns whether the topic is internal, that is, the system's own. */
+  /** Returns whether this is an internal topic, which only the server writes to. */
   public boolean internal() {
     return Names.isInternal(name);
   }

@@ -6,16 +6,17 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The settings that a topic's owner may choose, with their limits and defaults. Immutable. An
- * instance may hold any numbers, so that {@link #violation} can tell a caller what is wrong with
- * them. Commands and {@link Topic} accept only valid ones.
+ * The user-configurable settings of a topic, with their limits and defaults. Immutable.
  *
- * @param retentionHours the hours for which records stay after they were appended; fractions
- *     allowed, -1 = for ever
- * @param retentionBytes the number of bytes of each partition that stay; -1 = all
- * @param segmentBytes the size that a segment file reaches before the next one begins
- * @param compression the codec of the record batches
- * @param maxRecordBytes the size of the largest record
+ * <p>The constructor does not check ranges, so that {@link #findViolation} can report invalid
+ * values to the user. Commands and {@link Topic} accept only valid configurations.
+ *
+ * @param retentionHours how long records are retained after being appended; may be fractional, and
+ *     -1 means unlimited
+ * @param retentionBytes the number of bytes retained per partition, or -1 for unlimited
+ * @param segmentBytes the size at which a segment is rolled
+ * @param compression the compression codec for record batches
+ * @param maxRecordBytes the maximum size of a record
  */
 public record TopicConfig(
     @JsonProperty("retention_hours") double retentionHours,
@@ -27,34 +28,37 @@ public record TopicConfig(
     @JsonProperty("timestamp_type") TimestampType timestampType) {
   public static final double MS_PER_HOUR = 3_600_000;
 
-  /** The longest retention that is not for ever: more than a hundred years. */
+  /** The maximum finite retention, which is more than a hundred years. */
   public static final double MAX_RETENTION_HOURS = 1_000_000;
 
-  /** The rule of {@link #isRetention}, which follows the name of a setting. */
+  /**
+   * Describes the constraint of {@link #isValidRetention}. Follows the setting's name in an error
+   * message.
+   */
   public static final String RETENTION_RULE =
-      "must be at least a millisecond and at most 1000000 hours, or -1 for ever";
+      "must be between 1 millisecond and 1000000 hours, or -1 for unlimited";
 
   public static final long MIN_SEGMENT_BYTES = 1024;
 
   /**
-   * The largest segment size. File positions have 32 bits in the indexes, and a segment may exceed
-   * its size by one batch.
+   * The maximum segment size. The indexes store 32-bit file positions, and a segment may exceed its
+   * configured size by one batch.
    */
   public static final long MAX_SEGMENT_BYTES = 1 << 30;
 
-  public static final int MAX_MAX_RECORD_BYTES = 3 << 20;
+  public static final int MAX_RECORD_BYTES_LIMIT = 3 << 20;
 
   public static final long DEFAULT_SEGMENT_BYTES = 128 << 20;
   private static final int DEFAULT_MAX_RECORD_BYTES = 1 << 20;
 
-  /** The only codec that all Kafka clients read without a plug-in; see decision 47. */
+  /** The only codec that all Kafka clients support without a plug-in; see decision 47. */
   public static final Compression DEFAULT_COMPRESSION = Compression.GZIP;
 
   /**
-   * A setting that an owner may not choose.
+   * A setting with an invalid value.
    *
    * @param setting the name of the setting
-   * @param rule the rule that the value breaks, which follows the name
+   * @param rule the violated constraint, phrased to follow the name in an error message
    */
   public record Violation(String setting, String rule) {}
 
@@ -64,7 +68,7 @@ public record TopicConfig(
     Objects.requireNonNull(timestampType, "timestampType");
   }
 
-  /** Creates settings by which records keep their producers' times. */
+  /** Creates a configuration with {@link TimestampType#CREATE_TIME}. */
   public TopicConfig(
       double retentionHours,
       long retentionBytes,
@@ -83,43 +87,48 @@ public record TopicConfig(
   }
 
   /**
-   * Returns whether an owner may choose this retention: at least a millisecond and at most {@link
-   * #MAX_RETENTION_HOURS}, or -1 for ever.
+   * Returns whether a user may configure this retention: between one millisecond and {@link
+   * #MAX_RETENTION_HOURS}, or -1 for unlimited.
    */
-  public static boolean isRetention(double hours) {
+  public static boolean isValidRetention(double hours) {
     return hours == -1 || (hours >= 1 / MS_PER_HOUR && hours <= MAX_RETENTION_HOURS);
   }
 
-  /** Returns the first setting that an owner may not choose. */
-  public Optional<Violation> violation() {
-    if (!isRetention(retentionHours)) {
+  /** Validates user input, and returns the first invalid setting, if any. */
+  public Optional<Violation> findViolation() {
+    if (!isValidRetention(retentionHours)) {
       return Optional.of(new Violation("retention_hours", RETENTION_RULE));
     }
     if (retentionBytes != -1 && retentionBytes < 1) {
       return Optional.of(
-          new Violation("retention_bytes", "must be at least 1, or -1 for no bound"));
+          new Violation("retention_bytes", "must be at least 1, or -1 for unlimited"));
     }
     if (segmentBytes < MIN_SEGMENT_BYTES || segmentBytes > MAX_SEGMENT_BYTES) {
       return Optional.of(
           new Violation(
-              "segment_bytes", "must be " + MIN_SEGMENT_BYTES + " to " + MAX_SEGMENT_BYTES));
+              "segment_bytes",
+              "must be between " + MIN_SEGMENT_BYTES + " and " + MAX_SEGMENT_BYTES));
     }
-    if (maxRecordBytes < 1 || maxRecordBytes > MAX_MAX_RECORD_BYTES) {
-      return Optional.of(new Violation("max_record_bytes", "must be 1 to " + MAX_MAX_RECORD_BYTES));
+    if (maxRecordBytes < 1 || maxRecordBytes > MAX_RECORD_BYTES_LIMIT) {
+      return Optional.of(
+          new Violation("max_record_bytes", "must be between 1 and " + MAX_RECORD_BYTES_LIMIT));
     }
     return Optional.empty();
   }
 
-  /** Throws {@code IllegalArgumentException} if no topic can have these settings. */
-  void check() {
+  /**
+   * Throws {@code IllegalArgumentException} if a setting is out of range. Unlike {@link
+   * #findViolation}, accepts a retention of zero.
+   */
+  void requireValid() {
     Arguments.checkRetentionHours(retentionHours);
-    Arguments.check("retention bytes", retentionBytes, -1, Long.MAX_VALUE);
-    Arguments.check("segment bytes", segmentBytes, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
-    Arguments.check("largest record", maxRecordBytes, 1, MAX_MAX_RECORD_BYTES);
+    Arguments.checkRange("retention bytes", retentionBytes, -1, Long.MAX_VALUE);
+    Arguments.checkRange("segment bytes", segmentBytes, MIN_SEGMENT_BYTES, MAX_SEGMENT_BYTES);
+    Arguments.checkRange("max record bytes", maxRecordBytes, 1, MAX_RECORD_BYTES_LIMIT);
   }
 
-  /** Returns the default configuration with this retention. */
-  public static TopicConfig withRetention(double retentionHours) {
+  /** Returns the default configuration with the given retention. */
+  public static TopicConfig defaults(double retentionHours) {
     return new TopicConfig(
         retentionHours,
         -1,
@@ -130,20 +139,21 @@ public record TopicConfig(
   }
 
   /**
-   * Returns the configuration of {@link Names#CONSUMER_OFFSETS}: the newest record of each key
-   * stays for ever.
+   * Returns the configuration of {@link Names#CONSUMER_OFFSETS}: compacted, with unlimited
+   * retention.
    */
   static TopicConfig ofConsumerOffsets() {
     return new TopicConfig(
         -1,
         -1,
         DEFAULT_SEGMENT_BYTES,
-        Compression.LZ4, // part of the replicated state; internal topics are never compressed
+        // Part of the replicated state, although internal topics are never compressed.
+        Compression.LZ4,
         CleanupPolicy.COMPACT,
-        MAX_MAX_RECORD_BYTES);
+        MAX_RECORD_BYTES_LIMIT);
   }
 
-  /** Returns these settings with this retention in hours. */
+  /** Returns a copy with the given retention time. */
   public TopicConfig withRetentionHours(double retentionHours) {
     return new TopicConfig(
         retentionHours,
@@ -155,7 +165,7 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns these settings with this number of bytes to keep. */
+  /** Returns a copy with the given retention size. */
   public TopicConfig withRetentionBytes(long retentionBytes) {
     return new TopicConfig(
         retentionHours,
@@ -167,7 +177,7 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns these settings with this size of segments. */
+  /** Returns a copy with the given segment size. */
   public TopicConfig withSegmentBytes(long segmentBytes) {
     return new TopicConfig(
         retentionHours,
@@ -179,7 +189,7 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns these settings with this codec. */
+  /** Returns a copy with the given compression codec. */
   public TopicConfig withCompression(Compression compression) {
     return new TopicConfig(
         retentionHours,
@@ -191,7 +201,7 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns these settings with this policy. */
+  /** Returns a copy with the given cleanup policy. */
   public TopicConfig withCleanupPolicy(CleanupPolicy cleanupPolicy) {
     return new TopicConfig(
         retentionHours,
@@ -203,7 +213,7 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns these settings with this size of the largest record. */
+  /** Returns a copy with the given maximum record size. */
   public TopicConfig withMaxRecordBytes(int maxRecordBytes) {
     return new TopicConfig(
         retentionHours,
@@ -215,7 +225,7 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns these settings with this source of times. */
+  /** Returns a copy with the given timestamp type. */
   public TopicConfig withTimestampType(TimestampType timestampType) {
     return new TopicConfig(
         retentionHours,
@@ -227,23 +237,23 @@ public record TopicConfig(
         timestampType);
   }
 
-  /** Returns whether records get the time of their append, whatever time they came with. */
-  public boolean stamped() {
+  /** Returns whether producer timestamps are overwritten with the log append time. */
+  public boolean usesLogAppendTime() {
     return timestampType == TimestampType.LOG_APPEND_TIME;
   }
 
-  /** The retention in milliseconds; -1 = for ever. */
+  /** Returns the retention in milliseconds, or -1 if it is unlimited. */
   public long retentionMs() {
     return retentionHours < 0 ? -1 : Math.round(retentionHours * MS_PER_HOUR);
   }
 
-  /** Returns whether compaction keeps only the newest record of each key. */
+  /** Returns whether the cleanup policy includes compaction. */
   public boolean compacted() {
     return cleanupPolicy != CleanupPolicy.DELETE;
   }
 
-  /** Returns whether records are removed by their age and by the partition's size. */
-  public boolean retained() {
+  /** Returns whether the cleanup policy includes time-based and size-based retention. */
+  public boolean retentionEnabled() {
     return cleanupPolicy != CleanupPolicy.COMPACT;
   }
 }

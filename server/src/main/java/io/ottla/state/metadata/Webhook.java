@@ -4,16 +4,16 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.List;
 
 /**
- * The target to which the server sends the events of a queue. Immutable.
+ * The HTTP endpoint to which the server delivers a queue's events. Immutable.
  *
- * @param secrets the secret that signs, and perhaps the one before it
- * @param rotatedAtMs the wall clock's time at which the first secret was made
+ * @param secrets the current signing secret, optionally followed by the previous one
+ * @param rotatedAtMs the wall-clock time at which the current secret was created
  */
 public record Webhook(
     @JsonProperty("url") String url,
     @JsonProperty("secrets") List<String> secrets,
     @JsonProperty("rotated_at_ms") long rotatedAtMs) {
-  /** Shows nothing, as a URL may be a secret, too. */
+  /** Omits all fields, because the URL may also be confidential. */
   @Override
   public String toString() {
     return "Webhook";

@@ -1,6 +1,7 @@
 /**
- * The desired state of one cluster: its topics, producers and consumers. Only commands that the
- * metadata group replicates change it. Any thread may read it as an immutable {@code ClusterView}.
+ * Cluster metadata: the desired state of a cluster's topics, queues, producers and consumers. It
+ * changes only through commands replicated by the metadata group. Any thread may read it as an
+ * immutable {@code ClusterView}.
  */
 @NullMarked
 package io.ottla.state.metadata;

@@ -4,7 +4,7 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceProgress;
-import io.ottla.state.queue.QueueState.WorkResult;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.transaction.TransactionResult;
 import io.ottla.state.transaction.TransactionalId;
 import io.ottla.storage.record.RecordBatch;
@@ -13,10 +13,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The outcome of a {@link DataCommand}, or of one request's share of a batch. Immutable.
+ * The result of a {@link DataCommand}, or of one request's append to a partition. Immutable.
  *
- * <p>The store gives the outcome of each command that it applies, and all replicas give the same
- * one. The accumulator gives the outcome of all that did not get so far.
+ * <p>The state machine produces the result of each command that it applies, identically on all
+ * replicas. The accumulator produces the results of appends that fail before that point.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface CommandResult {
@@ -24,142 +24,156 @@ public sealed interface CommandResult {
   CommandResult NO_SUCH_PARTITION =
       new NotAppended(Reason.NO_SUCH_PARTITION, "the partition does not exist");
   CommandResult INVALID_BATCH =
-      new NotAppended(Reason.INVALID_BATCH, "the batch is not well-formed");
+      new NotAppended(Reason.INVALID_BATCH, "the record batch is malformed");
   CommandResult SEQUENCE_TOO_OLD =
-      new NotAppended(Reason.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten");
+      new NotAppended(
+          Reason.SEQUENCE_TOO_OLD,
+          "the sequence number is too old, and its result is no longer retained");
   CommandResult PRODUCER_EXPIRED =
       new NotAppended(
-          Reason.PRODUCER_EXPIRED, "the producer was idle for too long and is forgotten");
+          Reason.PRODUCER_EXPIRED, "the producer has expired after being idle for too long");
   CommandResult APPENDED_BEFORE =
-      new NotAppended(Reason.APPENDED_BEFORE, "the partition has these records already");
+      new NotAppended(Reason.APPENDED_BEFORE, "the partition already contains these records");
   CommandResult SEQUENCE_GAP =
-      new NotAppended(Reason.SEQUENCE_GAP, "the producer's records before these are missing");
+      new NotAppended(
+          Reason.SEQUENCE_GAP,
+          "the sequence number is out of order: earlier records from this producer are missing");
   CommandResult PRODUCER_FENCED =
-      new NotAppended(Reason.PRODUCER_FENCED, "the producer has a higher epoch by now");
+      new NotAppended(Reason.PRODUCER_FENCED, "the producer has been fenced by a higher epoch");
   CommandResult NOT_COMPACTED =
-      new NotAppended(Reason.DOES_NOT_APPLY, "the partition's policy or its segments have changed");
+      new NotAppended(
+          Reason.DOES_NOT_APPLY, "the partition's cleanup policy or segments have changed");
 
-  /** Returns the refusal of a batch that must begin behind the partition's end. */
-  static CommandResult offsetsMissing(long endOffset) {
+  /**
+   * Returns the error for a batch whose required base offset is past the partition's end offset.
+   */
+  static CommandResult offsetGap(long endOffset) {
     return new NotAppended(Reason.DOES_NOT_APPLY, "the partition ends at offset " + endOffset);
   }
 
-  /** A control command was carried out, now or earlier. */
+  /** A control command has taken effect, either now or on an earlier attempt. */
   @JsonTypeName("done")
   record Done() implements CommandResult {}
 
   /**
-   * The verdict on a change of transactions. A step of a transactional id also tells what the id is
-   * afterwards.
+   * The result of a transaction command.
+   *
+   * @param id the resulting state of the transactional id, if the command was a state transition of
+   *     one
    */
   @JsonTypeName("transaction_result")
-  record Ruled(TransactionResult verdict, Optional<TransactionalId> id) implements CommandResult {
-    public Ruled(TransactionResult verdict) {
-      this(verdict, Optional.empty());
+  record TransactionOutcome(TransactionResult result, Optional<TransactionalId> id)
+      implements CommandResult {
+    public TransactionOutcome(TransactionResult result) {
+      this(result, Optional.empty());
     }
   }
 
-  /** A queue has applied acks, and has given events. */
+  /** The result of a queue command that applied acknowledgements and leased events. */
   @JsonTypeName("queue_result")
-  record Worked(WorkResult result) implements CommandResult {}
+  record QueueOutcome(AckAndTakeResult result) implements CommandResult {}
 
   /**
-   * The share is on disk at a majority of the replicas, and the leader shows it to readers.
+   * The records are durable on a majority of replicas and visible to readers on the leader.
    *
-   * @param baseOffset the offset of its first record; the others follow without gaps
-   * @param appendTimeMs the time that all its records got, or {@link
+   * @param baseOffset the offset of the first record; the others follow consecutively
+   * @param appendTimeMs the log append time assigned to all records, or {@link
    *     RecordBatch#NO_LOG_APPEND_TIME}
    */
   @JsonTypeName("appended")
   record Appended(long baseOffset, long appendTimeMs) implements CommandResult {
-    /** Creates the result for records that keep their times. */
+    /** Creates a result for records that keep their producer timestamps. */
     public Appended(long baseOffset) {
       this(baseOffset, RecordBatch.NO_LOG_APPEND_TIME);
     }
 
-    /** Returns the time of a record that was sent with this time. */
-    public long timeOf(long ownMs) {
-      return appendTimeMs == RecordBatch.NO_LOG_APPEND_TIME ? ownMs : appendTimeMs;
+    /** Returns the stored timestamp of a record that was sent with the given timestamp. */
+    public long effectiveTimestamp(long producerTimestampMs) {
+      return appendTimeMs == RecordBatch.NO_LOG_APPEND_TIME ? producerTimestampMs : appendTimeMs;
     }
   }
 
   /**
-   * The partition has looked up the ids of the share's events.
+   * The result of an append that is deduplicated by event id.
    *
-   * @param appended null if any id is known; nothing of the share was appended then
-   * @param known the earlier events with these ids, by the index of the event in the share
-   * @param windowMs the age up to which the partition has all its ids
+   * @param appended null if any id is a duplicate, in which case nothing was appended
+   * @param duplicates the original event for each duplicate id, keyed by the duplicate's index in
+   *     the append
+   * @param windowMs the effective deduplication window: the partition retains all ids younger than
+   *     this
    */
   @JsonTypeName("deduplicated")
-  record ByIds(@Nullable Appended appended, Map<Integer, IdWindow.Remembered> known, long windowMs)
+  record IdsChecked(
+      @Nullable Appended appended, Map<Integer, IdWindow.IdEntry> duplicates, long windowMs)
       implements CommandResult {}
 
   /**
-   * The share was not appended now, as the partition already has events of its sequence. These may
-   * be all events of the share, some of them, or different ones.
+   * Nothing was appended, because the partition already has events with this sequence number. They
+   * may be all of the submitted events, some of them, or different ones.
    */
   @JsonTypeName("sequence_progress")
-  record Known(SequenceProgress progress) implements CommandResult {}
+  record SequenceExists(SequenceProgress progress) implements CommandResult {}
 
   /**
-   * The share was not appended now, as the partition already has exactly this batch.
+   * Nothing was appended, because the partition already contains this exact batch.
    *
-   * @param baseOffset the offset of its first record
+   * @param baseOffset the base offset of the original batch
    */
   @JsonTypeName("duplicate")
-  record Repeated(long baseOffset) implements CommandResult {}
+  record Duplicate(long baseOffset) implements CommandResult {}
 
   /**
-   * The share was not and will not be appended by this attempt. Only the reason may tell whether an
-   * earlier attempt appended it.
+   * This attempt did not append the records and never will. An earlier attempt may have appended
+   * them, unless the reason rules that out.
    */
   @JsonTypeName("not_appended")
   record NotAppended(Reason reason, String detail) implements CommandResult {}
 
-  /** The share may have been appended, or may still be. */
+  /** The outcome is unknown: the records may have been appended, or may be appended later. */
   @JsonTypeName("unknown")
   record Unknown(String detail) implements CommandResult {}
 
-  /** The reasons for which nothing was appended. */
+  /** The reason why nothing was appended. */
   enum Reason {
-    /** No leader accepts entries now; the same request may succeed soon. */
+    /** No leader is currently accepting entries. Retriable. */
     NO_LEADER,
-    /** The leader's term is not the term that the caller asked for. */
+    /** The leader's term differs from the term that the caller required. */
     TERM_CHANGED,
-    /** Too many bytes are queued; the same request may succeed in a second. */
+    /** Too many bytes are queued. Retriable after a short backoff. */
     OVERLOADED,
-    /** The partition has no room for more delayed events. */
+    /** The partition has reached its limit on delayed events. */
     TOO_MANY_DELAYED,
-    /** The leader has no memory for one more producer. */
+    /** The leader does not have enough memory to track another producer. */
     TOO_MANY_PRODUCERS,
-    /**
-     * The disks of too many of the group's brokers are full; the same request may succeed once they
-     * have space.
-     */
+    /** Too many of the group's brokers have full disks. Retriable once space is freed. */
     DISK_FULL,
-    /** The share does not fit into an entry, even alone and compressed. */
+    /** The append exceeds the maximum entry size, even on its own and compressed. */
     TOO_LARGE,
     /** The group does not have this partition yet, or no longer has it. */
     NO_SUCH_PARTITION,
-    /** The bytes are not a record batch. */
+    /** The bytes are not a valid record batch. */
     INVALID_BATCH,
-    /** The partition is not as a control command expects it. */
+    /** The partition does not meet the precondition of a control command. */
     DOES_NOT_APPLY,
-    /** The deadline passed while the share was still queued. */
+    /** The deadline passed while the append was still queued. */
     TIMED_OUT,
-    /** The outcome of this sequence is no longer remembered. */
+    /** The result for this sequence number is no longer retained. */
     SEQUENCE_TOO_OLD,
-    /** The producer has expired and its sequences are no longer remembered. */
+    /** The producer has expired, and its sequence state has been removed. */
     PRODUCER_EXPIRED,
-    /** The partition has all records of the batch already, and has forgotten their offsets. */
+    /**
+     * The partition already contains all records of the batch, but no longer tracks their offsets.
+     */
     APPENDED_BEFORE,
-    /** The batch does not follow the last one that the partition has of its producer. */
+    /**
+     * The batch's sequence does not directly follow the producer's last batch in this partition.
+     */
     SEQUENCE_GAP,
     /** The producer has sent batches with a higher epoch. */
     PRODUCER_FENCED,
-    /** This process failed before it sent the share; its log has the cause. */
+    /** An internal error occurred before the append was proposed. The server log has the cause. */
     FAILED,
-    /** The cluster is closing. */
+    /** The cluster is shutting down. */
     CLOSED
   }
 }

@@ -15,12 +15,13 @@ import java.util.SortedMap;
 import java.util.UUID;
 
 /**
- * One change of a data group. An entry is a list of changes ({@link DataEntryCodec}). Immutable.
+ * A command for a data group's state machine. Each journal entry holds a list of commands; see
+ * {@link DataEntryCodec}. Immutable.
  *
- * <p>A command names its topic by the UUID, which no later topic of the same name shares.
+ * <p>Commands identify topics by id, so they never affect a later topic with the same name.
  */
 public sealed interface DataCommand {
-  /** A change of one partition. */
+  /** A command that targets a single partition. */
   sealed interface OfPartition extends DataCommand {
     /** Returns the id of the topic. */
     UUID topicId();
@@ -30,48 +31,52 @@ public sealed interface DataCommand {
   }
 
   /**
-   * Appends one batch.
+   * Appends a record batch.
    *
-   * @param batch one finished record batch, which nobody changes; its base offset means nothing
-   * @param claim the claim by which a retry is recognized; empty without a producer and without ids
-   * @param delays the records that queues give only later, in their order
+   * @param batch a complete record batch, which must not be modified; its base offset is ignored
+   * @param dedupToken identifies retries; empty if the batch has neither a producer nor event ids
+   * @param delays the record ranges whose delivery by queues is delayed, in record order
    */
   record Append(
-      UUID topicId, int partition, ByteBuffer batch, Optional<DedupToken> claim, List<Delay> delays)
+      UUID topicId,
+      int partition,
+      ByteBuffer batch,
+      Optional<DedupToken> dedupToken,
+      List<Delay> delays)
       implements OfPartition {
-    public Append(UUID topicId, int partition, ByteBuffer batch, Optional<DedupToken> claim) {
-      this(topicId, partition, batch, claim, List.of());
+    public Append(UUID topicId, int partition, ByteBuffer batch, Optional<DedupToken> dedupToken) {
+      this(topicId, partition, batch, dedupToken, List.of());
     }
   }
 
-  /** Changes the state of a queue by the bytes of a {@link QueueCommand}. */
-  record OfQueue(UUID topicId, int partition, long source, ByteBuffer change)
+  /** Applies a serialized {@link QueueCommand} to a queue's state in the partition. */
+  record OfQueue(UUID topicId, int partition, long sourceId, ByteBuffer payload)
       implements OfPartition {
-    public OfQueue(QueueKey key, QueueCommand change) {
-      this(key.topicId(), key.partition(), key.source(), ByteBuffer.wrap(change.toBytes()));
+    public OfQueue(QueueKey key, QueueCommand command) {
+      this(key.topicId(), key.partition(), key.sourceId(), ByteBuffer.wrap(command.toBytes()));
     }
   }
 
-  /** Creates an empty partition. A partition that exists stays as it is. */
+  /** Creates an empty partition. Has no effect if the partition exists. */
   record CreatePartition(UUID topicId, String topicName, int partition, PartitionConfig config)
       implements OfPartition {}
 
   /**
-   * Creates an empty partition for a restore. A partition that exists stays as it is.
+   * Creates an empty partition to restore a backup into. Has no effect if the partition exists.
    *
-   * @param firstOffset the offset that the first record gets
+   * @param firstOffset the offset to assign to the first record
    */
   record RestorePartition(
       UUID topicId, String topicName, int partition, PartitionConfig config, long firstOffset)
       implements OfPartition {
-    CreatePartition creation() {
+    CreatePartition toCreatePartition() {
       return new CreatePartition(topicId, topicName, partition, config);
     }
   }
 
   /**
-   * Appends a batch of a backup at its old offset. Changes nothing if the partition reaches further
-   * already, so the command may be repeated.
+   * Appends a batch from a backup at its original offset. Idempotent: has no effect if the
+   * partition already extends past that offset.
    *
    * @param baseOffset the offset of the batch's first record
    */
@@ -79,34 +84,33 @@ public sealed interface DataCommand {
       implements OfPartition {}
 
   /**
-   * Has a restored partition remember ids of a backup. The command may be repeated.
+   * Loads event ids from a backup into a restored partition's deduplication window. Idempotent.
    *
-   * @param mostIds the number of ids that the group's partitions may remember together
+   * @param maxIds the maximum number of ids retained across all partitions of the group
    */
-  record RestoreIds(UUID topicId, int partition, int mostIds, IdWindow.Snapshot ids)
+  record RestoreIds(UUID topicId, int partition, int maxIds, IdWindow.Snapshot ids)
       implements OfPartition {}
 
   /** Changes the configuration of the partition. */
   record AlterPartition(UUID topicId, int partition, PartitionConfig config)
       implements OfPartition {}
 
-  /** Deletes the partition. The command also succeeds if the partition is unknown. */
+  /** Deletes the partition. Also succeeds if the partition does not exist. */
   record DropPartition(UUID topicId, int partition) implements OfPartition {}
 
   /**
-   * Removes the oldest records.
+   * Advances the log start offset, deleting the oldest records.
    *
-   * @param newStartOffset the first offset to keep; an offset below the present start changes
-   *     nothing
+   * @param newStartOffset the first offset to keep; ignored if it is below the current start offset
    */
   record TrimFront(UUID topicId, int partition, long newStartOffset) implements OfPartition {}
 
-  /** Rewrites some closed segments with only the records that stay. */
+  /** Compacts a range of closed segments by rewriting them with only the surviving records. */
   record Compact(UUID topicId, int partition, Compaction compaction) implements OfPartition {}
 
   /**
-   * Forgets everything that the group's partitions remember of these producers, and accepts nothing
-   * more from them.
+   * Removes the state of the given HTTP producers from all partitions of the group, and rejects
+   * their future appends.
    */
   record ExpireProducers(List<Long> producerIds) implements DataCommand {
     public ExpireProducers {
@@ -115,48 +119,52 @@ public sealed interface DataCommand {
   }
 
   /**
-   * Forgets older sequences of idle producers in all of the group's partitions, since memory is
-   * short.
+   * Frees memory by evicting the older sequences of idle HTTP producers from all partitions of the
+   * group.
    *
-   * @param usedBeforeMs an entry time. A producer that sent something to a partition at or after
-   *     this time keeps its sequences there.
-   * @param keep the number of latest sequences that stay for each producer, at least 0
+   * @param idleBeforeMs the cutoff, compared with entry append times. A producer keeps all its
+   *     sequences in partitions that it has used at or after this time
+   * @param keepCount the number of latest sequences to keep per producer, at least 0
    */
-  record ShortenProducers(long usedBeforeMs, int keep) implements DataCommand {
-    public ShortenProducers {
-      if (keep < 0) {
-        throw new IllegalArgumentException("keep must be at least 0, not " + keep);
+  record EvictSequences(long idleBeforeMs, int keepCount) implements DataCommand {
+    public EvictSequences {
+      if (keepCount < 0) {
+        throw new IllegalArgumentException("keepCount must not be negative: " + keepCount);
       }
     }
   }
 
   /**
-   * Forgets the sequences of idle Kafka producers in all of the group's partitions. A producer that
-   * goes on is told so, and begins a new epoch.
+   * Removes the state of idle Kafka producers from all partitions of the group. A producer that
+   * resumes receives an error and starts a new epoch.
    *
-   * @param idleBeforeMs an entry time. A producer that appended to a partition at or after this
-   *     time is remembered there.
+   * @param idleBeforeMs the cutoff, compared with entry append times. A producer keeps its state in
+   *     partitions that it has appended to at or after this time
    */
-  record ForgetKafkaProducers(long idleBeforeMs) implements DataCommand {}
+  record ExpireKafkaProducers(long idleBeforeMs) implements DataCommand {}
 
   /**
-   * Hands partitions to the group's children, which begin with their state at this entry. Only the
-   * first such command of a split counts.
+   * Transfers partitions to the group's children, which start from the partitions' state at this
+   * entry. Only the first such command for a split takes effect.
    *
-   * @param size the number of the cluster's data groups after the split
-   * @param children the partitions of each child, by its number; those that the group lacks are
-   *     left out
+   * @param groupCount the number of data groups in the cluster after the split
+   * @param children the partitions to transfer, by child group number; partitions that this group
+   *     does not have are ignored
    */
-  record SplitGroup(int size, SortedMap<Integer, List<PartitionId>> children)
+  record SplitGroup(int groupCount, SortedMap<Integer, List<PartitionId>> children)
       implements DataCommand {}
 
-  /** Drops the partitions that the split of this size has handed over. */
-  record DropSeeds(int size) implements DataCommand {}
+  /**
+   * Deletes the split checkpoints, and the parent's copy of the transferred partitions.
+   *
+   * @param groupCount identifies the split by the number of data groups after it
+   */
+  record DropSplitCheckpoints(int groupCount) implements DataCommand {}
 
-  /** Changes the group's transactions by the bytes of a {@link TransactionCommand}. */
-  record OfTransaction(ByteBuffer change) implements DataCommand {
-    public static OfTransaction of(TransactionCommand change) {
-      return new OfTransaction(ByteBuffer.wrap(TransactionCodec.write(change)));
+  /** Applies a serialized {@link TransactionCommand}. */
+  record OfTransaction(ByteBuffer payload) implements DataCommand {
+    public static OfTransaction of(TransactionCommand command) {
+      return new OfTransaction(ByteBuffer.wrap(TransactionCodec.write(command)));
     }
   }
 }

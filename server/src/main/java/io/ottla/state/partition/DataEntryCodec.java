@@ -6,15 +6,15 @@ import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
-import io.ottla.state.partition.DataCommand.DropSeeds;
+import io.ottla.state.partition.DataCommand.DropSplitCheckpoints;
+import io.ottla.state.partition.DataCommand.EvictSequences;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
 import io.ottla.state.partition.DataCommand.OfPartition;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.producer.CorruptEntryException;
@@ -39,44 +39,53 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The payload of a data group's entry, which is a list of commands. Stateless.
+ * Serializes a list of commands as the payload of a data group's journal entry. Stateless.
  *
- * <h2>The bytes</h2>
+ * <h2>Format</h2>
+ *
+ * All numbers are big-endian. The journal's checksum covers the payload.
  *
  * <pre>{@code
- * byte version = 1 | int count | count × command                      big-endian
- * command   byte kind | int bodyBytes | body
- * body of 1 to 6, 9, 10, 12 to 14 long topicId msb, lsb | int partition | rest
- * rest of   1 append    byte claim = 0 | batch
- *                       byte claim = 2 | long producerId | short epoch | byte 0 | long sequence
- *                                      | mark before | mark after | long timestampMs | batch
- *                       byte claim = 3 | batch, whose header makes the claim
- *                       byte claim = 4 | batch, likewise; the oldest one of its producer
- *                       byte claim = 5 | IdDedupToken | batch
- *                       byte claim = 6 | byte isOldest | long transaction | batch, as with 3
- *           2 create    config | topic name, UTF-8
- *           3 alter     config
- *           4 drop      –
- *           5 trim      long newStartOffset
- *           6 compact   long firstBaseOffset | long nextOffset | byte compression, Kafka's id
- *                       | KeptOffsets
- *           9 restore   long firstOffset | config | topic name, UTF-8
- *           10 at       long baseOffset | batch
- *           12 ids      int mostIds | IdWindow
- *           13 delayed  int count | count × (int first | int end | long delayMs) | rest of 1
- *           14 queue    long source | QueueCommand
- * body of 7 expire      int count | count × long producerId
- *         8 shorten     long usedBeforeMs | int keep
- *         11 forget     long idleBeforeMs
- *         15 split      int size | int count | count × (int child | int n | n × (topicId | int partition))
- *         16 seeds      int size
- *         17 txn        TransactionCommand
- * mark      long line | long checksum
- * config    long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
- *           | byte cleanup policy, plus 16 if records get their entry's time
- * }</pre>
+ * payload      byte version = 1 | int count | count × command
+ * command      byte kind | int bodyBytes | body
  *
- * The journal's own checksum covers these bytes.
+ * Partition commands: the body is a partitionId, followed by these arguments
+ *  1 append           token | batch
+ *  2 create           config | topic name (UTF-8)
+ *  3 alter            config
+ *  4 drop             none
+ *  5 trim             long newStartOffset
+ *  6 compact          long firstBaseOffset | long nextOffset | byte Kafka compression id
+ *                     | KeptOffsets
+ *  9 restore          long firstOffset | config | topic name (UTF-8)
+ * 10 append at        long baseOffset | batch
+ * 12 restore ids      int maxIds | IdWindow.Snapshot
+ * 13 append delayed   int count | count × (int first | int end | long delayMs) | token | batch
+ * 14 queue            long sourceId | QueueCommand
+ *
+ * Group commands: the body is
+ *  7 expire producers         int count | count × long producerId
+ *  8 evict sequences          long idleBeforeMs | int keepCount
+ * 11 expire Kafka producers   long idleBeforeMs
+ * 15 split                    int groupCount | int count
+ *                             | count × (int child | int n | n × partitionId)
+ * 16 drop split checkpoints   int groupCount
+ * 17 transaction              TransactionCommand
+ *
+ * token: a type byte, followed by
+ *  0 no token         nothing
+ *  2 HTTP sequence    long producerId | short epoch | byte 0 | long sequence
+ *                     | mark before | mark after | long timestampMs
+ *  3 Kafka batch      nothing; the producer and sequence are in the batch header
+ *  4 oldest batch     as 3, for the producer's oldest unacknowledged batch
+ *  5 event ids        IdDedupToken
+ *  6 transactional    byte isOldest | long transactionNumber; otherwise as 3
+ *
+ * partitionId  long topicId msb | long topicId lsb | int partition
+ * mark         long line | long checksum
+ * config       long segmentBytes | long segmentMs | long retentionMs | long retentionBytes
+ *              | byte cleanup policy, plus 16 if the partition uses log append time
+ * }</pre>
  */
 public final class DataEntryCodec {
   static final int CONFIG_BYTES = 4 * Long.BYTES + 1;
@@ -84,25 +93,25 @@ public final class DataEntryCodec {
   private static final byte VERSION = 1;
   private static final int HEADER_BYTES = 1 + Integer.BYTES;
   private static final int COMMAND_HEADER_BYTES = 1 + Integer.BYTES;
-  private static final int TARGET_BYTES = 2 * Long.BYTES + Integer.BYTES;
-  private static final int CLAIM_BYTES = Long.BYTES + Short.BYTES + 1 + 6 * Long.BYTES;
-  private static final byte NO_CLAIM = 0;
-  private static final byte CLAIM = 2;
-  private static final byte CLAIM_OF_BATCH = 3;
-  private static final byte CLAIM_OF_OLDEST_BATCH = 4;
-  private static final byte CLAIM_OF_IDS = 5;
-  private static final byte CLAIM_OF_TRANSACTION = 6;
+  private static final int PARTITION_ID_BYTES = 2 * Long.BYTES + Integer.BYTES;
+  private static final int SEQUENCE_TOKEN_BYTES = Long.BYTES + Short.BYTES + 1 + 6 * Long.BYTES;
+  private static final byte NO_TOKEN = 0;
+  private static final byte SEQUENCE_TOKEN = 2;
+  private static final byte BATCH_TOKEN = 3;
+  private static final byte OLDEST_BATCH_TOKEN = 4;
+  private static final byte ID_TOKEN = 5;
+  private static final byte TRANSACTION_TOKEN = 6;
 
-  /** A byte of each claim, which once was to tell kinds of producers apart. */
-  private static final byte ONLY_KIND = 0;
+  /** The only valid value of the reserved producer kind byte in a sequence token. */
+  private static final byte PRODUCER_KIND = 0;
 
-  // The cleanup policies for old records.
-  private static final byte RETAINED = 0;
-  private static final byte COMPACTED = 1;
-  private static final byte COMPACTED_AND_RETAINED = 2;
+  // Cleanup policy codes.
+  private static final byte POLICY_DELETE = 0;
+  private static final byte POLICY_COMPACT = 1;
+  private static final byte POLICY_COMPACT_DELETE = 2;
 
-  /** The bit beside the cleanup policy for {@link PartitionConfig#stamped}. */
-  private static final byte STAMPED = 16;
+  /** The bit in the cleanup policy byte that encodes {@link PartitionConfig#usesLogAppendTime}. */
+  private static final byte LOG_APPEND_TIME_FLAG = 16;
 
   private static final byte APPEND = 1;
   private static final byte CREATE = 2;
@@ -110,21 +119,21 @@ public final class DataEntryCodec {
   private static final byte DROP = 4;
   private static final byte TRIM = 5;
   private static final byte COMPACT = 6;
-  private static final byte EXPIRE = 7;
-  private static final byte SHORTEN = 8;
+  private static final byte EXPIRE_PRODUCERS = 7;
+  private static final byte EVICT_SEQUENCES = 8;
   private static final byte RESTORE = 9;
   private static final byte APPEND_AT = 10;
-  private static final byte FORGET = 11;
+  private static final byte EXPIRE_KAFKA_PRODUCERS = 11;
   private static final byte RESTORE_IDS = 12;
   private static final byte APPEND_DELAYED = 13;
   private static final byte QUEUE = 14;
   private static final byte SPLIT = 15;
-  private static final byte DROP_SEEDS = 16;
+  private static final byte DROP_SPLIT_CHECKPOINTS = 16;
   private static final byte TRANSACTION = 17;
 
   private DataEntryCodec() {}
 
-  /** Returns the number of bytes that one more command takes. */
+  /** Returns the encoded size of a command, including its header. */
   public static int sizeBytes(DataCommand command) {
     return COMMAND_HEADER_BYTES + bodyBytes(command);
   }
@@ -136,28 +145,31 @@ public final class DataEntryCodec {
 
   private static int bodyBytes(DataCommand command) {
     return switch (command) {
-      case OfPartition ofPartition -> TARGET_BYTES + restBytes(ofPartition);
+      case OfPartition ofPartition -> PARTITION_ID_BYTES + argumentBytes(ofPartition);
       case ExpireProducers expire -> Integer.BYTES + expire.producerIds().size() * Long.BYTES;
-      case ShortenProducers shorten -> Long.BYTES + Integer.BYTES;
-      case ForgetKafkaProducers forget -> Long.BYTES;
+      case EvictSequences evict -> Long.BYTES + Integer.BYTES;
+      case ExpireKafkaProducers expire -> Long.BYTES;
       case SplitGroup split ->
           2 * Integer.BYTES
               + split.children().values().stream()
-                  .mapToInt(ids -> 2 * Integer.BYTES + ids.size() * TARGET_BYTES)
+                  .mapToInt(ids -> 2 * Integer.BYTES + ids.size() * PARTITION_ID_BYTES)
                   .sum();
-      case DropSeeds _ -> Integer.BYTES;
-      case OfTransaction transaction -> transaction.change().remaining();
+      case DropSplitCheckpoints _ -> Integer.BYTES;
+      case OfTransaction transaction -> transaction.payload().remaining();
     };
   }
 
-  private static int restBytes(OfPartition command) {
+  private static int argumentBytes(OfPartition command) {
     return switch (command) {
       case Append append ->
-          sizeBytes(append.delays()) + 1 + claimBytes(append.claim()) + append.batch().remaining();
-      case OfQueue queue -> Long.BYTES + queue.change().remaining();
+          sizeBytes(append.delays())
+              + 1
+              + tokenBytes(append.dedupToken())
+              + append.batch().remaining();
+      case OfQueue queue -> Long.BYTES + queue.payload().remaining();
       case CreatePartition create ->
           CONFIG_BYTES + create.topicName().getBytes(StandardCharsets.UTF_8).length;
-      case RestorePartition restore -> Long.BYTES + restBytes(restore.creation());
+      case RestorePartition restore -> Long.BYTES + argumentBytes(restore.toCreatePartition());
       case AppendAt append -> Long.BYTES + append.batch().remaining();
       case RestoreIds restore -> Integer.BYTES + restore.ids().sizeBytes();
       case AlterPartition alter -> CONFIG_BYTES;
@@ -168,19 +180,16 @@ public final class DataEntryCodec {
     };
   }
 
-  private static int claimBytes(Optional<DedupToken> claim) {
-    return switch (claim.orElse(null)) {
+  private static int tokenBytes(Optional<DedupToken> token) {
+    return switch (token.orElse(null)) {
       case null -> 0;
-      case DedupToken.OfBatch batch -> batch.transaction() == 0 ? 0 : 1 + Long.BYTES;
-      case SequenceDedupToken _ -> CLAIM_BYTES;
+      case DedupToken.OfBatch batch -> batch.transactionNumber() == 0 ? 0 : 1 + Long.BYTES;
+      case SequenceDedupToken _ -> SEQUENCE_TOKEN_BYTES;
       case IdDedupToken ids -> ids.sizeBytes();
     };
   }
 
-  /**
-   * Returns the payload of an entry with these commands. The positions of the commands' buffers do
-   * not change.
-   */
+  /** Encodes commands as an entry payload, without changing the positions of their buffers. */
   public static ByteBuffer encode(List<? extends DataCommand> commands) {
     int sizeBytes = HEADER_BYTES;
     for (DataCommand command : commands) {
@@ -207,11 +216,11 @@ public final class DataEntryCodec {
           case DropPartition drop -> DROP;
           case TrimFront trim -> TRIM;
           case Compact compact -> COMPACT;
-          case ExpireProducers expire -> EXPIRE;
-          case ShortenProducers shorten -> SHORTEN;
-          case ForgetKafkaProducers forget -> FORGET;
+          case ExpireProducers expire -> EXPIRE_PRODUCERS;
+          case EvictSequences evict -> EVICT_SEQUENCES;
+          case ExpireKafkaProducers expire -> EXPIRE_KAFKA_PRODUCERS;
           case SplitGroup _ -> SPLIT;
-          case DropSeeds _ -> DROP_SEEDS;
+          case DropSplitCheckpoints _ -> DROP_SPLIT_CHECKPOINTS;
           case OfTransaction _ -> TRANSACTION;
         });
     out.putInt(bodyBytes(command));
@@ -221,48 +230,48 @@ public final class DataEntryCodec {
         out.putInt(expire.producerIds().size());
         expire.producerIds().forEach(out::putLong);
       }
-      case ShortenProducers shorten -> out.putLong(shorten.usedBeforeMs()).putInt(shorten.keep());
-      case ForgetKafkaProducers forget -> out.putLong(forget.idleBeforeMs());
+      case EvictSequences evict -> out.putLong(evict.idleBeforeMs()).putInt(evict.keepCount());
+      case ExpireKafkaProducers expire -> out.putLong(expire.idleBeforeMs());
       case SplitGroup split -> writeSplit(split, out);
-      case DropSeeds drop -> out.putInt(drop.size());
-      case OfTransaction transaction -> out.put(transaction.change().duplicate());
+      case DropSplitCheckpoints drop -> out.putInt(drop.groupCount());
+      case OfTransaction transaction -> out.put(transaction.payload().duplicate());
     }
   }
 
   private static void writeSplit(SplitGroup split, ByteBuffer out) {
-    out.putInt(split.size()).putInt(split.children().size());
+    out.putInt(split.groupCount()).putInt(split.children().size());
     split
         .children()
         .forEach(
             (child, ids) -> {
               out.putInt(child).putInt(ids.size());
-              ids.forEach(id -> writeTarget(id.topicId(), id.partition(), out));
+              ids.forEach(id -> writePartitionId(id.topicId(), id.partition(), out));
             });
   }
 
-  private static void writeTarget(UUID topicId, int partition, ByteBuffer out) {
+  private static void writePartitionId(UUID topicId, int partition, ByteBuffer out) {
     out.putLong(topicId.getMostSignificantBits())
         .putLong(topicId.getLeastSignificantBits())
         .putInt(partition);
   }
 
   private static void writeBody(OfPartition command, ByteBuffer out) {
-    writeTarget(command.topicId(), command.partition(), out);
+    writePartitionId(command.topicId(), command.partition(), out);
     switch (command) {
-      case OfQueue queue -> out.putLong(queue.source()).put(queue.change().duplicate());
+      case OfQueue queue -> out.putLong(queue.sourceId()).put(queue.payload().duplicate());
       case Append append -> {
         if (!append.delays().isEmpty()) {
           out.putInt(append.delays().size());
           append.delays().forEach(d -> out.putInt(d.first()).putInt(d.end()).putLong(d.delayMs()));
         }
-        writeClaim(append.claim(), out);
+        writeToken(append.dedupToken(), out);
         out.put(append.batch().duplicate());
       }
-      case CreatePartition create -> writeCreation(create, out);
+      case CreatePartition create -> writeCreatePartition(create, out);
       case RestorePartition restore ->
-          writeCreation(restore.creation(), out.putLong(restore.firstOffset()));
+          writeCreatePartition(restore.toCreatePartition(), out.putLong(restore.firstOffset()));
       case AppendAt append -> out.putLong(append.baseOffset()).put(append.batch().duplicate());
-      case RestoreIds restore -> out.putInt(restore.mostIds()).put(restore.ids().toBytes());
+      case RestoreIds restore -> out.putInt(restore.maxIds()).put(restore.ids().toBytes());
       case AlterPartition alter -> writeConfig(alter.config(), out);
       case DropPartition drop -> {}
       case TrimFront trim -> out.putLong(trim.newStartOffset());
@@ -270,7 +279,7 @@ public final class DataEntryCodec {
     }
   }
 
-  private static void writeCreation(CreatePartition create, ByteBuffer out) {
+  private static void writeCreatePartition(CreatePartition create, ByteBuffer out) {
     writeConfig(create.config(), out);
     out.put(create.topicName().getBytes(StandardCharsets.UTF_8));
   }
@@ -281,28 +290,29 @@ public final class DataEntryCodec {
     out.put(compaction.retained().bytes());
   }
 
-  private static void writeClaim(Optional<DedupToken> claim, ByteBuffer out) {
-    if (claim.isEmpty()) {
-      out.put(NO_CLAIM);
+  private static void writeToken(Optional<DedupToken> token, ByteBuffer out) {
+    if (token.isEmpty()) {
+      out.put(NO_TOKEN);
       return;
     }
-    switch (claim.get()) {
-      case DedupToken.OfBatch(boolean isOldest, long number) when number != 0 ->
-          out.put(CLAIM_OF_TRANSACTION).put((byte) (isOldest ? 1 : 0)).putLong(number);
+    switch (token.get()) {
+      case DedupToken.OfBatch(boolean isOldest, long transactionNumber)
+          when transactionNumber != 0 ->
+          out.put(TRANSACTION_TOKEN).put((byte) (isOldest ? 1 : 0)).putLong(transactionNumber);
       case DedupToken.OfBatch(boolean isOldest, _) ->
-          out.put(isOldest ? CLAIM_OF_OLDEST_BATCH : CLAIM_OF_BATCH);
-      case SequenceDedupToken given -> writeClaim(given, out.put(CLAIM));
-      case IdDedupToken ids -> ids.writeTo(out.put(CLAIM_OF_IDS));
+          out.put(isOldest ? OLDEST_BATCH_TOKEN : BATCH_TOKEN);
+      case SequenceDedupToken sequenceToken -> writeToken(sequenceToken, out.put(SEQUENCE_TOKEN));
+      case IdDedupToken ids -> ids.writeTo(out.put(ID_TOKEN));
     }
   }
 
-  private static void writeClaim(SequenceDedupToken given, ByteBuffer out) {
-    ProducerKey producer = given.producer();
-    out.putLong(producer.producerId()).putShort(producer.epoch()).put(ONLY_KIND);
-    out.putLong(given.sequence());
-    writeMark(given.before(), out);
-    writeMark(given.after(), out);
-    out.putLong(given.timestampMs());
+  private static void writeToken(SequenceDedupToken sequenceToken, ByteBuffer out) {
+    ProducerKey producer = sequenceToken.producer();
+    out.putLong(producer.producerId()).putShort(producer.epoch()).put(PRODUCER_KIND);
+    out.putLong(sequenceToken.sequence());
+    writeMark(sequenceToken.before(), out);
+    writeMark(sequenceToken.after(), out);
+    out.putLong(sequenceToken.timestampMs());
   }
 
   private static void writeMark(Mark mark, ByteBuffer out) {
@@ -312,38 +322,40 @@ public final class DataEntryCodec {
   static void writeConfig(PartitionConfig config, ByteBuffer out) {
     out.putLong(config.segmentBytes()).putLong(config.segmentMs());
     out.putLong(config.retentionMs()).putLong(config.retentionBytes());
-    byte cleanup =
-        config.compacted() ? config.retained() ? COMPACTED_AND_RETAINED : COMPACTED : RETAINED;
-    out.put((byte) (cleanup | (config.stamped() ? STAMPED : 0)));
+    byte policy =
+        config.compacted()
+            ? config.retentionEnabled() ? POLICY_COMPACT_DELETE : POLICY_COMPACT
+            : POLICY_DELETE;
+    out.put((byte) (policy | (config.usesLogAppendTime() ? LOG_APPEND_TIME_FLAG : 0)));
   }
 
   /**
-   * Returns the commands of an entry. Their batches are slices of {@code payload} and are not
-   * checked.
+   * Decodes an entry payload. Record batches are returned as slices of {@code payload} and are not
+   * validated.
    *
-   * @throws CorruptEntryException if the bytes are not an entry of this version
+   * @throws CorruptEntryException if the payload is malformed or has an unsupported version
    */
   public static List<DataCommand> decode(ByteBuffer payload) throws CorruptEntryException {
     ByteBuffer in = payload.duplicate();
     try {
       byte version = in.get();
       if (version != VERSION) {
-        throw new CorruptEntryException("entry of an unknown version: version=" + version);
+        throw new CorruptEntryException("unsupported entry version: version=" + version);
       }
       int count = in.getInt();
       if (count < 0 || count > in.remaining() / COMMAND_HEADER_BYTES) {
-        throw new CorruptEntryException("entry with an impossible count: count=" + count);
+        throw new CorruptEntryException("invalid command count in entry: count=" + count);
       }
       List<DataCommand> commands = new ArrayList<>(count);
       for (int i = 0; i < count; i++) {
         commands.add(readCommand(in));
       }
       if (in.hasRemaining()) {
-        throw new CorruptEntryException("entry with a tail: bytes=" + in.remaining());
+        throw new CorruptEntryException("entry has trailing bytes: bytes=" + in.remaining());
       }
       return commands;
     } catch (BufferUnderflowException e) {
-      throw new CorruptEntryException("entry is cut short", e);
+      throw new CorruptEntryException("entry is truncated", e);
     }
   }
 
@@ -351,73 +363,73 @@ public final class DataEntryCodec {
     byte kind = in.get();
     int bodyBytes = in.getInt();
     if (bodyBytes < 0 || bodyBytes > in.remaining()) {
-      throw new CorruptEntryException("command is cut short: bodyBytes=" + bodyBytes);
+      throw new CorruptEntryException("command is truncated: bodyBytes=" + bodyBytes);
     }
     ByteBuffer body = in.slice(in.position(), bodyBytes);
     in.position(in.position() + bodyBytes);
     DataCommand command =
         switch (kind) {
-          case EXPIRE -> readExpire(body);
-          case SHORTEN -> readShorten(body);
+          case EXPIRE_PRODUCERS -> readExpire(body);
+          case EVICT_SEQUENCES -> readEvictSequences(body);
           case SPLIT -> readSplit(body);
-          case TRANSACTION -> new OfTransaction(rest(body));
-          case DROP_SEEDS -> new DropSeeds(body.getInt());
-          case FORGET -> new ForgetKafkaProducers(body.getLong());
-          default -> readOfPartition(kind, body);
+          case TRANSACTION -> new OfTransaction(readRemaining(body));
+          case DROP_SPLIT_CHECKPOINTS -> new DropSplitCheckpoints(body.getInt());
+          case EXPIRE_KAFKA_PRODUCERS -> new ExpireKafkaProducers(body.getLong());
+          default -> readPartitionCommand(kind, body);
         };
     if (body.hasRemaining()) {
-      throw new CorruptEntryException("command with a tail: bytes=" + body.remaining());
+      throw new CorruptEntryException("command has trailing bytes: bytes=" + body.remaining());
     }
     return command;
   }
 
-  private static OfPartition readOfPartition(byte kind, ByteBuffer body)
+  private static OfPartition readPartitionCommand(byte kind, ByteBuffer body)
       throws CorruptEntryException {
     UUID topicId = new UUID(body.getLong(), body.getLong());
     int partition = body.getInt();
     return switch (kind) {
       case APPEND, APPEND_DELAYED -> {
         List<Delay> delays = new ArrayList<>();
-        for (int left = kind == APPEND ? 0 : body.getInt(); left > 0; left--) {
+        for (int remaining = kind == APPEND ? 0 : body.getInt(); remaining > 0; remaining--) {
           delays.add(new Delay(body.getInt(), body.getInt(), body.getLong()));
         }
-        Optional<DedupToken> claim = readClaim(body);
-        yield new Append(topicId, partition, rest(body), claim, delays);
+        Optional<DedupToken> token = readToken(body);
+        yield new Append(topicId, partition, readRemaining(body), token, delays);
       }
-      case QUEUE -> new OfQueue(topicId, partition, body.getLong(), rest(body));
+      case QUEUE -> new OfQueue(topicId, partition, body.getLong(), readRemaining(body));
       case CREATE -> {
         PartitionConfig config = readConfig(body);
-        yield new CreatePartition(topicId, text(body), partition, config);
+        yield new CreatePartition(topicId, readTopicName(body), partition, config);
       }
       case RESTORE -> {
         long firstOffset = body.getLong();
         if (firstOffset < 0) {
-          throw new CorruptEntryException("first offset makes no sense: " + firstOffset);
+          throw new CorruptEntryException("first offset is negative: " + firstOffset);
         }
         PartitionConfig config = readConfig(body);
-        yield new RestorePartition(topicId, text(body), partition, config, firstOffset);
+        yield new RestorePartition(topicId, readTopicName(body), partition, config, firstOffset);
       }
-      case APPEND_AT -> new AppendAt(topicId, partition, body.getLong(), rest(body));
+      case APPEND_AT -> new AppendAt(topicId, partition, body.getLong(), readRemaining(body));
       case RESTORE_IDS ->
           new RestoreIds(topicId, partition, body.getInt(), IdWindow.Snapshot.readFrom(body));
       case ALTER -> new AlterPartition(topicId, partition, readConfig(body));
       case DROP -> new DropPartition(topicId, partition);
       case TRIM -> new TrimFront(topicId, partition, body.getLong());
       case COMPACT -> new Compact(topicId, partition, readCompaction(body));
-      default -> throw new CorruptEntryException("command of an unknown kind: kind=" + kind);
+      default -> throw new CorruptEntryException("unknown command kind: kind=" + kind);
     };
   }
 
-  private static ByteBuffer rest(ByteBuffer body) {
-    ByteBuffer rest = body.slice();
+  private static ByteBuffer readRemaining(ByteBuffer body) {
+    ByteBuffer slice = body.slice();
     body.position(body.limit());
-    return rest;
+    return slice;
   }
 
   private static ExpireProducers readExpire(ByteBuffer body) throws CorruptEntryException {
     int count = body.getInt();
     if (count < 0 || count > body.remaining() / Long.BYTES) {
-      throw new CorruptEntryException("producers with an impossible count: count=" + count);
+      throw new CorruptEntryException("invalid producer count: count=" + count);
     }
     List<Long> producerIds = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
@@ -431,41 +443,43 @@ public final class DataEntryCodec {
     for (int children = body.getInt(); children > 0; children--) {
       List<PartitionId> ids = new ArrayList<>();
       split.children().put(body.getInt(), ids);
-      for (int left = body.getInt(); left > 0; left--) {
+      for (int remaining = body.getInt(); remaining > 0; remaining--) {
         ids.add(new PartitionId(new UUID(body.getLong(), body.getLong()), body.getInt()));
       }
     }
     return split;
   }
 
-  private static ShortenProducers readShorten(ByteBuffer body) throws CorruptEntryException {
-    long usedBeforeMs = body.getLong();
-    int keep = body.getInt();
-    if (keep < 0) {
-      throw new CorruptEntryException("sequences to keep make no sense: keep=" + keep);
+  private static EvictSequences readEvictSequences(ByteBuffer body) throws CorruptEntryException {
+    long idleBeforeMs = body.getLong();
+    int keepCount = body.getInt();
+    if (keepCount < 0) {
+      throw new CorruptEntryException(
+          "number of sequences to keep is negative: keepCount=" + keepCount);
     }
-    return new ShortenProducers(usedBeforeMs, keep);
+    return new EvictSequences(idleBeforeMs, keepCount);
   }
 
-  private static Optional<DedupToken> readClaim(ByteBuffer in) throws CorruptEntryException {
-    byte claim = in.get();
-    return switch (claim) {
-      case NO_CLAIM -> Optional.empty();
-      case CLAIM_OF_BATCH -> Optional.of(new DedupToken.OfBatch());
-      case CLAIM_OF_OLDEST_BATCH -> Optional.of(new DedupToken.OfBatch(true));
-      case CLAIM_OF_TRANSACTION -> Optional.of(new DedupToken.OfBatch(in.get() == 1, in.getLong()));
-      case CLAIM_OF_IDS -> Optional.of(IdDedupToken.readFrom(in));
-      case CLAIM -> {
+  private static Optional<DedupToken> readToken(ByteBuffer in) throws CorruptEntryException {
+    byte tokenType = in.get();
+    return switch (tokenType) {
+      case NO_TOKEN -> Optional.empty();
+      case BATCH_TOKEN -> Optional.of(new DedupToken.OfBatch());
+      case OLDEST_BATCH_TOKEN -> Optional.of(new DedupToken.OfBatch(true));
+      case TRANSACTION_TOKEN -> Optional.of(new DedupToken.OfBatch(in.get() == 1, in.getLong()));
+      case ID_TOKEN -> Optional.of(IdDedupToken.readFrom(in));
+      case SEQUENCE_TOKEN -> {
         ProducerKey producer = new ProducerKey(in.getLong(), in.getShort());
-        if (in.get() != ONLY_KIND) {
-          throw new CorruptEntryException("claim of an unknown kind: producer=" + producer);
+        if (in.get() != PRODUCER_KIND) {
+          throw new CorruptEntryException(
+              "unknown producer kind in dedup token: producer=" + producer);
         }
         long sequence = in.getLong();
         Mark before = readMark(in);
         Mark after = readMark(in);
         yield Optional.of(new SequenceDedupToken(producer, sequence, before, after, in.getLong()));
       }
-      default -> throw new CorruptEntryException("claim of an unknown form: claim=" + claim);
+      default -> throw new CorruptEntryException("unknown dedup token type: type=" + tokenType);
     };
   }
 
@@ -476,21 +490,22 @@ public final class DataEntryCodec {
   private static Compaction readCompaction(ByteBuffer in) throws CorruptEntryException {
     long firstBaseOffset = in.getLong();
     long nextOffset = in.getLong();
-    Compression compression = compression(in.get());
-    RetainedOffsets kept =
+    Compression compression = compressionForId(in.get());
+    RetainedOffsets keptOffsets =
         RetainedOffsets.decode(in)
-            .orElseThrow(() -> new CorruptEntryException("kept offsets make no sense"));
+            .orElseThrow(
+                () -> new CorruptEntryException("malformed kept offsets in compaction command"));
     in.position(in.limit());
-    return new Compaction(firstBaseOffset, nextOffset, compression, kept);
+    return new Compaction(firstBaseOffset, nextOffset, compression, keptOffsets);
   }
 
-  private static Compression compression(byte id) throws CorruptEntryException {
+  private static Compression compressionForId(byte id) throws CorruptEntryException {
     for (Compression compression : Compression.values()) {
       if (compression.id() == id) {
         return compression;
       }
     }
-    throw new CorruptEntryException("compression is unknown: id=" + id);
+    throw new CorruptEntryException("unknown compression codec: id=" + id);
   }
 
   static PartitionConfig readConfig(ByteBuffer in) throws CorruptEntryException {
@@ -499,25 +514,25 @@ public final class DataEntryCodec {
     long retentionMs = in.getLong();
     long retentionBytes = in.getLong();
     byte flags = in.get();
-    int cleanup = flags & ~STAMPED;
-    if (cleanup < RETAINED || cleanup > COMPACTED_AND_RETAINED) {
-      throw new CorruptEntryException("cleanup is unknown: cleanup=" + cleanup);
+    int policy = flags & ~LOG_APPEND_TIME_FLAG;
+    if (policy < POLICY_DELETE || policy > POLICY_COMPACT_DELETE) {
+      throw new CorruptEntryException("unknown cleanup policy: policy=" + policy);
     }
     return new PartitionConfig(
         segmentBytes,
         segmentMs,
         retentionMs,
         retentionBytes,
-        cleanup != RETAINED,
-        cleanup != COMPACTED,
-        (flags & STAMPED) != 0);
+        policy != POLICY_DELETE,
+        policy != POLICY_COMPACT,
+        (flags & LOG_APPEND_TIME_FLAG) != 0);
   }
 
-  private static String text(ByteBuffer in) throws CorruptEntryException {
+  private static String readTopicName(ByteBuffer in) throws CorruptEntryException {
     try {
       return StandardCharsets.UTF_8.newDecoder().decode(in).toString();
     } catch (CharacterCodingException e) {
-      throw new CorruptEntryException("topic name is not UTF-8", e);
+      throw new CorruptEntryException("topic name is not valid UTF-8", e);
     }
   }
 }

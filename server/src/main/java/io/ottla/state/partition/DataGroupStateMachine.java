@@ -12,19 +12,19 @@ import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
-import io.ottla.state.partition.DataCommand.DropSeeds;
+import io.ottla.state.partition.DataCommand.DropSplitCheckpoints;
+import io.ottla.state.partition.DataCommand.EvictSequences;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
 import io.ottla.state.partition.DataCommand.OfQueue;
 import io.ottla.state.partition.DataCommand.OfTransaction;
 import io.ottla.state.partition.DataCommand.RestoreIds;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.partition.DataCommand.SplitGroup;
 import io.ottla.state.partition.DataCommand.TrimFront;
-import io.ottla.state.partition.PartitionDirectories.Owned;
+import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.DedupToken;
-import io.ottla.state.producer.ForgottenProducers;
+import io.ottla.state.producer.ExpiredProducerIds;
 import io.ottla.state.producer.IdDedupToken;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.ProducerMemory;
@@ -64,36 +64,36 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica of one data group on one broker. It has the files of its partitions, and what these
- * remember of producers, ids, queues and transactions. It also has the consumer groups that its
- * partition of {@code __consumer_offsets} records.
+ * The replicated state machine of one data group on one broker. Holds the group's partition logs
+ * and their producer, event id, queue and transaction state, as well as the consumer groups stored
+ * in its partition of {@code __consumer_offsets}.
  *
  * <h2>On disk</h2>
  *
- * Each partition has one directory ({@link PartitionDirectories}) with a {@link PartitionLog} and a
- * {@link PartitionMetadata}. Everything else is in memory, and is saved with a {@link
- * StoreCheckpoint}.
+ * Each partition has a directory (see {@link PartitionDirectories}) with a {@link PartitionLog} and
+ * a {@link PartitionMetadata} file. All other state is in memory and is persisted in a {@link
+ * DataGroupCheckpoint}.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * The state after entry i depends only on the entries 0..i, except for the directories' names.
- * Readers see only committed records, since nothing is applied before a majority has it.
+ * Apart from directory names, the state after entry i depends only on entries 0..i. Readers see
+ * only committed records, because an entry is applied only after a majority has stored it.
  *
  * <h2>Threads</h2>
  *
  * Only the group's apply thread calls {@link #restore}, {@link #apply}, {@link #capture} and {@link
- * #close}. Any thread may call everything else.
+ * #close}. The other public methods are thread-safe.
  *
  * <h2>Failure</h2>
  *
- * The first I/O error ends the replica. Its broker has then failed, and may be restored. A damaged
- * batch is copied from another replica. If a compaction meets a damaged batch that no other replica
- * has whole, this replica is lost: see {@link #compact}.
+ * The first I/O error stops the replica and fails its broker, which may then be restarted. A
+ * corrupt batch is repaired from another replica. If compaction encounters a corrupt batch of which
+ * no replica has an intact copy, this replica must be rebuilt; see {@link #compact}.
  */
 public final class DataGroupStateMachine implements ReplicatedState, LeaderReplica {
   /**
-   * The number of bits for a command's place in its entry. A creation's number consists of its
-   * entry's index and this place.
+   * The number of low bits of a partition incarnation that hold the create command's position
+   * within its entry. The high bits hold the entry index.
    */
   private static final int ORDINAL_BITS = 16;
 
@@ -102,34 +102,40 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   private final PartitionDirectories directories;
   private final PartitionOpener opener;
   private final PartitionListener listener;
-  private final ProducerMemory.StoreMemory memory;
-  private final OtherReplicas others;
+  private final ProducerMemory.Account memory;
+  private final OtherReplicas otherReplicas;
   private final LocalPartitionReader reader = new LocalPartitionReader(this, true);
   private final PartitionReader uncommittedReader = new LocalPartitionReader(this, false);
-  private final StoreGroups groups = new StoreGroups(new GroupTable());
+  private final DataGroupConsumers groups = new DataGroupConsumers(new GroupTable());
   private final Map<PartitionId, PartitionReplica> partitions = new ConcurrentHashMap<>();
 
-  private final StoreProducers producers;
-  private final StoreTransactions transactions;
-  private final StoreIds ids;
-  private final StoreQueues queues = new StoreQueues(new QueueTable());
+  private final DataGroupProducers producers;
+  private final DataGroupTransactions transactions;
+  private final EventIdTracker eventIds;
+  private final DataGroupQueues queues = new DataGroupQueues(new QueueTable());
   private final List<StateComponent> components;
 
-  /** The partitions of the seeds. Nobody reads or changes them here. Used by the apply thread. */
-  private final Map<PartitionId, PartitionReplica> handedOver = new HashMap<>();
+  /**
+   * Partitions transferred to child groups by a split. They are kept for the split checkpoints, but
+   * are neither served nor modified. Apply thread only.
+   */
+  private final Map<PartitionId, PartitionReplica> transferredPartitions = new HashMap<>();
 
-  private volatile SplitCheckpoints seeds = SplitCheckpoints.NONE;
-
-  /** The directories of dropped partitions that a checkpoint may still name. */
-  private final Queue<String> doomed = new ConcurrentLinkedQueue<>();
+  private volatile SplitCheckpoints splitCheckpoints = SplitCheckpoints.NONE;
 
   /**
-   * Creates a replica that holds nothing yet. {@link #restore} must be called first.
+   * Directories of dropped partitions. Deletion is deferred while a checkpoint may still reference
+   * them.
+   */
+  private final Queue<String> directoriesToDelete = new ConcurrentLinkedQueue<>();
+
+  /**
+   * Creates an empty state machine. {@link #restore} must be called before use.
    *
-   * @param group the data group's number
-   * @param directories the directories of the broker, shared with the broker's other stores
-   * @param memory the memory for producers, shared with all stores of the process
-   * @param others finds the other replicas, which may have copies of damaged batches
+   * @param group the data group number
+   * @param directories the broker's partition directories, shared by all of its data groups
+   * @param memory the memory budget for producer state, shared by all replicas in the process
+   * @param otherReplicas provides the replicas from which corrupt batches are repaired
    */
   public DataGroupStateMachine(
       int group,
@@ -138,22 +144,24 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       OpenFileCache openFiles,
       PartitionListener listener,
       ProducerMemory memory,
-      OtherReplicas others) {
-    this.others = others;
+      OtherReplicas otherReplicas) {
+    this.otherReplicas = otherReplicas;
     this.group = group;
     this.disk = disk;
     this.directories = directories;
     this.listener = listener;
-    this.memory = memory.open();
-    this.ids = new StoreIds(this.memory);
-    this.producers = new StoreProducers(partitions.values(), this.memory);
-    this.transactions = new StoreTransactions(group, this, producers, this.memory);
+    this.memory = memory.openAccount();
+    this.eventIds = new EventIdTracker(this.memory);
+    this.producers = new DataGroupProducers(partitions.values(), this.memory);
+    this.transactions = new DataGroupTransactions(group, this, producers, this.memory);
     this.components = List.of(groups, queues, transactions);
     this.opener =
-        new PartitionOpener(this, group, disk, directories, openFiles, this.memory, others);
+        new PartitionOpener(this, group, disk, directories, openFiles, this.memory, otherReplicas);
   }
 
-  /** Creates a replica with its own unlimited memory for producers, and without other replicas. */
+  /**
+   * Creates a state machine with an unlimited memory budget and no other replicas to repair from.
+   */
   public DataGroupStateMachine(
       int group,
       Disk disk,
@@ -215,42 +223,42 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   @Override
-  public boolean hasRoomFor(UUID topicId, int partition, ProducerKey producer) {
+  public boolean hasCapacityFor(UUID topicId, int partition, ProducerKey producer) {
     if (!memory.isFull()) {
       return true;
     }
     PartitionReplica replica = find(topicId, partition);
-    return replica == null || replica.producers().knows(producer);
+    return replica == null || replica.producers().contains(producer);
   }
 
   @Override
-  public boolean hasRoomForKafka(UUID topicId, int partition, long producerId) {
+  public boolean hasCapacityForKafka(UUID topicId, int partition, long producerId) {
     if (!memory.isFull()) {
       return true;
     }
     PartitionReplica replica = find(topicId, partition);
-    return replica == null || replica.kafkaProducers().knows(producerId);
+    return replica == null || replica.kafkaProducers().contains(producerId);
   }
 
   @Override
-  public boolean knowsKafka(UUID topicId, int partition, long producerId) {
+  public boolean hasKafkaProducer(UUID topicId, int partition, long producerId) {
     PartitionReplica replica = find(topicId, partition);
-    return replica != null && replica.kafkaProducers().knows(producerId);
+    return replica != null && replica.kafkaProducers().contains(producerId);
   }
 
   @Override
-  public boolean wouldForget(ForgetKafkaProducers forget) {
-    return producers.wouldForget(forget);
+  public boolean wouldExpire(ExpireKafkaProducers expire) {
+    return producers.wouldExpire(expire);
   }
 
   @Override
-  public boolean wouldForget(ShortenProducers shorten) {
-    return producers.wouldForget(shorten);
+  public boolean wouldEvict(EvictSequences evict) {
+    return producers.wouldEvict(evict);
   }
 
   @Override
-  public List<IdWindow.Snapshot> idsBelow(PartitionId partition, long endOffset) {
-    return ids.snapshot(partition, endOffset);
+  public List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset) {
+    return eventIds.snapshot(partition, endOffset);
   }
 
   @Override
@@ -262,26 +270,26 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   public List<PartitionSummary> summaries() {
     return partitions.values().stream()
         .map(
-            one ->
+            replica ->
                 new PartitionSummary(
-                    one.metadata().id(),
-                    one.startOffset(),
-                    one.endOffset(),
-                    one.compactableBelow(),
-                    one.sizeBytes(),
-                    directories.relativePath(one.directoryName()).toString(),
-                    one.log().epochs(),
-                    one.stableOffset()))
+                    replica.metadata().id(),
+                    replica.startOffset(),
+                    replica.endOffset(),
+                    replica.compactableBelow(),
+                    replica.sizeBytes(),
+                    directories.relativePath(replica.directoryName()).toString(),
+                    replica.log().epochs(),
+                    replica.lastStableOffset()))
         .toList();
   }
 
   @Override
-  public SplitCheckpoints seeds() {
-    return seeds;
+  public SplitCheckpoints splitCheckpoints() {
+    return splitCheckpoints;
   }
 
   @Override
-  public StoreTransactions transactions() {
+  public DataGroupTransactions transactions() {
     return transactions;
   }
 
@@ -310,37 +318,45 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
 
   @Override
   public void restore(Optional<byte[]> checkpoint) throws IOException {
-    StoreCheckpoint saved =
+    DataGroupCheckpoint saved =
         checkpoint.isPresent()
-            ? StoreCheckpoint.read(group, checkpoint.get())
-            : new StoreCheckpoint(
-                group, List.of(), new ForgottenProducers(), SplitCheckpoints.NONE, Map.of());
-    List<Owned> found = directories.rescan(group);
-    Set<PartitionId> ofSeeds = Set.copyOf(saved.seeds().partitions());
-    for (StoreCheckpoint.PartitionCheckpoint part : saved.parts()) {
-      PartitionReplica replica = opener.restore(part, found);
-      (ofSeeds.contains(part.metadata().id()) ? handedOver : partitions)
-          .put(part.metadata().id(), replica);
-      part.ids()
+            ? DataGroupCheckpoint.read(group, checkpoint.get())
+            : new DataGroupCheckpoint(
+                group, List.of(), new ExpiredProducerIds(), SplitCheckpoints.NONE, Map.of());
+    List<OwnedDirectory> unmatched = directories.rescan(group);
+    Set<PartitionId> transferredIds = Set.copyOf(saved.split().partitions());
+    for (DataGroupCheckpoint.PartitionCheckpoint partitionCheckpoint : saved.partitions()) {
+      PartitionReplica replica = opener.restore(partitionCheckpoint, unmatched);
+      (transferredIds.contains(partitionCheckpoint.metadata().id())
+              ? transferredPartitions
+              : partitions)
+          .put(partitionCheckpoint.metadata().id(), replica);
+      partitionCheckpoint
+          .ids()
           .forEach(
-              piece -> ids.restore(part.metadata().id(), piece, Integer.MAX_VALUE, Long.MAX_VALUE));
-      found.removeIf(owned -> owned.name().equals(replica.directoryName()));
+              chunk ->
+                  eventIds.restore(
+                      partitionCheckpoint.metadata().id(),
+                      chunk,
+                      Integer.MAX_VALUE,
+                      Long.MAX_VALUE));
+      unmatched.removeIf(directory -> directory.name().equals(replica.directoryName()));
     }
-    for (Owned leftover : found) {
+    for (OwnedDirectory leftover : unmatched) {
       if (!isInUse(leftover.name())) {
         directories.remove(leftover.name());
       }
     }
-    producers.restore(saved.forgotten());
-    seeds = saved.seeds();
+    producers.restore(saved.expired());
+    splitCheckpoints = saved.split();
     for (StateComponent component : components) {
       component.restore(saved.componentSection(component.tag()));
     }
-    memory.holdForQueues(queues.heapBytes());
+    memory.setQueueBytes(queues.heapBytes());
   }
 
   private boolean isInUse(String directoryName) {
-    for (PartitionReplica replica : withFiles()) {
+    for (PartitionReplica replica : partitionsOnDisk()) {
       if (replica.directoryName().equals(directoryName)) {
         return true;
       }
@@ -352,60 +368,75 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   public List<CommandResult> apply(Entry entry) throws IOException {
     List<DataCommand> commands = DataEntryCodec.decode(entry.payload());
     List<CommandResult> results = new ArrayList<>(commands.size());
-    ids.expire(entry.appendTimeMs());
+    eventIds.expire(entry.appendTimeMs());
     queues.table().advanceTo(entry.appendTimeMs());
     for (DataCommand command : commands) {
       results.add(apply(command, entry, results.size()));
     }
-    memory.holdForQueues(queues.heapBytes());
+    memory.setQueueBytes(queues.heapBytes());
     return Collections.unmodifiableList(results);
   }
 
-  /** Applies a command, which has this place in its entry. */
-  CommandResult apply(DataCommand command, Entry entry, int place) throws IOException {
+  /**
+   * Applies a single command.
+   *
+   * @param ordinal the zero-based position of the command within the entry
+   */
+  CommandResult apply(DataCommand command, Entry entry, int ordinal) throws IOException {
     return switch (command) {
       case Append append -> append(append, entry);
-      case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | place);
+      case CreatePartition create -> create(create, 0, entry.index() << ORDINAL_BITS | ordinal);
       case RestorePartition restore ->
-          create(restore.creation(), restore.firstOffset(), entry.index() << ORDINAL_BITS | place);
+          create(
+              restore.toCreatePartition(),
+              restore.firstOffset(),
+              entry.index() << ORDINAL_BITS | ordinal);
       case AppendAt append -> appendAt(append, entry);
       case RestoreIds restore -> restoreIds(restore, entry);
-      case OfQueue queue -> changeQueue(queue);
-      case OfTransaction change -> transactions.apply(change, entry);
+      case OfQueue queue -> applyQueueCommand(queue);
+      case OfTransaction transaction -> transactions.apply(transaction, entry);
       case AlterPartition alter -> alter(alter);
       case DropPartition drop ->
           drop(partitions.remove(new PartitionId(drop.topicId(), drop.partition())));
       case TrimFront trim -> trim(trim);
       case Compact compact -> compact(compact);
       case ExpireProducers expire -> producers.expire(expire);
-      case ShortenProducers shorten -> producers.shorten(shorten);
-      case ForgetKafkaProducers forget -> producers.forget(forget);
+      case EvictSequences evict -> producers.evictSequences(evict);
+      case ExpireKafkaProducers expire -> producers.expireKafkaProducers(expire);
       case SplitGroup split -> split(split, entry);
-      case DropSeeds drop -> drop.size() == seeds.size() ? dropSeeds() : CommandResult.DONE;
+      case DropSplitCheckpoints drop ->
+          drop.groupCount() == splitCheckpoints.groupCount()
+              ? dropSplitCheckpoints()
+              : CommandResult.DONE;
     };
   }
 
+  /**
+   * Commits or aborts a transaction in one partition, and notifies readers because the last stable
+   * offset may have advanced.
+   */
   void endTransaction(UUID topicId, int partition, EndTransaction end) {
     PartitionReplica replica = find(topicId, partition);
     if (replica != null) {
-      replica.log().transactions().end(end.producerId(), end.commits(), replica.endOffset());
-      listener.appended(topicId, partition, replica.endOffset());
+      replica.log().transactions().end(end.producerId(), end.commit(), replica.endOffset());
+      listener.onAppend(topicId, partition, replica.endOffset());
     }
   }
 
-  private CommandResult changeQueue(OfQueue command) throws IOException {
+  private CommandResult applyQueueCommand(OfQueue command) throws IOException {
     PartitionReplica replica = find(command.topicId(), command.partition());
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    QueueKey key = new QueueKey(command.topicId(), command.partition(), command.source());
-    QueueCommand change = QueueCommand.read(command.change());
-    var result = queues.table().apply(key, change, replica.startOffset(), replica.stableOffset());
-    if (change instanceof QueueCommand.Open) {
-      listener.appended(key.topicId(), key.partition(), replica.endOffset());
+    QueueKey key = new QueueKey(command.topicId(), command.partition(), command.sourceId());
+    QueueCommand queueCommand = QueueCommand.read(command.payload());
+    var result =
+        queues.table().apply(key, queueCommand, replica.startOffset(), replica.lastStableOffset());
+    if (queueCommand instanceof QueueCommand.Open) {
+      listener.onAppend(key.topicId(), key.partition(), replica.endOffset());
     }
-    listener.queueChanged(key.topicId(), key.partition());
-    return result.<CommandResult>map(CommandResult.Worked::new).orElse(CommandResult.DONE);
+    listener.onQueueChange(key.topicId(), key.partition());
+    return result.<CommandResult>map(CommandResult.QueueOutcome::new).orElse(CommandResult.DONE);
   }
 
   private CommandResult append(Append append, Entry entry) throws IOException {
@@ -419,46 +450,48 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     } catch (CorruptBatchException e) {
       return CommandResult.INVALID_BATCH;
     }
-    CommandResult refusal = producers.refusal(replica, append.claim(), batch, entry.appendTimeMs());
-    if (refusal == null
-        && append.claim().orElse(null) instanceof DedupToken.OfBatch(_, long number)
-        && number != 0) {
-      refusal = transactions.admit(replica, batch, number);
+    CommandResult error =
+        producers.checkAppend(replica, append.dedupToken(), batch, entry.appendTimeMs());
+    if (error == null
+        && append.dedupToken().orElse(null) instanceof DedupToken.OfBatch(_, long transactionNumber)
+        && transactionNumber != 0) {
+      error = transactions.addToTransaction(replica, batch, transactionNumber);
     }
-    if (refusal != null) {
-      return refusal;
+    if (error != null) {
+      return error;
     }
-    if (!(append.claim().orElse(null) instanceof IdDedupToken claim)) {
+    if (!(append.dedupToken().orElse(null) instanceof IdDedupToken token)) {
       return write(replica, append, batch, entry);
     }
     PartitionId partition = replica.metadata().id();
-    Map<Integer, IdWindow.Remembered> known = ids.known(partition, claim);
+    Map<Integer, IdWindow.IdEntry> duplicates = eventIds.findDuplicates(partition, token);
     CommandResult.Appended appended = null;
-    if (known.isEmpty()) {
+    if (duplicates.isEmpty()) {
       appended = write(replica, append, batch, entry);
-      ids.appended(partition, claim, appended, entry.appendTimeMs());
+      eventIds.recordAppend(partition, token, appended, entry.appendTimeMs());
     }
-    return new CommandResult.ByIds(appended, known, ids.windowMs(partition, entry.appendTimeMs()));
+    return new CommandResult.IdsChecked(
+        appended, duplicates, eventIds.windowMs(partition, entry.appendTimeMs()));
   }
 
   private CommandResult.Appended write(
       PartitionReplica replica, Append append, RecordBatch batch, Entry entry) throws IOException {
-    boolean isStamped = replica.config().stamped();
+    boolean usesLogAppendTime = replica.config().usesLogAppendTime();
     ByteBuffer bytes =
-        isStamped
+        usesLogAppendTime
             ? BatchPatch.withLogAppendTime(append.batch(), entry.appendTimeMs())
             : append.batch();
     long baseOffset = replica.log().append(bytes, (int) entry.term(), entry.appendTimeMs());
-    producers.appended(replica, append.claim(), batch, baseOffset, entry.appendTimeMs());
+    producers.recordAppend(replica, append.dedupToken(), batch, baseOffset, entry.appendTimeMs());
     for (Delay delay : append.delays()) {
-      queues.table().delay(append.topicId(), append.partition(), baseOffset, delay);
+      queues.table().addDelay(append.topicId(), append.partition(), baseOffset, delay);
     }
     if (replica.topicName().equals(Names.CONSUMER_OFFSETS)) {
       applyToGroups(batch);
     }
-    listener.appended(append.topicId(), append.partition(), replica.endOffset());
+    listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     return new CommandResult.Appended(
-        baseOffset, isStamped ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
+        baseOffset, usesLogAppendTime ? entry.appendTimeMs() : RecordBatch.NO_LOG_APPEND_TIME);
   }
 
   private void applyToGroups(RecordBatch batch) throws IOException {
@@ -474,14 +507,14 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     PartitionId id = new PartitionId(create.topicId(), create.partition());
     if (!partitions.containsKey(id)) {
       partitions.put(id, opener.create(create, firstOffset, incarnation));
-      listener.appended(create.topicId(), create.partition(), firstOffset);
+      listener.onAppend(create.topicId(), create.partition(), firstOffset);
     }
     return CommandResult.DONE;
   }
 
   /**
-   * Appends a batch that the partition must have at its own offset. Only one restore writes to the
-   * partition, so a partition that reaches further has this batch already.
+   * Appends a batch from a backup at its original offset. A single restore is the partition's only
+   * writer, so if the log extends past that offset, it already contains the batch.
    */
   private CommandResult appendAt(AppendAt append, Entry entry) throws IOException {
     PartitionReplica replica = find(append.topicId(), append.partition());
@@ -494,11 +527,11 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       return CommandResult.INVALID_BATCH;
     }
     if (replica.endOffset() < append.baseOffset()) {
-      return CommandResult.offsetsMissing(replica.endOffset());
+      return CommandResult.offsetGap(replica.endOffset());
     }
     if (replica.endOffset() == append.baseOffset()) {
       replica.log().append(append.batch(), (int) entry.term(), entry.appendTimeMs());
-      listener.appended(append.topicId(), append.partition(), replica.endOffset());
+      listener.onAppend(append.topicId(), append.partition(), replica.endOffset());
     }
     return new CommandResult.Appended(append.baseOffset());
   }
@@ -508,7 +541,8 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
     if (replica == null) {
       return CommandResult.NO_SUCH_PARTITION;
     }
-    ids.restore(replica.metadata().id(), restore.ids(), restore.mostIds(), entry.appendTimeMs());
+    eventIds.restore(
+        replica.metadata().id(), restore.ids(), restore.maxIds(), entry.appendTimeMs());
     return CommandResult.DONE;
   }
 
@@ -522,42 +556,50 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   private CommandResult split(SplitGroup split, Entry entry) throws IOException {
-    if (split.size() > seeds.size()) {
-      dropSeeds(); // a split begins only after the last one is over
-      SortedMap<Integer, byte[]> states = new TreeMap<>();
+    if (split.groupCount() > splitCheckpoints.groupCount()) {
+      dropSplitCheckpoints(); // Safe, because a split starts only after the previous one has
+                              // completed.
+      SortedMap<Integer, byte[]> childStates = new TreeMap<>();
       for (var child : split.children().entrySet()) {
-        states.put(
-            child.getKey(), handOver(child.getKey(), split.size(), Set.copyOf(child.getValue())));
+        childStates.put(
+            child.getKey(),
+            transferToChild(child.getKey(), split.groupCount(), Set.copyOf(child.getValue())));
       }
-      seeds = new SplitCheckpoints(split.size(), entry.term(), entry.index(), states);
+      splitCheckpoints =
+          new SplitCheckpoints(split.groupCount(), entry.term(), entry.index(), childStates);
     }
     return CommandResult.DONE;
   }
 
-  /** Takes partitions out of service, and returns the state with which their new group begins. */
-  private byte[] handOver(int child, int size, Set<PartitionId> leaving) throws IOException {
-    List<StoreCheckpoint.PartitionCheckpoint> parts = new ArrayList<>();
-    for (PartitionId id : leaving) {
+  /**
+   * Stops serving the given partitions, and returns the initial checkpoint state of the child group
+   * that takes them over.
+   */
+  private byte[] transferToChild(int child, int groupCount, Set<PartitionId> partitionIds)
+      throws IOException {
+    List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints = new ArrayList<>();
+    for (PartitionId id : partitionIds) {
       PartitionReplica replica = partitions.remove(id);
       if (replica != null) {
-        handedOver.put(id, replica);
+        transferredPartitions.put(id, replica);
         replica.log().rollIfNotEmpty();
-        parts.add(captureOf(replica).checkpoint());
-        ids.drop(id);
-        listener.dropped(id.topicId(), id.partition());
+        checkpoints.add(capturePartition(replica).checkpoint());
+        eventIds.drop(id);
+        listener.onDrop(id.topicId(), id.partition());
       }
     }
-    var sections = mapComponents(component -> component.split(child, size, leaving));
-    return new StoreCheckpoint(child, parts, producers.forgotten(), SplitCheckpoints.NONE, sections)
+    var sections = mapComponents(component -> component.split(child, groupCount, partitionIds));
+    return new DataGroupCheckpoint(
+            child, checkpoints, producers.expired(), SplitCheckpoints.NONE, sections)
         .toBytes();
   }
 
-  private CommandResult dropSeeds() throws IOException {
-    seeds = seeds.dropped();
-    for (PartitionReplica replica : handedOver.values()) {
+  private CommandResult dropSplitCheckpoints() throws IOException {
+    splitCheckpoints = splitCheckpoints.withoutChildStates();
+    for (PartitionReplica replica : transferredPartitions.values()) {
       drop(replica);
     }
-    handedOver.clear();
+    transferredPartitions.clear();
     return CommandResult.DONE;
   }
 
@@ -566,20 +608,21 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
       replica.markDropped();
       replica.producers().release();
       replica.kafkaProducers().release();
-      ids.drop(replica.metadata().id());
+      eventIds.drop(replica.metadata().id());
       components.forEach(component -> component.dropPartition(replica.metadata().id()));
       try {
         replica.log().close();
-        replica.movedAside(directories.moveAside(replica.directoryName(), replica.metadata()));
+        replica.completeDrop(directories.markDeleted(replica.directoryName(), replica.metadata()));
       } catch (IOException e) {
-        replica.stuck(e);
+        replica.failDrop(e);
         throw e;
       } catch (RuntimeException | Error e) {
-        replica.stuck(new IOException(e)); // or a checkpoint would wait for ever
+        // Otherwise the checkpoint thread would wait forever.
+        replica.failDrop(new IOException(e));
         throw e;
       }
-      doomed.add(replica.directoryName());
-      listener.dropped(replica.topicId(), replica.partition());
+      directoriesToDelete.add(replica.directoryName());
+      listener.onDrop(replica.topicId(), replica.partition());
     }
     return CommandResult.DONE;
   }
@@ -598,11 +641,12 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
   }
 
   /**
-   * Rewrites segments without superseded records. A damaged batch that cannot be repaired must
-   * neither be left out nor kept, since the other replicas go on with the whole batch. The logs
-   * would differ from then on. The replica is therefore lost, and is rebuilt from another replica's
-   * checkpoint that includes this compaction. The leader read all of these batches before it
-   * decided, so there is a replica to rebuild from.
+   * Rewrites segments without their superseded records.
+   *
+   * <p>A corrupt batch that cannot be repaired can be neither skipped nor kept: the other replicas
+   * compact the intact batch, so the logs would diverge. This replica is instead declared lost, and
+   * is rebuilt from another replica's checkpoint that includes the compaction. Such a replica
+   * exists, because the leader read all of these batches before proposing the command.
    */
   private CommandResult compact(Compact compact) throws IOException {
     PartitionReplica replica = find(compact.topicId(), compact.partition());
@@ -614,51 +658,56 @@ public final class DataGroupStateMachine implements ReplicatedState, LeaderRepli
           ? CommandResult.DONE
           : CommandResult.NOT_COMPACTED;
     } catch (CorruptBatchException e) {
-      throw PartitionOpener.lost(replica.metadata(), e.getMessage());
+      throw PartitionOpener.lostReplica(replica.metadata(), e.getMessage());
     }
   }
 
   @Override
   public Capture capture() {
-    var parts = withFiles().stream().map(this::captureOf).toList();
-    var tables = new StoreCapture.CapturedTables(seeds, mapComponents(StateComponent::capture));
-    return new StoreCapture(group, disk, directories, parts, tables, producers.forgotten(), doomed);
+    var captures = partitionsOnDisk().stream().map(this::capturePartition).toList();
+    var tables =
+        new DataGroupCapture.CapturedTables(
+            splitCheckpoints, mapComponents(StateComponent::capture));
+    return new DataGroupCapture(
+        group, disk, directories, captures, tables, producers.expired(), directoriesToDelete);
   }
 
-  private StoreCapture.PartitionCapture captureOf(PartitionReplica replica) {
-    return new StoreCapture.PartitionCapture(
+  private DataGroupCapture.PartitionCapture capturePartition(PartitionReplica replica) {
+    return new DataGroupCapture.PartitionCapture(
         replica,
         replica.config(),
         replica.log().capture(),
         replica.producers().snapshot(),
         replica.kafkaProducers().snapshot(),
-        ids.snapshot(replica.metadata().id(), Long.MAX_VALUE));
+        eventIds.snapshot(replica.metadata().id(), Long.MAX_VALUE));
   }
 
-  private List<PartitionReplica> withFiles() {
-    return Stream.concat(partitions.values().stream(), handedOver.values().stream()).toList();
+  private List<PartitionReplica> partitionsOnDisk() {
+    return Stream.concat(partitions.values().stream(), transferredPartitions.values().stream())
+        .toList();
   }
 
   @Override
   public FileCheck fileCheck(byte[] checkpoint) throws IOException {
-    List<StoreCheckpoint.PartitionCheckpoint> parts =
-        StoreCheckpoint.read(group, checkpoint).parts();
-    return new CopiedFiles(this, disk, parts, others, directories.owned(group));
+    List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints =
+        DataGroupCheckpoint.read(group, checkpoint).partitions();
+    return new CopiedFileVerifier(
+        this, disk, checkpoints, otherReplicas, directories.ownedBy(group));
   }
 
   @Override
   public List<Path> ownedDirectories() throws IOException {
-    List<Path> owned = new ArrayList<>();
-    for (Owned directory : directories.owned(group)) {
-      owned.add(directories.relativePath(directory.name()));
+    List<Path> paths = new ArrayList<>();
+    for (OwnedDirectory directory : directories.ownedBy(group)) {
+      paths.add(directories.relativePath(directory.name()));
     }
-    return owned;
+    return paths;
   }
 
   @Override
   public void close() throws IOException {
     memory.close();
-    for (PartitionReplica replica : withFiles()) {
+    for (PartitionReplica replica : partitionsOnDisk()) {
       replica.log().close();
     }
   }

@@ -1,8 +1,8 @@
 package io.ottla.state.partition;
 
 import io.ottla.state.group.model.GroupTable;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
-import io.ottla.state.partition.DataCommand.ShortenProducers;
+import io.ottla.state.partition.DataCommand.EvictSequences;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.state.queue.QueueCommand.QueueRules;
@@ -18,81 +18,90 @@ import java.util.function.Function;
 import java.util.stream.LongStream;
 
 /**
- * The replica that leads a data group, as the duties of a leader read it. These duties are the
- * group's upkeep and its consumer groups. All changes go through the group's log instead.
+ * Read access to the leader replica of a data group, for leader-side work such as maintenance tasks
+ * and consumer group coordination. All modifications must go through the group's journal.
  * Thread-safe.
  */
 public interface LeaderReplica {
-  /** Returns the configurations of all partitions that the replica has, as they are now. */
+  /** Returns a snapshot of the configurations of all partitions. */
   Map<PartitionId, PartitionConfig> configs();
 
   /** Returns a live view of the partitions, in no particular order. */
   Collection<PartitionReplica> partitions();
 
-  /** Returns the ids of all HTTP and Kafka producers that partitions remember, some repeatedly. */
+  /**
+   * Returns the ids of all HTTP and Kafka producers that have state in this group. May contain
+   * duplicates.
+   */
   LongStream producerIds();
 
-  /** Returns the ids that a partition remembers of its events below an offset, in pieces. */
-  List<IdWindow.Snapshot> idsBelow(PartitionId partition, long endOffset);
+  /**
+   * Returns, in chunks, the event ids in a partition's deduplication window whose offsets are below
+   * {@code endOffset}.
+   */
+  List<IdWindow.Snapshot> eventIdsBelow(PartitionId partition, long endOffset);
 
-  /** Returns the reader of the replica's partitions. */
+  /** Returns a reader with {@code read_committed} isolation. */
   PartitionReader reader();
 
-  /** Returns a reader that also shows the records of open and aborted transactions. */
+  /**
+   * Returns a reader with {@code read_uncommitted} isolation, which includes the records of open
+   * and aborted transactions.
+   */
   PartitionReader uncommittedReader();
 
   /** Returns the consumer groups that the data group coordinates. */
   GroupTable groups();
 
-  /** Returns the states of queues in the group's partitions. */
+  /** Returns the delivery state of the queues in the group's partitions. */
   QueueTable queues();
 
   /**
-   * Asks the state of a queue as an entry of this time would find it; empty if the queue is not
-   * open here.
+   * Runs a query against a queue's state as an entry appended at {@code clockMs} would see it.
+   *
+   * @return the query's result, or empty if the partition does not exist or the queue is not open
+   *     in it
    */
-  default <T> Optional<T> lookAtQueue(
-      QueueKey key, QueueRules rules, long clockMs, Function<QueueState.Moment, T> question) {
+  default <T> Optional<T> queryQueue(
+      QueueKey key, QueueRules rules, long clockMs, Function<QueueState.View, T> query) {
     return reader()
         .stableRange(key.topicId(), key.partition())
-        .flatMap(range -> queues().look(key, rules, clockMs, range.endOffset(), question));
+        .flatMap(range -> queues().query(key, rules, clockMs, range.endOffset(), query));
   }
 
   /**
-   * Returns the time at which each remembered producer last sent something, by producer id. The
-   * times are those of the entries.
+   * Returns the time at which each tracked HTTP producer was last active, by producer id. The
+   * values are entry append times.
    */
   Map<Long, Long> producersLastUsedMs();
 
   /**
-   * Returns whether the memory allows the producer to append to the partition. It does if there is
-   * room for another producer, or if the producer has appended to the partition before. An unknown
-   * partition is not refused here.
+   * Returns whether the memory budget allows an HTTP producer to append to the partition: either
+   * there is capacity for another producer, or the partition already tracks this one. Returns true
+   * for an unknown partition.
    */
-  boolean hasRoomFor(UUID topicId, int partition, ProducerKey producer);
+  boolean hasCapacityFor(UUID topicId, int partition, ProducerKey producer);
 
-  /**
-   * Returns whether the memory allows a Kafka producer to append to the partition, by the same rule
-   * as for HTTP producers.
-   */
-  boolean hasRoomForKafka(UUID topicId, int partition, long producerId);
+  /** Like {@link #hasCapacityFor}, but for a Kafka producer. */
+  boolean hasCapacityForKafka(UUID topicId, int partition, long producerId);
 
-  /** Returns whether the partition remembers batches of a Kafka producer. */
-  boolean knowsKafka(UUID topicId, int partition, long producerId);
+  /** Returns whether the partition has sequence state for the Kafka producer. */
+  boolean hasKafkaProducer(UUID topicId, int partition, long producerId);
 
-  /** Returns whether any partition would forget something now by this command. */
-  boolean wouldForget(ShortenProducers shorten);
+  /** Returns whether applying the command now would evict any sequence. */
+  boolean wouldEvict(EvictSequences command);
 
-  /** Returns whether any partition would forget a producer now by this command. */
-  boolean wouldForget(ForgetKafkaProducers forget);
+  /** Returns whether applying the command now would expire any producer. */
+  boolean wouldExpire(ExpireKafkaProducers command);
 
-  /** Returns the summaries of all partitions, as they are now. */
+  /** Returns a current summary of each partition. */
   List<PartitionSummary> summaries();
 
-  /** Returns what the group's last split has left for its children. */
-  SplitCheckpoints seeds();
+  /** Returns the initial checkpoints of the child groups created by this group's latest split. */
+  SplitCheckpoints splitCheckpoints();
 
-  StoreTransactions transactions();
+  /** Returns the group's transaction state. */
+  DataGroupTransactions transactions();
 
   /** Returns a partition, if the replica has it. */
   Optional<PartitionReplica> partition(UUID topicId, int partition);

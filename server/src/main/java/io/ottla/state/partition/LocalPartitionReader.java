@@ -17,27 +17,27 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/** Reads the partitions of a store in this process. Thread-safe. */
+/** Reads the partitions of a replica in this process. Thread-safe. */
 final class LocalPartitionReader implements PartitionReader, SegmentSource {
-  private final DataGroupStateMachine store;
-  private final boolean isCommitted;
+  private final DataGroupStateMachine stateMachine;
+  private final boolean readCommitted;
 
-  LocalPartitionReader(DataGroupStateMachine store, boolean isCommitted) {
-    this.isCommitted = isCommitted;
-    this.store = store;
+  LocalPartitionReader(DataGroupStateMachine stateMachine, boolean readCommitted) {
+    this.readCommitted = readCommitted;
+    this.stateMachine = stateMachine;
   }
 
   @Override
   public PartitionRead read(
       UUID topicId, int partition, long offset, int maxBytes, ReadTarget target)
       throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     if (replica == null) {
       return new PartitionRead.NoSuchPartition();
     }
     try {
       LogReader log = replica.log().reader();
-      return switch (isCommitted
+      return switch (readCommitted
           ? log.readCommitted(offset, maxBytes, target)
           : log.read(offset, maxBytes, target)) {
         case ReadResult.Batches batches ->
@@ -55,7 +55,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
 
   @Override
   public long sizeBytesFrom(UUID topicId, int partition, long offset) throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     try {
       return replica == null ? 0 : replica.log().reader().sizeBytesFrom(offset);
     } catch (IOException e) {
@@ -69,7 +69,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
       UUID topicId, int partition, int leaderEpoch) {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? Optional.empty()
         : Optional.of(replica.log().epochs().endOffsetFor(leaderEpoch, replica.endOffset()));
@@ -77,7 +77,7 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
 
   @Override
   public int epochBefore(UUID topicId, int partition, long offset) {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null || offset <= 0 || offset > replica.endOffset()
         ? -1
         : replica.log().epochs().epochAt(offset - 1);
@@ -86,30 +86,31 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    return lookUp(topicId, partition, times -> times.findFirstAtOrAfter(timestampMs));
+    return lookUpOffset(topicId, partition, times -> times.findFirstAtOrAfter(timestampMs));
   }
 
   @Override
-  public OffsetLookup latestTimestamp(UUID topicId, int partition) throws IOException {
-    return lookUp(topicId, partition, LogTimestamps::findMaxTimestamp);
+  public OffsetLookup offsetOfMaxTimestamp(UUID topicId, int partition) throws IOException {
+    return lookUpOffset(topicId, partition, LogTimestamps::findMaxTimestamp);
   }
 
-  /** Finds a record by its time. */
+  /** Finds a record by timestamp. */
   @FunctionalInterface
   private interface TimeLookup {
-    Optional<TimestampAndOffset> at(LogTimestamps times) throws IOException;
+    Optional<TimestampAndOffset> find(LogTimestamps times) throws IOException;
   }
 
-  private OffsetLookup lookUp(UUID topicId, int partition, TimeLookup look) throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
+  private OffsetLookup lookUpOffset(UUID topicId, int partition, TimeLookup lookup)
+      throws IOException {
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     if (replica == null) {
       return new OffsetLookup.NoSuchPartition();
     }
     try {
       long endOffset = replica.endOffset();
-      Optional<TimestampAndOffset> found = look.at(replica.log().timestamps());
+      Optional<TimestampAndOffset> found = lookup.find(replica.log().timestamps());
       if (found.isEmpty()) {
-        return new OffsetLookup.NoneYet(endOffset);
+        return new OffsetLookup.NotFound(endOffset);
       }
       long offset = found.get().offset();
       return new OffsetLookup.Found(
@@ -123,8 +124,9 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   }
 
   @Override
-  public OptionalLong offsetNear(UUID topicId, int partition, long timestampMs) throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
+  public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs)
+      throws IOException {
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     if (replica == null) {
       return OptionalLong.empty();
     }
@@ -136,46 +138,46 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
   @Override
   public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset)
       throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? OptionalLong.empty()
         : replica.log().timestamps().firstTimestampMs(fromOffset);
   }
 
   @Override
-  public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place)
+  public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition position)
       throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
-    return replica == null ? Optional.empty() : replica.log().repair().batchAt(place);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
+    return replica == null ? Optional.empty() : replica.log().repair().batchAt(position);
   }
 
   @Override
   public List<SegmentSummary> segments(UUID topicId, int partition) {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null ? List.of() : replica.segments();
   }
 
   @Override
   public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
       throws IOException {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null ? Optional.empty() : replica.repair().digest(upTo);
   }
 
   @Override
-  public Optional<Range> damageAt(UUID topicId, int partition, long offset) {
-    PartitionReplica replica = store.find(topicId, partition);
+  public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? Optional.empty()
         : replica.repair().knownCorruptRanges().stream()
-            .filter(damage -> damage.startOffset() <= offset && offset < damage.nextOffset())
-            .map(damage -> new Range(damage.startOffset(), damage.nextOffset()))
+            .filter(corrupt -> corrupt.startOffset() <= offset && offset < corrupt.nextOffset())
+            .map(corrupt -> new Range(corrupt.startOffset(), corrupt.nextOffset()))
             .max(Comparator.comparingLong(Range::startOffset));
   }
 
   @Override
   public Optional<Range> range(UUID topicId, int partition) {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? Optional.empty()
         : Optional.of(new Range(replica.startOffset(), replica.endOffset()));
@@ -183,13 +185,13 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
 
   @Override
   public long compactableBelow(UUID topicId, int partition) {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null ? 0 : replica.compactableBelow();
   }
 
   @Override
   public Optional<Extent> extent(UUID topicId, int partition) {
-    PartitionReplica replica = store.find(topicId, partition);
+    PartitionReplica replica = stateMachine.find(topicId, partition);
     return replica == null
         ? Optional.empty()
         : Optional.of(
@@ -197,15 +199,15 @@ final class LocalPartitionReader implements PartitionReader, SegmentSource {
                 replica.startOffset(),
                 replica.endOffset(),
                 replica.sizeBytes(),
-                store.directories().relativePath(replica.directoryName())));
+                stateMachine.directories().relativePath(replica.directoryName())));
   }
 
   @Override
   public Optional<Range> stableRange(UUID topicId, int partition) {
-    return isCommitted
-        ? store
+    return readCommitted
+        ? stateMachine
             .partition(topicId, partition)
-            .map(replica -> new Range(replica.startOffset(), replica.stableOffset()))
+            .map(replica -> new Range(replica.startOffset(), replica.lastStableOffset()))
         : range(topicId, partition);
   }
 

@@ -17,23 +17,24 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The directory names below a broker's {@code topics/}, which the stores of its data groups share.
- * The groups apply entries at their own pace. After a topic was deleted and created again, one
- * group may create its new partition before another drops the old one. Thread-safe; no lock is held
- * across I/O.
+ * Allocates the names of the partition directories under a broker's {@code topics/} directory,
+ * which is shared by all of its data groups. Thread-safe; no lock is held during I/O.
+ *
+ * <p>Names can collide because groups apply entries independently: when a topic is deleted and
+ * recreated, one group may create the new partition before another has dropped the old one.
  *
  * <pre>{@code
- * topics/liked-0/                            a partition
- * topics/liked-0.<topic uuid>/               one whose name was still taken when it was created
- * topics/liked-0.<topic uuid>.deleted/       dropped; removed after a checkpoint without it
+ * topics/liked-0/                        plain name
+ * topics/liked-0.<topic uuid>/           qualified name, used if the plain name was taken
+ * topics/liked-0.<topic uuid>.deleted/   dropped; deleted after a checkpoint that omits it
  * }</pre>
  *
- * A name is claimed in memory before its directory is created. The owner of a directory is recorded
- * in its {@link PartitionMetadata}, never in its name.
+ * A name is reserved in memory before its directory is created. A directory's owner is determined
+ * by its {@link PartitionMetadata}, not by its name.
  *
- * <p>A directory whose metadata is missing or damaged may belong to any group until all groups have
- * restored. It keeps its name until then, and a new partition takes another name. Directories that
- * no group has adopted by then are moved out by {@link #setAsideUnknown}, and not deleted.
+ * <p>Until all groups have been restored, a directory with missing or corrupt metadata could belong
+ * to any of them, so its name is unavailable to new partitions. If no group has adopted it by then,
+ * {@link #quarantineUnowned} quarantines it instead of deleting it.
  */
 public final class PartitionDirectories {
   static final String DELETED_SUFFIX = ".deleted";
@@ -41,48 +42,51 @@ public final class PartitionDirectories {
   private static final Path TOPICS = Path.of("topics");
   private static final int MAX_NAME_BYTES = 255;
 
-  /** The owner of a directory that may belong to any group. */
-  private static final int UNKNOWN = -1;
+  /** The placeholder owner of a directory that could belong to any group. */
+  private static final int UNKNOWN_OWNER = -1;
 
-  /** The owner of a directory that is being set aside. */
-  private static final int LEAVING = -2;
+  /** The placeholder owner of a directory that is being quarantined. */
+  private static final int QUARANTINING = -2;
 
   private final Disk disk;
   private final Path brokerDirectory;
 
-  /** The data group that has each directory name, or {@link #UNKNOWN} or {@link #LEAVING}. */
-  private final Map<String, Integer> claims;
+  /**
+   * Maps each reserved directory name to its data group, or to {@link #UNKNOWN_OWNER} or {@link
+   * #QUARANTINING}.
+   */
+  private final Map<String, Integer> ownerByName;
 
-  /** A directory and its metadata, which says which partition it belongs to. */
-  record Owned(String name, PartitionMetadata metadata) {
+  /** A directory with intact metadata, which identifies its partition and group. */
+  record OwnedDirectory(String name, PartitionMetadata metadata) {
     boolean isDeleted() {
       return name.endsWith(DELETED_SUFFIX);
     }
   }
 
-  /** Moves directories out of a broker's own directory. The move is durable when this returns. */
+  /** Moves directories out of the broker directory. */
   @FunctionalInterface
   public interface Mover {
     /**
-     * Moves the directories.
+     * Moves the directories, and makes the move durable before returning.
      *
-     * @param directories paths relative to the broker's directory, at least one
-     * @throws IOException if one or more directories may still be in their old place
+     * @param directories one or more paths relative to the broker directory
+     * @throws IOException if any directory may still be at its old location
      */
     void move(List<Path> directories) throws IOException;
   }
 
-  private PartitionDirectories(Disk disk, Path brokerDirectory, Map<String, Integer> claims) {
+  private PartitionDirectories(Disk disk, Path brokerDirectory, Map<String, Integer> ownerByName) {
     this.disk = disk;
     this.brokerDirectory = brokerDirectory;
-    this.claims = claims;
+    this.ownerByName = ownerByName;
   }
 
   /**
-   * Reads the existing directories. Must be called once per start of a broker, before any of its
-   * stores is created.
+   * Scans the existing directories. Must be called once per broker startup, before any of the
+   * broker's state machines is created.
    *
-   * @throws IOException if something cannot be read, which does not prove that nothing is there
+   * @throws IOException if a read fails; an unreadable file must not be treated as absent
    */
   public static PartitionDirectories open(Disk disk, Path brokerDirectory) throws IOException {
     disk.createDirectories(brokerDirectory.resolve(TOPICS));
@@ -90,176 +94,182 @@ public final class PartitionDirectories {
     PartitionDirectories directories =
         new PartitionDirectories(disk, brokerDirectory, new ConcurrentHashMap<>());
     for (Path path : disk.list(brokerDirectory.resolve(TOPICS))) {
-      int group = PartitionMetadata.read(disk, path).map(PartitionMetadata::group).orElse(UNKNOWN);
-      directories.claims.put(path.getFileName().toString(), group);
+      int group =
+          PartitionMetadata.read(disk, path).map(PartitionMetadata::group).orElse(UNKNOWN_OWNER);
+      directories.ownerByName.put(path.getFileName().toString(), group);
     }
     return directories;
   }
 
   /**
-   * Returns the data group of each directory, by its path relative to the broker's directory.
-   * Changes nothing. Directories whose metadata is missing or damaged are left out.
+   * Returns the owning data group of each directory, keyed by path relative to the broker
+   * directory. Omits directories with missing or corrupt metadata. Does not modify the disk.
    */
-  public static Map<Path, Integer> groups(Disk disk, Path brokerDirectory) throws IOException {
-    Map<Path, Integer> groups = new HashMap<>();
-    for (Owned each : scan(disk, brokerDirectory)) {
-      groups.put(TOPICS.resolve(each.name()), each.metadata().group());
+  public static Map<Path, Integer> readOwners(Disk disk, Path brokerDirectory) throws IOException {
+    Map<Path, Integer> owners = new HashMap<>();
+    for (OwnedDirectory directory : scan(disk, brokerDirectory)) {
+      owners.put(TOPICS.resolve(directory.name()), directory.metadata().group());
     }
-    return groups;
+    return owners;
   }
 
-  private List<Owned> scan() throws IOException {
+  private List<OwnedDirectory> scan() throws IOException {
     return scan(disk, brokerDirectory);
   }
 
-  private static List<Owned> scan(Disk disk, Path brokerDirectory) throws IOException {
-    List<Owned> owned = new ArrayList<>();
+  private static List<OwnedDirectory> scan(Disk disk, Path brokerDirectory) throws IOException {
+    List<OwnedDirectory> directories = new ArrayList<>();
     for (Path path : disk.list(brokerDirectory.resolve(TOPICS))) {
       String name = path.getFileName().toString();
-      PartitionMetadata.read(disk, path).ifPresent(found -> owned.add(new Owned(name, found)));
+      PartitionMetadata.read(disk, path)
+          .ifPresent(metadata -> directories.add(new OwnedDirectory(name, metadata)));
     }
-    return owned;
-  }
-
-  /** Reads a group's directories again, since a rebuild may have replaced them. */
-  List<Owned> rescan(int group) throws IOException {
-    List<Owned> found = owned(group);
-    Set<String> names = new HashSet<>();
-    for (Owned directory : found) {
-      claims.put(directory.name(), group);
-      names.add(directory.name());
-    }
-    // The names that stay are claimed throughout, so that no other group can take one in between.
-    claims
-        .entrySet()
-        .removeIf(claim -> claim.getValue() == group && !names.contains(claim.getKey()));
-    return found;
-  }
-
-  /** Returns the directories that a group has on disk. */
-  List<Owned> owned(int group) throws IOException {
-    List<Owned> found = new ArrayList<>();
-    for (Owned directory : scan()) {
-      if (directory.metadata().group() == group) {
-        found.add(directory);
-      }
-    }
-    return found;
+    return directories;
   }
 
   /**
-   * Claims a name for a partition: its plain name, or a longer one while the plain name is taken.
-   * No directory has the claimed name yet.
+   * Rescans a group's directories and updates its reservations, because a rebuild may have replaced
+   * them.
    */
-  String claim(PartitionMetadata metadata) throws IOException {
-    String plain = plainName(metadata);
-    return claimFree(plain, metadata.group()) ? plain : claimLong(metadata, "", this::claimFree);
+  List<OwnedDirectory> rescan(int group) throws IOException {
+    List<OwnedDirectory> directories = ownedBy(group);
+    Set<String> names = new HashSet<>();
+    for (OwnedDirectory directory : directories) {
+      ownerByName.put(directory.name(), group);
+      names.add(directory.name());
+    }
+    // Release only the stale names, so that no other group can reserve a live one during the
+    // rescan.
+    ownerByName
+        .entrySet()
+        .removeIf(entry -> entry.getValue() == group && !names.contains(entry.getKey()));
+    return directories;
   }
 
-  /** Claims a name for a group, or returns false if the group cannot have it. */
-  private interface NameClaim {
-    boolean tryFor(String name, int group) throws IOException;
+  /** Scans the disk for the directories that belong to a group. */
+  List<OwnedDirectory> ownedBy(int group) throws IOException {
+    List<OwnedDirectory> directories = new ArrayList<>();
+    for (OwnedDirectory directory : scan()) {
+      if (directory.metadata().group() == group) {
+        directories.add(directory);
+      }
+    }
+    return directories;
   }
 
-  private String claimLong(PartitionMetadata metadata, String suffix, NameClaim claim)
-      throws IOException {
-    String name = longName(metadata, suffix);
-    String more = "." + metadata.incarnation();
-    for (int number = 2; !claim.tryFor(name, metadata.group()); number++) {
-      name = longName(metadata, more + suffix);
-      more = "." + metadata.incarnation() + "." + number;
+  /**
+   * Reserves an unused directory name for a partition: the plain name if it is free, otherwise a
+   * qualified one.
+   */
+  String reserveName(PartitionMetadata metadata) throws IOException {
+    String name = plainName(metadata);
+    return tryReserve(name, metadata.group())
+        ? name
+        : reserveQualifiedName(metadata, "", this::tryReserve);
+  }
+
+  /** Tries to reserve a name for a group, and returns false if it is unavailable. */
+  private interface NameReserver {
+    boolean tryReserve(String name, int group) throws IOException;
+  }
+
+  private String reserveQualifiedName(
+      PartitionMetadata metadata, String suffix, NameReserver reserver) throws IOException {
+    String name = qualifiedName(metadata, suffix);
+    String discriminator = "." + metadata.incarnation();
+    for (int attempt = 2; !reserver.tryReserve(name, metadata.group()); attempt++) {
+      name = qualifiedName(metadata, discriminator + suffix);
+      discriminator = "." + metadata.incarnation() + "." + attempt;
     }
     return name;
   }
 
   /**
-   * Claims a place for a directory that is about to arrive from another broker. The directory keeps
-   * its name, unless this broker has another group's or an unknown directory of that name. Then it
-   * gets a name that only this partition has. A directory of the group itself in that place is
-   * replaced.
+   * Reserves a name for a directory that is being copied from another broker. The original name is
+   * kept, unless it belongs to another group or to an unknown owner, in which case a qualified name
+   * is used. The copy may replace a directory of the same group.
+   *
+   * @return the path relative to the broker directory
    */
-  Path claimToArrive(String name, PartitionMetadata metadata) throws IOException {
+  Path reserveForCopy(String name, PartitionMetadata metadata) throws IOException {
     return relativePath(
-        claimFreeOrOwn(name, metadata.group())
+        tryReserveOrReuse(name, metadata.group())
             ? name
-            : claimLong(metadata, "", this::claimFreeOrOwn));
+            : reserveQualifiedName(metadata, "", this::tryReserveOrReuse));
   }
 
-  private boolean claimFreeOrOwn(String name, int group) throws IOException {
-    return claimFree(name, group) || Objects.equals(claims.get(name), group);
+  private boolean tryReserveOrReuse(String name, int group) throws IOException {
+    return tryReserve(name, group) || Objects.equals(ownerByName.get(name), group);
   }
 
-  /**
-   * Claims a name if it is free. Returns false if the name is taken, or if an unknown directory has
-   * it.
-   */
-  private boolean claimFree(String name, int group) throws IOException {
-    if (claims.putIfAbsent(name, group) != null) {
+  /** Reserves a name, or returns false if it is already reserved or exists on disk. */
+  private boolean tryReserve(String name, int group) throws IOException {
+    if (ownerByName.putIfAbsent(name, group) != null) {
       return false;
     }
     if (disk.exists(path(name))) {
-      claims.replace(name, group, UNKNOWN);
+      ownerByName.replace(name, group, UNKNOWN_OWNER);
       return false;
     }
     return true;
   }
 
   /**
-   * Claims a directory that has one of the partition's names, but missing or damaged metadata. A
-   * directory that was moved aside is moved back. Of several directories, one with all segments
-   * comes first, then one whose name no other topic has.
+   * Adopts a directory that has one of the partition's possible names, but whose metadata is
+   * missing or corrupt. Removes the deletion mark, if any. Prefers a directory that contains all
+   * segments, and then one with a qualified name.
    *
-   * @param log the files that the partition must have
-   * @return the directory's name, or empty if there is no such directory
+   * @param log describes the files that the partition must have
+   * @return the directory name, or empty if there is no such directory
    */
   Optional<String> adoptUnowned(PartitionMetadata metadata, LogCheckpoint log) throws IOException {
-    List<String> whole = new ArrayList<>();
-    List<String> others = new ArrayList<>();
-    for (String name : namesOnDisk(metadata)) {
+    List<String> candidates = new ArrayList<>();
+    List<String> incomplete = new ArrayList<>();
+    for (String name : possibleNamesIncludingDeleted(metadata)) {
       if (disk.exists(path(name)) && PartitionMetadata.read(disk, path(name)).isEmpty()) {
-        (log.hasAllFilesIn(disk, path(name)) ? whole : others).add(name);
+        (log.hasAllFilesIn(disk, path(name)) ? candidates : incomplete).add(name);
       }
     }
-    whole.addAll(others);
-    for (String name : whole) {
-      if (claims.replace(name, UNKNOWN, metadata.group())
-          || claims.putIfAbsent(name, metadata.group()) == null) {
-        return Optional.of(name.endsWith(DELETED_SUFFIX) ? moveBack(name, metadata) : name);
+    candidates.addAll(incomplete);
+    for (String name : candidates) {
+      if (ownerByName.replace(name, UNKNOWN_OWNER, metadata.group())
+          || ownerByName.putIfAbsent(name, metadata.group()) == null) {
+        return Optional.of(name.endsWith(DELETED_SUFFIX) ? unmarkDeleted(name, metadata) : name);
       }
     }
     return Optional.empty();
   }
 
-  private static List<String> namesOnDisk(PartitionMetadata metadata) {
+  private static List<String> possibleNamesIncludingDeleted(PartitionMetadata metadata) {
     return List.of(
-        longName(metadata, "." + metadata.incarnation()),
-        longName(metadata, ""),
-        longName(metadata, "." + metadata.incarnation() + DELETED_SUFFIX),
-        longName(metadata, DELETED_SUFFIX),
+        qualifiedName(metadata, "." + metadata.incarnation()),
+        qualifiedName(metadata, ""),
+        qualifiedName(metadata, "." + metadata.incarnation() + DELETED_SUFFIX),
+        qualifiedName(metadata, DELETED_SUFFIX),
         plainName(metadata));
   }
 
   /**
-   * Moves out the directories that no group has adopted. Called once all groups of the broker have
-   * restored. If the directories cannot be moved, they stay and keep their names until the next
-   * start. Plain files stay too.
+   * Quarantines the directories that no group has adopted. Called after all of the broker's groups
+   * have been restored. If the move fails, their names stay reserved until the next startup.
+   * Regular files are ignored.
    */
-  public void setAsideUnknown(Mover mover) throws IOException {
-    List<String> leaving = new ArrayList<>();
-    for (String name : List.copyOf(claims.keySet())) {
-      if (isDirectory(path(name)) && claims.replace(name, UNKNOWN, LEAVING)) {
-        leaving.add(name);
+  public void quarantineUnowned(Mover mover) throws IOException {
+    List<String> unowned = new ArrayList<>();
+    for (String name : List.copyOf(ownerByName.keySet())) {
+      if (isDirectory(path(name)) && ownerByName.replace(name, UNKNOWN_OWNER, QUARANTINING)) {
+        unowned.add(name);
       }
     }
-    if (leaving.isEmpty()) {
+    if (unowned.isEmpty()) {
       return;
     }
-    leaving.sort(Comparator.naturalOrder());
+    unowned.sort(Comparator.naturalOrder());
     try {
-      mover.move(leaving.stream().map(this::relativePath).toList());
-      leaving.forEach(claims::remove);
+      mover.move(unowned.stream().map(this::relativePath).toList());
+      unowned.forEach(ownerByName::remove);
     } finally {
-      leaving.forEach(name -> claims.replace(name, LEAVING, UNKNOWN));
+      unowned.forEach(name -> ownerByName.replace(name, QUARANTINING, UNKNOWN_OWNER));
     }
   }
 
@@ -272,45 +282,42 @@ public final class PartitionDirectories {
     }
   }
 
-  /**
-   * Returns the possible names of a partition's directory. The names that only this partition can
-   * have come first.
-   */
-  static List<String> names(PartitionMetadata metadata) {
+  /** Returns the possible names of a partition's directory, qualified names first. */
+  static List<String> possibleNames(PartitionMetadata metadata) {
     return List.of(
-        longName(metadata, "." + metadata.incarnation()),
-        longName(metadata, ""),
+        qualifiedName(metadata, "." + metadata.incarnation()),
+        qualifiedName(metadata, ""),
         plainName(metadata));
   }
 
   /**
-   * Moves a dropped partition's directory out of the way.
+   * Renames a dropped partition's directory to end in {@code .deleted}, which frees its name.
    *
-   * @return the directory's new name
+   * @return the new directory name
    */
-  String moveAside(String name, PartitionMetadata metadata) throws IOException {
-    String aside = claimLong(metadata, DELETED_SUFFIX, this::claimFree);
-    disk.rename(path(name), path(aside));
-    claims.remove(name);
-    return aside;
+  String markDeleted(String name, PartitionMetadata metadata) throws IOException {
+    String deletedName = reserveQualifiedName(metadata, DELETED_SUFFIX, this::tryReserve);
+    disk.rename(path(name), path(deletedName));
+    ownerByName.remove(name);
+    return deletedName;
   }
 
   /**
-   * Moves back a directory that {@link #moveAside} moved, since a restore undoes the drop.
+   * Reverts {@link #markDeleted}, when restoring a checkpoint that precedes the drop.
    *
-   * @return the directory's new name
+   * @return the new directory name
    */
-  String moveBack(String aside, PartitionMetadata metadata) throws IOException {
-    String name = claim(metadata);
-    disk.rename(path(aside), path(name));
-    claims.remove(aside);
+  String unmarkDeleted(String deletedName, PartitionMetadata metadata) throws IOException {
+    String name = reserveName(metadata);
+    disk.rename(path(deletedName), path(name));
+    ownerByName.remove(deletedName);
     return name;
   }
 
-  /** Removes a directory and everything in it. */
+  /** Deletes a directory recursively and releases its name. */
   void remove(String name) throws IOException {
     disk.deleteTree(path(name));
-    claims.remove(name);
+    ownerByName.remove(name);
   }
 
   Path path(String name) {
@@ -322,8 +329,8 @@ public final class PartitionDirectories {
     return TOPICS.resolve(name);
   }
 
-  /** Makes the directory names durable. */
-  void force() throws IOException {
+  /** Fsyncs {@code topics/}, which makes the directory names durable. */
+  void sync() throws IOException {
     disk.forceDirectory(brokerDirectory.resolve(TOPICS));
   }
 
@@ -332,13 +339,13 @@ public final class PartitionDirectories {
   }
 
   /**
-   * Returns a name that no other topic has. A long topic name is cut, since file names have a size
-   * limit.
+   * Returns a name that includes the topic id. The topic name is truncated to fit the file name
+   * length limit.
    */
-  private static String longName(PartitionMetadata metadata, String suffix) {
+  private static String qualifiedName(PartitionMetadata metadata, String suffix) {
     String tail = "-" + metadata.partition() + "." + metadata.topicId() + suffix;
     String topic = metadata.topicName();
-    int room = MAX_NAME_BYTES - tail.length();
-    return topic.substring(0, Math.min(topic.length(), room)) + tail;
+    int maxTopicLength = MAX_NAME_BYTES - tail.length();
+    return topic.substring(0, Math.min(topic.length(), maxTopicLength)) + tail;
   }
 }

@@ -2,5 +2,5 @@ package io.ottla.state.partition;
 
 import java.util.UUID;
 
-/** The id of a partition: its topic's id and its number within the topic. */
+/** Identifies a partition by topic id and partition number. */
 public record PartitionId(UUID topicId, int partition) {}

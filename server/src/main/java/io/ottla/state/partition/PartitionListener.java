@@ -3,29 +3,30 @@ package io.ottla.state.partition;
 import java.util.UUID;
 
 /**
- * Receives the changes that a replica applied, so that waiting readers look again. Called on the
- * group's apply thread, so it must be quick and never block.
+ * Notified of the changes that a replica applies, so that waiting readers can be woken. Called on
+ * the group's apply thread, so implementations must be fast and must not block.
  */
 public interface PartitionListener {
   /**
-   * Reports that the partition was created or has grown, and that readers see it up to {@code
-   * endOffset}.
+   * Called after a partition is created, or when more records may have become readable.
+   *
+   * @param endOffset the log end offset
    */
-  void appended(UUID topicId, int partition, long endOffset);
+  void onAppend(UUID topicId, int partition, long endOffset);
 
-  /** Reports that the partition was dropped. */
-  void dropped(UUID topicId, int partition);
+  /** Called after a partition is dropped or transferred to a child group. */
+  void onDrop(UUID topicId, int partition);
 
   /** Called after the state of a queue in the partition has changed. */
-  default void queueChanged(UUID topicId, int partition) {}
+  default void onQueueChange(UUID topicId, int partition) {}
 
-  /** The listener that ignores all changes. */
+  /** A listener that does nothing. */
   PartitionListener NONE =
       new PartitionListener() {
         @Override
-        public void appended(UUID topicId, int partition, long endOffset) {}
+        public void onAppend(UUID topicId, int partition, long endOffset) {}
 
         @Override
-        public void dropped(UUID topicId, int partition) {}
+        public void onDrop(UUID topicId, int partition) {}
       };
 }

@@ -17,8 +17,9 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * The record of which partition a directory belongs to. It is the file {@value #FILE_NAME} in the
- * directory, in Kafka's format, with Ottla's own lines after Kafka's two. Immutable.
+ * The contents of the {@value #FILE_NAME} file, which identifies the partition that owns a
+ * directory. The first two lines follow the Kafka format; the rest are specific to Ottla.
+ * Immutable.
  *
  * <pre>{@code
  * version: 0
@@ -26,13 +27,12 @@ import java.util.zip.CRC32C;
  * group: 2                               the data group
  * partition: 0
  * topic: liked
- * incarnation: 308740096                 tells one that was dropped and created again from its
- *                                        predecessor; grows
+ * incarnation: 308740096                 increases if the partition is dropped and recreated
  * crc32c: 0a1b2c3d                       CRC-32C of all bytes before this line
  * }</pre>
  *
- * A file is whole only if it has exactly these bytes. The file is written when the directory is
- * created. It is durable with the first checkpoint that names the partition.
+ * A file is intact only if it matches this format byte for byte. It is written when the directory
+ * is created, and becomes durable with the first checkpoint that references the partition.
  */
 record PartitionMetadata(
     UUID topicId, String topicName, int partition, int group, long incarnation) {
@@ -42,19 +42,19 @@ record PartitionMetadata(
     return new PartitionId(topicId, partition);
   }
 
-  PartitionMetadata inGroup(int other) {
-    return new PartitionMetadata(topicId, topicName, partition, other, incarnation);
+  PartitionMetadata withGroup(int newGroup) {
+    return new PartitionMetadata(topicId, topicName, partition, newGroup, incarnation);
   }
 
-  /** Creates the file, which must not exist. */
-  void create(Disk disk, Path directory) throws IOException {
+  /** Creates the file without an fsync. It must not already exist. */
+  void createFile(Disk disk, Path directory) throws IOException {
     try (DiskFile file = disk.open(directory.resolve(FILE_NAME), Disk.OpenMode.CREATE)) {
       file.write(ByteBuffer.wrap(toBytes()), 0);
     }
   }
 
   byte[] toBytes() {
-    String lines = lines();
+    String lines = formatFields();
     CRC32C checksum = new CRC32C();
     checksum.update(lines.getBytes(StandardCharsets.UTF_8));
     return "%scrc32c: %08x\n"
@@ -62,7 +62,7 @@ record PartitionMetadata(
         .getBytes(StandardCharsets.UTF_8);
   }
 
-  private String lines() {
+  private String formatFields() {
     ByteBuffer id = ByteBuffer.allocate(2 * Long.BYTES);
     id.putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
     return "version: 0\ntopic_id: %s\ngroup: %d\npartition: %d\ntopic: %s\nincarnation: %d\n"
@@ -74,16 +74,13 @@ record PartitionMetadata(
             incarnation);
   }
 
-  /**
-   * Returns whether the directory's file has exactly the bytes that this build writes for this
-   * metadata.
-   */
-  boolean isIn(Disk disk, Path directory) throws IOException {
+  /** Returns whether the directory's metadata file exists and equals {@link #toBytes}. */
+  boolean matchesFileIn(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     return disk.exists(file) && Arrays.equals(disk.readAll(file), toBytes());
   }
 
-  /** Returns the metadata in the directory's file, or empty if the file is missing or not whole. */
+  /** Reads the directory's metadata file. Returns empty if it is missing or corrupt. */
   static Optional<PartitionMetadata> read(Disk disk, Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     if (!disk.exists(file)) {
@@ -91,9 +88,9 @@ record PartitionMetadata(
     }
     try {
       byte[] bytes = disk.readAll(file);
-      return parse(bytes).filter(found -> Arrays.equals(bytes, found.toBytes()));
+      return parse(bytes).filter(metadata -> Arrays.equals(bytes, metadata.toBytes()));
     } catch (NoSuchFileException e) {
-      return Optional.empty(); // another group has moved its directory since
+      return Optional.empty(); // Another group renamed the directory concurrently.
     }
   }
 

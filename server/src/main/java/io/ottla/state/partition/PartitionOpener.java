@@ -3,7 +3,7 @@ package io.ottla.state.partition;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.ReplicatedState.LostReplicaException;
 import io.ottla.state.partition.DataCommand.CreatePartition;
-import io.ottla.state.partition.PartitionDirectories.Owned;
+import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
 import io.ottla.state.producer.KafkaProducerStates;
 import io.ottla.state.producer.ProducerMemory;
 import io.ottla.storage.log.LogCheckpoint;
@@ -14,133 +14,145 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Opens the partitions of one store: new ones, and those of its checkpoint. Only the apply thread
- * uses it.
+ * Creates a replica's partitions, or reopens them from a checkpoint. Used only by the apply thread.
  */
 final class PartitionOpener {
-  private final DataGroupStateMachine store;
+  private final DataGroupStateMachine stateMachine;
   private final int group;
   private final Disk disk;
   private final PartitionDirectories directories;
   private final OpenFileCache openFiles;
-  private final ProducerMemory.StoreMemory memory;
-  private final OtherReplicas others;
+  private final ProducerMemory.Account memory;
+  private final OtherReplicas otherReplicas;
 
   PartitionOpener(
-      DataGroupStateMachine store,
+      DataGroupStateMachine stateMachine,
       int group,
       Disk disk,
       PartitionDirectories directories,
       OpenFileCache openFiles,
-      ProducerMemory.StoreMemory memory,
-      OtherReplicas others) {
-    this.store = store;
+      ProducerMemory.Account memory,
+      OtherReplicas otherReplicas) {
+    this.stateMachine = stateMachine;
     this.group = group;
     this.disk = disk;
     this.directories = directories;
     this.openFiles = openFiles;
     this.memory = memory;
-    this.others = others;
+    this.otherReplicas = otherReplicas;
   }
 
   /**
    * Creates an empty partition and its directory.
    *
-   * @param firstOffset the offset that the partition's first record gets
-   * @param incarnation the number of this creation
+   * @param firstOffset the offset to assign to the first record
+   * @param incarnation distinguishes the partition from earlier ones with the same id
    */
-  PartitionReplica create(CreatePartition create, long firstOffset, long incarnation)
+  PartitionReplica create(CreatePartition command, long firstOffset, long incarnation)
       throws IOException {
     PartitionMetadata metadata =
         new PartitionMetadata(
-            create.topicId(), create.topicName(), create.partition(), group, incarnation);
-    String name = directories.claim(metadata);
+            command.topicId(), command.topicName(), command.partition(), group, incarnation);
+    String name = directories.reserveName(metadata);
     Path path = directories.path(name);
     disk.createDirectories(path);
-    metadata.create(disk, path);
+    metadata.createFile(disk, path);
     PartitionLog log =
         firstOffset == 0
-            ? PartitionLog.create(disk, path, create.config().logConfig(), openFiles)
+            ? PartitionLog.create(disk, path, command.config().logConfig(), openFiles)
             : PartitionLog.restore(
                 disk,
                 path,
-                create.config().logConfig(),
+                command.config().logConfig(),
                 openFiles,
                 LogCheckpoint.emptyAt(firstOffset));
-    repairFromOthers(metadata, log);
+    setRepairSource(metadata, log);
     return new PartitionReplica(
         metadata,
         log,
         new PartitionProducers(memory),
         new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, memory),
-        create.config(),
+        command.config(),
         name,
         false);
   }
 
   /**
-   * Restores a partition of the checkpoint.
+   * Reopens a partition from its checkpoint, and rewrites its metadata file if that is missing or
+   * corrupt.
    *
-   * @param found the directories of the group that have no partition yet
+   * @param unmatched the group's directories that have not been matched to a partition yet
    */
-  PartitionReplica restore(StoreCheckpoint.PartitionCheckpoint part, List<Owned> found)
+  PartitionReplica restore(
+      DataGroupCheckpoint.PartitionCheckpoint checkpoint, List<OwnedDirectory> unmatched)
       throws IOException {
-    String name = locate(part, found);
-    boolean hasMetadata = part.metadata().isIn(disk, directories.path(name));
+    String name = locateDirectory(checkpoint, unmatched);
+    boolean hasMetadata = checkpoint.metadata().matchesFileIn(disk, directories.path(name));
     if (!hasMetadata) {
       disk.delete(directories.path(name).resolve(PartitionMetadata.FILE_NAME));
-      part.metadata().create(disk, directories.path(name));
+      checkpoint.metadata().createFile(disk, directories.path(name));
     }
     PartitionLog log =
         PartitionLog.restore(
-            disk, directories.path(name), part.config().logConfig(), openFiles, part.log());
-    repairFromOthers(part.metadata(), log);
+            disk,
+            directories.path(name),
+            checkpoint.config().logConfig(),
+            openFiles,
+            checkpoint.log());
+    setRepairSource(checkpoint.metadata(), log);
     return new PartitionReplica(
-        part.metadata(),
+        checkpoint.metadata(),
         log,
-        new PartitionProducers(part.producers(), memory),
-        new KafkaProducerStates(part.kafkaProducers(), memory),
-        part.config(),
+        new PartitionProducers(checkpoint.producers(), memory),
+        new KafkaProducerStates(checkpoint.kafkaProducers(), memory),
+        checkpoint.config(),
         name,
         hasMetadata);
   }
 
-  private void repairFromOthers(PartitionMetadata metadata, PartitionLog log) {
+  private void setRepairSource(PartitionMetadata metadata, PartitionLog log) {
     log.repair()
-        .setSource(new ReplicaCopies(store, others, metadata.topicId(), metadata.partition()));
+        .setSource(
+            new PeerRepairSource(
+                stateMachine, otherReplicas, metadata.topicId(), metadata.partition()));
   }
 
   /**
-   * Returns the directory name of a partition that the checkpoint names. A directory that was moved
-   * aside is moved back.
+   * Returns the directory name of a checkpointed partition. If the directory was marked as deleted,
+   * removes the mark.
    */
-  private String locate(StoreCheckpoint.PartitionCheckpoint part, List<Owned> found)
+  private String locateDirectory(
+      DataGroupCheckpoint.PartitionCheckpoint checkpoint, List<OwnedDirectory> unmatched)
       throws IOException {
-    PartitionMetadata metadata = part.metadata();
-    Owned aside = null;
-    for (Owned owned : found) {
-      if (owned.metadata().equals(metadata)) {
-        if (!owned.isDeleted()) {
-          return owned.name();
+    PartitionMetadata metadata = checkpoint.metadata();
+    OwnedDirectory deleted = null;
+    for (OwnedDirectory directory : unmatched) {
+      if (directory.metadata().equals(metadata)) {
+        if (!directory.isDeleted()) {
+          return directory.name();
         }
-        aside = owned;
+        deleted = directory;
       }
     }
-    if (aside != null) {
-      String name = directories.moveBack(aside.name(), metadata);
-      found.remove(aside);
+    if (deleted != null) {
+      String name = directories.unmarkDeleted(deleted.name(), metadata);
+      unmatched.remove(deleted);
       return name;
     }
     return directories
-        .adoptUnowned(metadata, part.log())
+        .adoptUnowned(metadata, checkpoint.log())
         .orElseThrow(
-            () -> lost(metadata, "its directory is missing, or another's by its metadata"));
+            () ->
+                lostReplica(metadata, "its directory is missing or belongs to another partition"));
   }
 
-  /** Returns the failure of a replica whose partition has lost something. */
-  static LostReplicaException lost(PartitionMetadata metadata, String fact) {
+  /**
+   * Returns the exception that declares the replica lost because a partition's data is missing or
+   * corrupt.
+   */
+  static LostReplicaException lostReplica(PartitionMetadata metadata, String reason) {
     return new LostReplicaException(
         "partition is lost: partition=%s-%d: %s"
-            .formatted(metadata.topicName(), metadata.partition(), fact));
+            .formatted(metadata.topicName(), metadata.partition(), reason));
   }
 }

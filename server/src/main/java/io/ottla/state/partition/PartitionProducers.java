@@ -19,38 +19,38 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers the sequences of one partition's HTTP producers, so that nothing is appended twice.
+ * Tracks the sequence numbers of one partition's HTTP producers, to deduplicate retries.
  *
- * <h2>Always true</h2>
+ * <h2>Invariant</h2>
  *
- * A batch with a claim is appended only if the partition's progress in the sequence is exactly the
- * claim's {@code before}. The partition then has nothing of the sequence, or the lines of the same
- * stream up to that point.
+ * A batch with a dedup token is appended only if the partition's progress for that sequence number
+ * equals the token's {@code before} mark. So either the partition has no events with that sequence
+ * number, or it has exactly the preceding events of the same stream.
  *
  * <h2>Threads</h2>
  *
- * Only the group's apply thread changes an instance. Any thread may call {@link #lastUsedMs},
- * {@link #knows} and {@link #wouldForget}.
+ * Modified only by the group's apply thread. Any thread may call {@link #collectLastUsedMs}, {@link
+ * #contains} and {@link #wouldEvict}.
  */
 public final class PartitionProducers {
   private final Map<ProducerKey, SequenceWindow> windows = new ConcurrentHashMap<>();
-  private final ProducerMemory.StoreMemory memory;
+  private final ProducerMemory.Account memory;
 
-  /** The number of bytes that all windows take of {@code memory}. */
+  /** The total size of all windows, as charged to {@code memory}. */
   private long sizeBytes;
 
-  /** All windows at one moment, in the order of their producers. Immutable. */
+  /** An immutable snapshot of all windows, sorted by producer. */
   record Snapshot(SortedMap<ProducerKey, SequenceWindow.Snapshot> windows) {
     static final Snapshot EMPTY = new Snapshot(new TreeMap<>());
 
     void writeTo(DataOutputStream out) throws IOException {
       out.writeInt(windows.size());
-      for (Map.Entry<ProducerKey, SequenceWindow.Snapshot> window : windows.entrySet()) {
-        ProducerKey producer = window.getKey();
+      for (Map.Entry<ProducerKey, SequenceWindow.Snapshot> entry : windows.entrySet()) {
+        ProducerKey producer = entry.getKey();
         out.writeLong(producer.producerId());
         out.writeShort(producer.epoch());
         out.writeByte(0);
-        window.getValue().writeTo(out);
+        entry.getValue().writeTo(out);
       }
     }
 
@@ -60,7 +60,7 @@ public final class PartitionProducers {
       for (int i = 0; i < count; i++) {
         ProducerKey producer = new ProducerKey(in.readLong(), in.readShort());
         if (in.readByte() != 0) {
-          throw new CorruptEntryException("producer of an unknown kind: producer=" + producer);
+          throw new CorruptEntryException("unknown producer kind: producer=" + producer);
         }
         windows.put(producer, SequenceWindow.Snapshot.readFrom(in));
       }
@@ -68,132 +68,135 @@ public final class PartitionProducers {
     }
   }
 
-  /** Creates an instance that remembers nothing. */
-  PartitionProducers(ProducerMemory.StoreMemory memory) {
+  /** Creates an empty instance. */
+  PartitionProducers(ProducerMemory.Account memory) {
     this(Snapshot.EMPTY, memory);
   }
 
   /** Creates an instance from a snapshot. */
-  PartitionProducers(Snapshot saved, ProducerMemory.StoreMemory memory) {
+  PartitionProducers(Snapshot snapshot, ProducerMemory.Account memory) {
     this.memory = memory;
-    saved
+    snapshot
         .windows()
         .forEach(
             (producer, window) ->
-                windows.put(memory.shared(producer), new SequenceWindow(window, memory)));
-    resized();
+                windows.put(memory.intern(producer), new SequenceWindow(window, memory)));
+    recomputeSize();
   }
 
   /**
-   * Returns the reason why a batch with this claim must not be appended, or null if it must be.
+   * Validates a batch's token, and updates the producer's last-used time.
    *
-   * @param nowMs the entry's time, at which the producer is in use
+   * @param nowMs the append time of the entry
+   * @return null if the batch must be appended, otherwise the result to return instead
    */
-  @Nullable CommandResult refusal(SequenceDedupToken claim, long nowMs) {
-    SequenceWindow window = windows.get(claim.producer());
+  @Nullable CommandResult checkAppend(SequenceDedupToken token, long nowMs) {
+    SequenceWindow window = windows.get(token.producer());
     if (window == null) {
-      return claim.before().equals(Mark.START) ? null : CommandResult.SEQUENCE_TOO_OLD;
+      return token.before().equals(Mark.START) ? null : CommandResult.SEQUENCE_TOO_OLD;
     }
     window.touch(nowMs);
-    SequenceProgress progress = window.find(claim.sequence());
+    SequenceProgress progress = window.find(token.sequence());
     if (progress != null) {
-      return progress.mark().equals(claim.before()) ? null : new CommandResult.Known(progress);
+      return progress.mark().equals(token.before())
+          ? null
+          : new CommandResult.SequenceExists(progress);
     }
-    return window.isForgotten(claim.sequence()) || !claim.before().equals(Mark.START)
+    return window.isEvicted(token.sequence()) || !token.before().equals(Mark.START)
         ? CommandResult.SEQUENCE_TOO_OLD
         : null;
   }
 
-  /** Judges the claim of a whole transaction, and changes nothing. */
-  TransactionResult judgeWhole(SequenceDedupToken claim) {
-    SequenceWindow window = windows.get(claim.producer());
-    SequenceProgress known = window == null ? null : window.find(claim.sequence());
-    if (known != null) {
-      return known.mark().equals(claim.after())
-          ? TransactionResult.REPEATED
+  /** Validates a token that covers an entire transaction. Has no side effects. */
+  TransactionResult checkTransaction(SequenceDedupToken token) {
+    SequenceWindow window = windows.get(token.producer());
+    SequenceProgress progress = window == null ? null : window.find(token.sequence());
+    if (progress != null) {
+      return progress.mark().equals(token.after())
+          ? TransactionResult.DUPLICATE
           : TransactionResult.SEQUENCE_REUSED;
     }
-    return window != null && window.isForgotten(claim.sequence())
+    return window != null && window.isEvicted(token.sequence())
         ? TransactionResult.SEQUENCE_TOO_OLD
         : TransactionResult.DONE;
   }
 
-  /** Records that a batch with this claim was appended. The claim had no {@link #refusal}. */
-  void appended(SequenceDedupToken claim, long baseOffset, int count, long nowMs) {
-    SequenceWindow window = windows.get(claim.producer());
+  /** Records the append of a batch that passed {@link #checkAppend}. */
+  void recordAppend(SequenceDedupToken token, long baseOffset, int count, long nowMs) {
+    SequenceWindow window = windows.get(token.producer());
     long sizeBefore = 0;
     if (window == null) {
       window = new SequenceWindow(memory);
-      windows.put(memory.shared(claim.producer()), window);
+      windows.put(memory.intern(token.producer()), window);
     } else {
       sizeBefore = window.sizeBytes();
     }
     window.touch(nowMs);
-    SequenceProgress before = window.find(claim.sequence());
+    SequenceProgress previous = window.find(token.sequence());
     window.put(
-        claim.sequence(),
-        before == null
+        token.sequence(),
+        previous == null
             ? new SequenceProgress(
-                claim.after(), baseOffset, baseOffset + count - 1, count, claim.timestampMs())
-            : before.plus(claim.after(), baseOffset, count));
-    add(window.sizeBytes() - sizeBefore);
+                token.after(), baseOffset, baseOffset + count - 1, count, token.timestampMs())
+            : previous.withBatch(token.after(), baseOffset, count));
+    adjustSize(window.sizeBytes() - sizeBefore);
   }
 
-  /** Returns whether the producer has appended here and is not forgotten. */
-  boolean knows(ProducerKey producer) {
+  /** Returns whether the producer has appended to this partition and has not expired. */
+  boolean contains(ProducerKey producer) {
     return windows.containsKey(producer);
   }
 
-  /** Forgets everything about these producers. */
-  void forget(Collection<Long> producerIds) {
+  /** Removes all state of the given producers. */
+  void remove(Collection<Long> producerIds) {
     if (windows.keySet().removeIf(producer -> producerIds.contains(producer.producerId()))) {
-      resized();
+      recomputeSize();
     }
   }
 
   /**
-   * Forgets all but the last {@code keep} sequences of each idle producer. Batches of older
-   * sequences are refused from then on.
+   * Evicts all but the latest {@code keepCount} sequences of each idle producer. Batches with older
+   * sequence numbers are rejected afterwards.
    *
-   * @param usedBeforeMs producers that sent something at or after this time keep their sequences
+   * @param idleBeforeMs producers that were active at or after this time are not affected
    */
-  void shorten(long usedBeforeMs, int keep) {
+  void evictSequences(long idleBeforeMs, int keepCount) {
     for (SequenceWindow window : windows.values()) {
-      if (window.lastUsedMs() < usedBeforeMs) {
-        window.keepLast(keep);
+      if (window.lastUsedMs() < idleBeforeMs) {
+        window.keepLast(keepCount);
       }
     }
-    resized();
+    recomputeSize();
   }
 
-  /** Returns whether {@link #shorten} would forget anything now. */
-  boolean wouldForget(long usedBeforeMs, int keep) {
+  /** Returns whether {@link #evictSequences} would currently evict anything. */
+  boolean wouldEvict(long idleBeforeMs, int keepCount) {
     return windows.values().stream()
-        .anyMatch(window -> window.lastUsedMs() < usedBeforeMs && window.remembered() > keep);
+        .anyMatch(window -> window.lastUsedMs() < idleBeforeMs && window.size() > keepCount);
   }
 
-  /** Releases the memory of the partition, which is dropped. */
+  /** Releases the charged memory when the partition is dropped. */
   void release() {
-    add(-sizeBytes);
+    adjustSize(-sizeBytes);
   }
 
-  private void resized() {
+  private void recomputeSize() {
     long size = 0;
     for (SequenceWindow window : windows.values()) {
       size += window.sizeBytes();
     }
-    add(size - sizeBytes);
+    adjustSize(size - sizeBytes);
   }
 
-  private void add(long bytes) {
-    sizeBytes += bytes;
-    memory.add(bytes);
+  private void adjustSize(long deltaBytes) {
+    sizeBytes += deltaBytes;
+    memory.add(deltaBytes);
   }
 
   /**
-   * Merges the time at which each producer last sent something into {@code latest}, by producer id.
+   * Merges each producer's last-used time into {@code latest}, keeping the maximum per producer id.
    */
-  void lastUsedMs(Map<Long, Long> latest) {
+  void collectLastUsedMs(Map<Long, Long> latest) {
     windows.forEach(
         (producer, window) -> latest.merge(producer.producerId(), window.lastUsedMs(), Math::max));
   }
@@ -202,8 +205,8 @@ public final class PartitionProducers {
     if (windows.isEmpty()) {
       return Snapshot.EMPTY;
     }
-    SortedMap<ProducerKey, SequenceWindow.Snapshot> all = new TreeMap<>();
-    windows.forEach((producer, window) -> all.put(producer, window.snapshot()));
-    return new Snapshot(all);
+    SortedMap<ProducerKey, SequenceWindow.Snapshot> snapshots = new TreeMap<>();
+    windows.forEach((producer, window) -> snapshots.put(producer, window.snapshot()));
+    return new Snapshot(snapshots);
   }
 }

@@ -8,21 +8,21 @@ import java.nio.ByteBuffer;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface PartitionRead {
   /**
-   * The records that were read.
+   * A successful read.
    *
-   * @param bytes whole record batches with checked CRCs, empty at the end of the partition. The
-   *     first batch holds the requested offset, or the next one that exists.
-   * @param startOffset the partition's first offset
-   * @param endOffset the end of what the reader shows, exclusive
+   * @param bytes complete, CRC-verified record batches, or empty at the end of the partition. The
+   *     first batch contains the requested offset, or the next offset that exists
+   * @param startOffset the log start offset
+   * @param endOffset the exclusive end of the offsets visible to this reader
    */
   @JsonTypeName("batches")
   record Batches(ByteBuffer bytes, long startOffset, long endOffset) implements PartitionRead {}
 
-  /** The requested offset is before the partition's first offset or beyond its next one. */
+  /** The requested offset is below the log start offset or above the log end offset. */
   @JsonTypeName("out_of_range")
   record OutOfRange(long startOffset, long endOffset) implements PartitionRead {}
 
-  /** The partition is not here: it is not created yet, or it was deleted. */
+  /** The partition has not been created on this replica yet, or has been deleted. */
   @JsonTypeName("no_such_partition")
   record NoSuchPartition() implements PartitionRead {}
 }

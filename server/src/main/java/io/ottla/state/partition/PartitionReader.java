@@ -11,16 +11,19 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Reads the partitions of one replica of a data group. Everything that a reader returns is
- * committed: reads stop at the stable end, and aborted batches have no records. Thread-safe. An
- * {@link IOException} means that this replica cannot answer now, since its broker stops or its disk
- * fails. It never means that a record is missing.
+ * Reads the partitions of one replica of a data group. Thread-safe.
+ *
+ * <p>By default, a reader has {@code read_committed} isolation: reads stop at the last stable
+ * offset, and aborted batches are returned without their records.
+ *
+ * <p>An {@link IOException} means that the replica cannot serve the read, for example because its
+ * broker is stopping or its disk has failed. It never means that a record does not exist.
  */
 public interface PartitionReader {
   /**
-   * Reads record batches from {@code offset} on.
+   * Reads record batches into a heap buffer, starting at {@code offset}.
    *
-   * @param maxBytes the most bytes to return, which only the first batch may exceed
+   * @param maxBytes the size limit; the first batch is returned even if it is larger
    */
   default PartitionRead read(UUID topicId, int partition, long offset, int maxBytes)
       throws IOException {
@@ -28,101 +31,102 @@ public interface PartitionReader {
   }
 
   /**
-   * Reads record batches from {@code offset} on into given memory.
+   * Reads record batches into memory provided by {@code target}, starting at {@code offset}.
    *
-   * @param maxBytes the most bytes to return, which only the first batch may exceed
-   * @throws ReadTarget.TargetFullException if the target has no memory for the read
+   * @param maxBytes the size limit; the first batch is returned even if it is larger
+   * @throws ReadTarget.TargetFullException if the target cannot provide the memory
    */
   PartitionRead read(UUID topicId, int partition, long offset, int maxBytes, ReadTarget target)
       throws IOException;
 
   /**
-   * Returns about the size of the batches from {@code offset} on, in bytes, without reading them.
-   * It may be some KiB too large. It is 0 at the end, and if the offset or the partition is not
-   * here.
+   * Estimates the number of bytes from {@code offset} to the end of the log, without reading
+   * records. May overestimate by a few KiB. Returns 0 at the end of the log, or if the offset or
+   * partition does not exist.
    */
   long sizeBytesFrom(UUID topicId, int partition, long offset) throws IOException;
 
   /** Finds the first record whose timestamp is {@code timestampMs} or later. */
   OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs) throws IOException;
 
-  /** Finds the first of the records with the largest timestamp. */
-  OffsetLookup latestTimestamp(UUID topicId, int partition) throws IOException;
+  /** Finds the first record that has the partition's largest timestamp. */
+  OffsetLookup offsetOfMaxTimestamp(UUID topicId, int partition) throws IOException;
 
   /**
-   * Returns the largest epoch up to {@code leaderEpoch} that appended records, and the offset
-   * behind them; see {@link LeaderEpochCache#endOffsetFor}. Returns empty if the partition is not
-   * here.
+   * Returns the largest epoch up to {@code leaderEpoch} that has records, and its end offset; see
+   * {@link LeaderEpochCache#endOffsetFor}. Returns empty if the partition is unknown.
    */
   Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
       UUID topicId, int partition, int leaderEpoch);
 
   /**
-   * Returns the leader epoch that appended the record before an offset. Returns -1 if there is no
-   * such record, or if the partition is not here.
+   * Returns the leader epoch of the record at {@code offset - 1}, or -1 if there is no such record
+   * or the partition is unknown.
    */
   int epochBefore(UUID topicId, int partition, long offset);
 
   /**
-   * Returns about the offset of the first record at or after a time, or the end if there is none.
-   * Reads no records, so it is quick and not quite exact. Returns empty if the partition is not
-   * here.
+   * Estimates the offset of the first record at or after a timestamp, without reading records.
+   * Returns the log end offset if there is no such record, or empty if the partition is unknown.
    */
-  OptionalLong offsetNear(UUID topicId, int partition, long timestampMs) throws IOException;
+  OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs) throws IOException;
 
   /**
-   * Returns about the time of the first record from an offset on, without reading records. Returns
-   * empty if the partition has none, or is not here.
+   * Estimates the timestamp of the first record at or after an offset, without reading records.
+   * Returns empty if there is no such record or the partition is unknown.
    */
   OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset) throws IOException;
 
   /**
-   * Returns the replica's segments, the active one last. Returns an empty list if the partition is
-   * not here.
+   * Returns the partition's segments, with the active segment last, or an empty list if the
+   * partition is unknown.
    */
   List<SegmentSummary> segments(UUID topicId, int partition);
 
   /**
-   * Returns the narrowest known damage that holds an offset; empty if there is none. A read that
-   * failed for damage has made it known.
+   * Returns the narrowest known corrupt range that contains the offset, if any. A read that fails
+   * on corruption records such a range.
    */
-  Optional<Range> damageAt(UUID topicId, int partition, long offset);
+  Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset);
 
-  /** Returns the offsets that the replica has, or empty if the partition is not here. */
+  /** Returns the log start and end offsets, or empty if the partition is unknown. */
   Optional<Range> range(UUID topicId, int partition);
 
   /**
-   * Returns the offsets that can be read. They end at the first open transaction. A position may
-   * lie between both ends.
+   * Returns the readable offsets, which end at the last stable offset (LSO), or empty if the
+   * partition is unknown. A consumer's position may lie between the LSO and the log end offset.
    */
   default Optional<Range> stableRange(UUID topicId, int partition) {
     return range(topicId, partition);
   }
 
   /**
-   * Returns the offset below which compaction may remove records. Returns 0 if it never does, or if
-   * the partition is not here.
+   * Returns the offset below which compaction may remove records, or 0 if the partition is never
+   * compacted or is unknown.
    */
   long compactableBelow(UUID topicId, int partition);
 
-  /** Returns the replica's extent, or empty if the partition is not here. */
+  /**
+   * Returns the partition's offsets, size and location on this replica, or empty if the partition
+   * is unknown.
+   */
   Optional<Extent> extent(UUID topicId, int partition);
 
   /**
-   * The offsets of a partition.
+   * A range of offsets in a partition.
    *
-   * @param startOffset the first offset
-   * @param endOffset the next offset, exclusive end
+   * @param startOffset the first offset, inclusive
+   * @param endOffset the end offset, exclusive
    */
   record Range(long startOffset, long endOffset) {}
 
   /**
-   * The extent of a partition on one replica.
+   * The offsets, size and location of a partition on one replica.
    *
-   * @param startOffset the first offset
-   * @param endOffset the next offset
+   * @param startOffset the log start offset
+   * @param endOffset the log end offset, exclusive
    * @param sizeBytes the total size of all segments
-   * @param directory the partition's directory, relative to the broker's directory
+   * @param directory the partition directory, relative to the broker directory
    */
   record Extent(long startOffset, long endOffset, long sizeBytes, Path directory) {}
 }

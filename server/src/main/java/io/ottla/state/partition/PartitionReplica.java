@@ -19,8 +19,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Predicate;
 
 /**
- * One partition of a replica of a data group. Only the apply thread changes it; any thread may read
- * it.
+ * The local replica of one partition: its log, configuration and producer state. Modified only by
+ * the apply thread; any thread may read it.
  */
 public final class PartitionReplica {
   private final PartitionMetadata metadata;
@@ -32,17 +32,17 @@ public final class PartitionReplica {
   private volatile boolean dropped;
 
   /**
-   * The directory's last name, available once the partition is dropped and its directory is moved.
+   * Completes with the directory's new name once the partition has been dropped and its directory
+   * marked as deleted.
    */
-  private final CompletableFuture<String> movedAside = new CompletableFuture<>();
+  private final CompletableFuture<String> deletedDirectoryName = new CompletableFuture<>();
 
   /**
-   * True once the directory's own entry and files are durable. The checkpoint thread sets this
-   * field.
+   * Whether the directory and its metadata file have been fsynced. Set by the checkpoint thread.
    */
   private volatile boolean directoryDurable;
 
-  /** The offset below which compaction had removed records when the configuration was last set. */
+  /** The end offset of the compacted segments, as of the last time the configuration was set. */
   private volatile long compactedBelow;
 
   PartitionReplica(
@@ -73,7 +73,7 @@ public final class PartitionReplica {
     return metadata.topicName();
   }
 
-  /** Returns the partition's number within the topic, from 0. */
+  /** Returns the zero-based partition number. */
   public int partition() {
     return metadata.partition();
   }
@@ -83,12 +83,12 @@ public final class PartitionReplica {
     return config;
   }
 
-  /** Returns the partition's first offset. */
+  /** Returns the log start offset. */
   public long startOffset() {
     return log.startOffset();
   }
 
-  /** Returns the offset that the partition's next record gets. */
+  /** Returns the log end offset, which is assigned to the next record. */
   public long endOffset() {
     return log.endOffset();
   }
@@ -101,7 +101,10 @@ public final class PartitionReplica {
     return config.compacted() ? log.activeSegmentBaseOffset() : compactedBelow;
   }
 
-  /** Returns the offset behind the last compacted segment, which is never the active one. */
+  /**
+   * Returns the end offset of the last compacted segment, or 0 if there is none. The active segment
+   * is never compacted.
+   */
   private static long compactedBelow(PartitionLog log) {
     List<SegmentSummary> segments = log.segments();
     for (int i = segments.size() - 1; i > 0; i--) {
@@ -117,35 +120,38 @@ public final class PartitionReplica {
     return log.sizeBytes();
   }
 
-  /**
-   * Returns the partition's segments in the order of their offsets. The last one is the active one.
-   */
+  /** Returns the segments in offset order, with the active segment last. */
   public List<SegmentSummary> segments() {
     return log.segments();
   }
 
-  /** Returns the repair of the partition's log, which finds and repairs damage. */
+  /** Returns the component that detects and repairs corruption in the partition's log. */
   public LogRepair repair() {
     return log.repair();
   }
 
-  /** Returns the offset of the first open transaction, or else the end. */
-  public long stableOffset() {
+  /**
+   * Returns the first offset of the earliest open transaction, or the log end offset if none is
+   * open.
+   */
+  public long lastStableOffset() {
     return log.lastStableOffset();
   }
 
   /**
-   * Reads batches, also behind the stable end, as if these transactions were aborted and all other
-   * open ones committed.
+   * Reads batches, including those past the last stable offset, treating the given transactions as
+   * aborted and all other open ones as committed.
+   *
+   * @return the batches, or empty if the offset is out of range
    */
-  public Optional<ByteBuffer> readWithout(
-      List<TransactionRange> undecided, long offset, int maxBytes) throws IOException {
-    Predicate<RecordBatch> isLeftOut =
+  public Optional<ByteBuffer> readExcluding(
+      List<TransactionRange> excluded, long offset, int maxBytes) throws IOException {
+    Predicate<RecordBatch> isExcluded =
         log.transactions()
             .abortedBatchPredicate()
-            .or(batch -> undecided.stream().anyMatch(range -> range.contains(batch)));
+            .or(batch -> excluded.stream().anyMatch(range -> range.contains(batch)));
     return log.read(offset, maxBytes) instanceof ReadResult.Batches(ByteBuffer bytes, _)
-        ? Optional.of(BatchPatch.stripRecords(bytes, isLeftOut))
+        ? Optional.of(BatchPatch.stripRecords(bytes, isExcluded))
         : Optional.empty();
   }
 
@@ -157,17 +163,17 @@ public final class PartitionReplica {
     return log;
   }
 
-  /** Returns what the partition remembers of HTTP producers. */
+  /** Returns the sequence state of HTTP producers. */
   PartitionProducers producers() {
     return producers;
   }
 
-  /** Returns the last write of each Kafka producer that the partition remembers. */
+  /** Returns the last write of each tracked Kafka producer. */
   public List<KafkaProducerStates.LastWrite> lastWrites() {
     return kafkaProducers.lastWrites();
   }
 
-  /** Returns what the partition remembers of Kafka producers. */
+  /** Returns the sequence state of Kafka producers. */
   KafkaProducerStates kafkaProducers() {
     return kafkaProducers;
   }
@@ -184,54 +190,56 @@ public final class PartitionReplica {
     return directoryDurable;
   }
 
-  void directoryIsDurable() {
+  void markDirectoryDurable() {
     directoryDurable = true;
   }
 
-  void configure(PartitionConfig next) {
+  void configure(PartitionConfig newConfig) {
     compactedBelow = compactedBelow(log);
-    config = next;
-    log.updateConfig(next.logConfig());
+    config = newConfig;
+    log.updateConfig(newConfig.logConfig());
   }
 
   /**
-   * Removes files that only older checkpoints name. Does nothing if the partition is dropped, since
-   * another partition may have its directory's name by then.
+   * Deletes the files that only older checkpoints reference. Does nothing if the partition has been
+   * dropped, because another partition may have reused the directory name.
    *
-   * <p>A drop of this partition waits meanwhile, so this lock must be held across I/O.
+   * <p>The lock is deliberately held during I/O, to block a concurrent drop.
    */
-  synchronized void removeDoomed(LogCapture capture) throws IOException {
+  synchronized void deleteObsoleteFiles(LogCapture capture) throws IOException {
     if (!dropped) {
       capture.deleteObsoleteFiles();
     }
   }
 
   /**
-   * Marks the partition as about to be dropped. If a read fails from now on, the partition is gone.
+   * Marks the start of a drop. From now on, a failed read means that the partition no longer
+   * exists.
    */
   synchronized void markDropped() {
     dropped = true;
   }
 
-  /** Records the directory's last name, after the partition was dropped. */
-  void movedAside(String newDirectoryName) {
+  /** Records that the dropped partition's directory has been renamed. */
+  void completeDrop(String newDirectoryName) {
     directoryName = newDirectoryName;
-    movedAside.complete(newDirectoryName);
-  }
-
-  /** Records that the directory could not be moved, which makes the broker fail. */
-  void stuck(IOException failure) {
-    movedAside.completeExceptionally(failure);
+    deletedDirectoryName.complete(newDirectoryName);
   }
 
   /**
-   * Returns the last name of a dropped partition's directory. Waits until the directory is moved.
+   * Records that the dropped partition's directory could not be renamed, which is fatal for the
+   * broker.
    */
-  String awaitMovedAside() throws IOException {
+  void failDrop(IOException failure) {
+    deletedDirectoryName.completeExceptionally(failure);
+  }
+
+  /** Blocks until the dropped partition's directory has been renamed, and returns its new name. */
+  String awaitDrop() throws IOException {
     try {
-      return movedAside.join();
+      return deletedDirectoryName.join();
     } catch (CompletionException e) {
-      throw new IOException("a dropped partition's directory could not be moved", e.getCause());
+      throw new IOException("failed to rename the directory of a dropped partition", e.getCause());
     }
   }
 }

@@ -2,7 +2,12 @@ package io.ottla.state.partition;
 
 import io.ottla.storage.segment.LeaderEpochCache;
 
-/** What readers on other nodes keep of a partition, so that they need not ask for it. Immutable. */
+/**
+ * The partition state that readers on other nodes cache to avoid remote calls. Immutable.
+ *
+ * @param stableOffset the reported last stable offset, or null if the sender's version does not
+ *     support transactions
+ */
 public record PartitionSummary(
     PartitionId id,
     long startOffset,
@@ -13,7 +18,7 @@ public record PartitionSummary(
     LeaderEpochCache epochs,
     long stableOffset) {
   /** Returns the last stable offset, capped at the end offset of this summary. */
-  public long stableEnd() {
+  public long lastStableOffset() {
     return Math.min(stableOffset, endOffset);
   }
 }

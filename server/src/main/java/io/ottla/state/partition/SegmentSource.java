@@ -10,34 +10,37 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The segments of a data group's replica, in this process or on another node. They are compared
- * with those of other replicas, and their batches replace damaged ones there. Thread-safe. An
- * {@link IOException} means that the replica cannot answer now.
+ * Access to the segments of a local or remote replica, for comparing replicas and repairing corrupt
+ * batches. Thread-safe.
+ *
+ * <p>An {@link IOException} means that the replica is currently unavailable.
  */
 public interface SegmentSource {
   /**
-   * Returns the whole, verified batch that begins at a place of a segment's file. Returns empty if
-   * this replica has no such batch. It may have compacted or trimmed the segment, or its own bytes
-   * may be damaged.
+   * Returns the verified batch at a position in a segment file. Returns empty if this replica has
+   * no such batch, for example because the segment was compacted or deleted, or is also corrupt.
    */
-  Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place) throws IOException;
+  Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition position)
+      throws IOException;
 
-  /** Returns the files of a partition, or empty if the replica does not have the partition. */
+  /**
+   * Returns the segment layout of a partition, or empty if the replica does not have the partition.
+   */
   Optional<Layout> layout(UUID topicId, int partition) throws IOException;
 
   /**
-   * Returns a digest of a segment's file up to the size in {@code upTo}, and the damage in that
-   * part. Returns empty if this replica has no such segment, or less of it.
+   * Returns the digest and the corrupt ranges of a segment file, up to the size in {@code upTo}.
+   * Returns empty if this replica's segment is missing or shorter.
    */
   Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
       throws IOException;
 
   /**
-   * The files of a partition on one replica. Immutable.
+   * The segment layout of a partition on one replica. Immutable.
    *
-   * @param directory the partition's directory, relative to the broker's directory
-   * @param endOffset the next offset; the segments may already reach further
-   * @param segments at least one, the active one last
+   * @param directory the partition directory, relative to the broker directory
+   * @param endOffset the log end offset; concurrent appends may have extended the segments past it
+   * @param segments one or more segments, with the active segment last
    */
   record Layout(
       String directory, long startOffset, long endOffset, List<SegmentSummary> segments) {}

@@ -19,99 +19,118 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The seeds of a data group's last split for its children: the first checkpoint of each. Immutable.
+ * The initial checkpoints of the child groups created by a data group's latest split. Immutable.
  *
- * <p>Always true: the parent keeps the seeds' partitions unchanged and in its own checkpoints,
- * until it drops both together. So a replica that misses the split's entry gets them with its
- * rebuild.
+ * <p>Invariant: the parent keeps the transferred partitions unmodified, and includes them in its
+ * own checkpoints, until it drops them together with the split checkpoints. A replica that misses
+ * the split entry therefore receives both when it is rebuilt.
  *
  * <pre>{@code
- * int size | long term | long index | int count | count × (int child | int bytes | StoreCheckpoint)
+ * int groupCount | long term | long index | int count
+ * | count × (int child | int sizeBytes | DataGroupCheckpoint)
  * }</pre>
  *
- * @param size the number of the cluster's data groups after the split; 0 if this group never split
- * @param term the term of the split's entry, and {@code index} its index
- * @param states the states of the children by number; none once they are dropped
+ * @param groupCount the number of data groups in the cluster after the split, or 0 if this group
+ *     has never split
+ * @param term the term of the split entry
+ * @param index the index of the split entry
+ * @param childStates the serialized state of each child, by group number; empty once dropped
  */
-public record SplitCheckpoints(int size, long term, long index, SortedMap<Integer, byte[]> states) {
+public record SplitCheckpoints(
+    int groupCount, long term, long index, SortedMap<Integer, byte[]> childStates) {
   static final SplitCheckpoints NONE = new SplitCheckpoints(0, 0, 0, Collections.emptySortedMap());
 
   /**
-   * A child begins so many terms after the split. A node with an old view may show later terms of
-   * the parent as a partition's epoch, and Kafka's clients ignore a lower one.
+   * Added to the term of the split entry to obtain a child's initial term. A node with stale
+   * metadata may still report later terms of the parent as a partition's leader epoch, and Kafka
+   * clients would then ignore a lower epoch from the child.
    */
-  private static final long TERMS_AHEAD = 1_000;
+  private static final long CHILD_TERM_GAP = 1_000;
 
-  /** Returns whether these are the seeds of the split of this size, and are not dropped. */
-  public boolean areOf(int splitSize) {
-    return size == splitSize && !states.isEmpty();
+  /**
+   * Returns whether these checkpoints belong to the split with the given group count, and have not
+   * been dropped.
+   */
+  public boolean isAvailableFor(int splitGroupCount) {
+    return groupCount == splitGroupCount && !childStates.isEmpty();
   }
 
-  SplitCheckpoints dropped() {
-    return new SplitCheckpoints(size, term, index, NONE.states);
+  SplitCheckpoints withoutChildStates() {
+    return new SplitCheckpoints(groupCount, term, index, NONE.childStates);
   }
 
   List<PartitionId> partitions() throws IOException {
-    List<PartitionId> all = new ArrayList<>();
-    for (int child : states.keySet()) {
-      parts(child).forEach(part -> all.add(part.metadata().id()));
+    List<PartitionId> ids = new ArrayList<>();
+    for (int child : childStates.keySet()) {
+      partitionCheckpoints(child).forEach(partition -> ids.add(partition.metadata().id()));
     }
-    return all;
+    return ids;
   }
 
-  private List<StoreCheckpoint.PartitionCheckpoint> parts(int child) throws IOException {
-    return StoreCheckpoint.read(child, states.get(child)).parts();
+  private List<DataGroupCheckpoint.PartitionCheckpoint> partitionCheckpoints(int child)
+      throws IOException {
+    return DataGroupCheckpoint.read(child, childStates.get(child)).partitions();
   }
 
   /**
-   * Links a child's partitions durably into the directory of a new broker, and returns the child's
-   * first checkpoint.
+   * Durably hard-links a child's partitions into the directory of a new broker, and returns the
+   * child's initial checkpoint.
    *
-   * @param from the directory of the parent's broker, which may run. No checkpoint from before the
-   *     split must be left there: a start from it would cut files that both share
-   * @throws IOException also if the parent drops or replaces files meanwhile
+   * @param parentDirectory the directory of the parent's broker, which may be running. It must not
+   *     contain a checkpoint from before the split, because recovering from that would truncate the
+   *     shared files
+   * @param childDirectory the directory of the child's broker
+   * @throws IOException if I/O fails, or if the parent drops or replaces the files concurrently
    */
-  public Checkpoint plant(Disk disk, int parent, Path from, GroupSpec child, Path to)
+  public Checkpoint bootstrapChild(
+      Disk disk, int parent, Path parentDirectory, GroupSpec child, Path childDirectory)
       throws IOException {
-    PartitionDirectories source = PartitionDirectories.open(disk, from);
-    PartitionDirectories target = PartitionDirectories.open(disk, to);
-    Map<PartitionMetadata, Path> sources = new HashMap<>();
-    source.owned(parent).forEach(owned -> sources.put(owned.metadata(), source.path(owned.name())));
+    PartitionDirectories source = PartitionDirectories.open(disk, parentDirectory);
+    PartitionDirectories target = PartitionDirectories.open(disk, childDirectory);
+    Map<PartitionMetadata, Path> sourcePaths = new HashMap<>();
+    source
+        .ownedBy(parent)
+        .forEach(owned -> sourcePaths.put(owned.metadata(), source.path(owned.name())));
     List<PinnedFile> files = new ArrayList<>();
-    for (StoreCheckpoint.PartitionCheckpoint part : parts(child.number())) {
-      PartitionMetadata ofParent = part.metadata().inGroup(parent);
-      Path directory = sources.get(ofParent);
+    for (DataGroupCheckpoint.PartitionCheckpoint partition : partitionCheckpoints(child.number())) {
+      PartitionMetadata parentMetadata = partition.metadata().withGroup(parent);
+      Path directory = sourcePaths.get(parentMetadata);
       if (directory == null) {
-        throw new IOException("the parent has no directory: " + ofParent);
+        throw new IOException(
+            "partition directory not found in the parent group: " + parentMetadata);
       }
-      String name = target.claim(part.metadata());
+      String name = target.reserveName(partition.metadata());
       disk.createDirectories(target.path(name));
-      byte[] metadata = part.metadata().toBytes();
+      byte[] metadata = partition.metadata().toBytes();
       files.add(
           new PinnedFile(
               target.relativePath(name).resolve(PartitionMetadata.FILE_NAME), metadata.length));
-      for (LogFile file : part.log().linkInto(disk, directory, target.path(name))) {
+      for (LogFile file : partition.log().linkInto(disk, directory, target.path(name))) {
         files.add(
             new PinnedFile(target.relativePath(name).resolve(file.path()), file.lengthBytes()));
       }
-      if (!ofParent.isIn(disk, directory)) {
-        throw new IOException("another partition has taken the name: " + directory);
+      if (!parentMetadata.matchesFileIn(disk, directory)) {
+        throw new IOException("directory now belongs to another partition: " + directory);
       }
       disk.writeDurably(
           target.path(name).resolve(PartitionMetadata.FILE_NAME),
-          metadata); // forces the links, too
+          metadata); // Also makes the links durable.
     }
-    target.force();
+    target.sync();
     return new Checkpoint(
-        child.id(), term + TERMS_AHEAD, index, files, ByteBuffer.wrap(states.get(child.number())));
+        child.id(),
+        term + CHILD_TERM_GAP,
+        index,
+        files,
+        ByteBuffer.wrap(childStates.get(child.number())));
   }
 
   void writeTo(DataOutputStream out) throws IOException {
-    out.writeInt(size);
+    out.writeInt(groupCount);
     out.writeLong(term);
     out.writeLong(index);
-    out.writeInt(states.size());
-    for (Map.Entry<Integer, byte[]> state : states.entrySet()) {
+    out.writeInt(childStates.size());
+    for (Map.Entry<Integer, byte[]> state : childStates.entrySet()) {
       out.writeInt(state.getKey());
       out.writeInt(state.getValue().length);
       out.write(state.getValue());
@@ -119,11 +138,11 @@ public record SplitCheckpoints(int size, long term, long index, SortedMap<Intege
   }
 
   static SplitCheckpoints readFrom(DataInputStream in) throws IOException {
-    SplitCheckpoints seeds =
+    SplitCheckpoints checkpoints =
         new SplitCheckpoints(in.readInt(), in.readLong(), in.readLong(), new TreeMap<>());
-    for (int left = in.readInt(); left > 0; left--) {
-      seeds.states.put(in.readInt(), in.readNBytes(in.readInt()));
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      checkpoints.childStates.put(in.readInt(), in.readNBytes(in.readInt()));
     }
-    return seeds;
+    return checkpoints;
   }
 }

@@ -5,14 +5,16 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Replicated state of a data group that has its own section in a {@link StoreCheckpoint}. {@link
- * DataGroupStateMachine} calls each lifecycle method on all components, on the apply thread.
+ * Replicated state of a data group that has its own section in a {@link DataGroupCheckpoint}.
+ * {@link DataGroupStateMachine} calls each lifecycle method on all components, on the apply thread.
  *
  * <p>There are no default methods, so a new component has to handle every event explicitly. See
  * decision 61.
  */
-sealed interface StateComponent permits StoreGroups, StoreQueues, StoreTransactions {
-  /** Identifies a component's section. {@link StoreCheckpoint} lists all ids that are in use. */
+sealed interface StateComponent permits DataGroupConsumers, DataGroupQueues, DataGroupTransactions {
+  /**
+   * Identifies a component's section. {@link DataGroupCheckpoint} lists all ids that are in use.
+   */
   enum Tag {
     GROUPS(2),
     QUEUES(6),

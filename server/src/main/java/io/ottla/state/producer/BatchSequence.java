@@ -3,17 +3,18 @@ package io.ottla.state.producer;
 import io.ottla.storage.record.RecordBatch;
 
 /**
- * The place of a batch among the records that a Kafka producer has sent to one partition. The
- * records of an epoch are numbered from 0; {@link Integer#MAX_VALUE} is followed by 0. Immutable.
+ * The producer id, epoch and sequence range of a batch from an idempotent Kafka producer. Sequence
+ * numbers start at 0 for each partition and epoch, and wrap around to 0 after {@link
+ * Integer#MAX_VALUE}. Immutable.
  *
- * @param producerId the producer's id, at least 0
- * @param epoch the producer's epoch, at least 0
- * @param first the sequence of the batch's first record
- * @param last the sequence of its last record, inclusive; lower than {@code first} if the sequences
- *     begin again within the batch
+ * @param producerId the producer id, at least 0
+ * @param epoch the producer epoch, at least 0
+ * @param first the sequence number of the first record
+ * @param last the sequence number of the last record, inclusive; less than {@code first} if the
+ *     sequence wraps around within the batch
  */
 public record BatchSequence(long producerId, short epoch, int first, int last) {
-  /** Checks that the numbers are possible. */
+  /** Rejects negative values. */
   public BatchSequence {
     if (producerId < 0 || epoch < 0 || first < 0 || last < 0) {
       throw new IllegalArgumentException(
@@ -22,27 +23,27 @@ public record BatchSequence(long producerId, short epoch, int first, int last) {
   }
 
   /**
-   * Returns whether the header of a batch has the sequence of a producer. Without one, there is no
-   * protection against a repetition.
+   * Returns whether the batch is non-empty and has a producer id, epoch and sequence number.
+   * Otherwise it cannot be deduplicated.
    */
-  public static boolean isIn(RecordBatch batch) {
+  public static boolean isPresentIn(RecordBatch batch) {
     return batch.producerId() >= 0
         && batch.producerEpoch() >= 0
         && batch.baseSequence() >= 0
         && batch.recordCount() > 0;
   }
 
-  /** Returns what the header of a batch says; {@link #isIn} must hold. */
+  /** Reads the sequence range from the header of a batch for which {@link #isPresentIn} is true. */
   public static BatchSequence of(RecordBatch batch) {
     return new BatchSequence(
         batch.producerId(),
         batch.producerEpoch(),
         batch.baseSequence(),
-        after(batch.baseSequence(), batch.recordCount() - 1));
+        increment(batch.baseSequence(), batch.recordCount() - 1));
   }
 
-  /** Returns the sequence that is {@code steps} behind another one. */
-  public static int after(int sequence, int steps) {
-    return (sequence + steps) & Integer.MAX_VALUE;
+  /** Adds {@code delta} to a sequence number, with wraparound. */
+  public static int increment(int sequence, int delta) {
+    return (sequence + delta) & Integer.MAX_VALUE;
   }
 }

@@ -3,17 +3,17 @@ package io.ottla.state.producer;
 import java.io.IOException;
 
 /**
- * An error for bytes that are not an entry, a result or a checkpoint of this version or an older
- * one.
+ * Thrown when a serialized entry, result or checkpoint is malformed or was written by a newer
+ * version.
  */
 public final class CorruptEntryException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  public CorruptEntryException(String fact) {
-    super(fact);
+  public CorruptEntryException(String message) {
+    super(message);
   }
 
-  public CorruptEntryException(String fact, Throwable cause) {
-    super(fact, cause);
+  public CorruptEntryException(String message, Throwable cause) {
+    super(message, cause);
   }
 }

@@ -1,21 +1,21 @@
 package io.ottla.state.producer;
 
-/** A statement about a batch, by which a retry is recognized. Immutable. */
+/** Identifies a batch, so that a retry can be detected as a duplicate. Immutable. */
 public sealed interface DedupToken permits SequenceDedupToken, IdDedupToken, DedupToken.OfBatch {
   /**
-   * The statement that the batch's own header makes. It has the producer's id and epoch and the
-   * sequence of the first record, as Kafka's clients write them ({@link BatchSequence}).
+   * Deduplicates by the producer id, epoch and base sequence that Kafka clients write into the
+   * batch header; see {@link BatchSequence}.
    *
-   * @param isOldest whether the producer waits for no earlier batch of this partition. A partition
-   *     that does not know the producer then takes any sequence
-   * @param transaction the number of the transaction that the batch belongs to; 0 for none
+   * @param isOldest whether this is the producer's oldest unacknowledged batch for the partition.
+   *     If so, a producer that is new to the partition may start at any sequence number
+   * @param transactionNumber the number of the batch's transaction, or 0 if it is not transactional
    */
-  record OfBatch(boolean isOldest, long transaction) implements DedupToken {
+  record OfBatch(boolean isOldest, long transactionNumber) implements DedupToken {
     public OfBatch(boolean isOldest) {
       this(isOldest, 0);
     }
 
-    /** Creates the usual claim, by which a producer has to begin with sequence 0. */
+    /** Creates the default token, which requires a new producer to start at sequence 0. */
     public OfBatch() {
       this(false);
     }

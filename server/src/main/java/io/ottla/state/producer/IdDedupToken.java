@@ -5,26 +5,26 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The ids of a batch's events. The batch is appended only if its partition remembers none of them.
- * Immutable.
+ * Deduplicates a batch by its event ids. The batch is appended only if none of them is in the
+ * partition's {@link IdWindow}. Immutable.
  *
  * <pre>{@code
- * int mostIds | int count | count × (long idHash | long checksum | long timestampMs)   big-endian
+ * int maxIds | int count | count × (long idHash | long checksum | long timestampMs)   big-endian
  * }</pre>
  *
- * @param mostIds the number of ids that the data group's partitions may remember together. The
- *     leader's memory decides it for all replicas
- * @param events one element for each record of the batch; no id occurs twice
+ * @param maxIds the maximum number of ids retained across all partitions of the data group. The
+ *     leader derives it from its memory budget, and all replicas apply it
+ * @param events one fingerprint per record in the batch, without duplicate ids
  */
-public record IdDedupToken(int mostIds, List<Fingerprint> events) implements DedupToken {
+public record IdDedupToken(int maxIds, List<Fingerprint> events) implements DedupToken {
   private static final int EVENT_BYTES = 3 * Long.BYTES;
 
   /**
-   * The numbers by which a partition recognizes an event.
+   * Identifies an event for deduplication.
    *
-   * @param idHash 64 bits of the id's SHA-256, or {@link #NO_ID}
+   * @param idHash 64 bits of the id's SHA-256 hash, or {@link #NO_ID}
    * @param checksum the checksum of the event's id, key and value
-   * @param timestampMs the time of the event's record
+   * @param timestampMs the record timestamp
    */
   public record Fingerprint(long idHash, long checksum, long timestampMs) {
     /** The hash of an event without an id. */
@@ -37,22 +37,22 @@ public record IdDedupToken(int mostIds, List<Fingerprint> events) implements Ded
   }
 
   public void writeTo(ByteBuffer out) {
-    out.putInt(mostIds).putInt(events.size());
+    out.putInt(maxIds).putInt(events.size());
     for (Fingerprint event : events) {
       out.putLong(event.idHash()).putLong(event.checksum()).putLong(event.timestampMs());
     }
   }
 
   public static IdDedupToken readFrom(ByteBuffer in) throws CorruptEntryException {
-    int mostIds = in.getInt();
+    int maxIds = in.getInt();
     int count = in.getInt();
     if (count < 0 || count > in.remaining() / EVENT_BYTES) {
-      throw new CorruptEntryException("ids with an impossible count: count=" + count);
+      throw new CorruptEntryException("invalid event id count: count=" + count);
     }
     List<Fingerprint> events = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       events.add(new Fingerprint(in.getLong(), in.getLong(), in.getLong()));
     }
-    return new IdDedupToken(mostIds, events);
+    return new IdDedupToken(maxIds, events);
   }
 }

@@ -10,57 +10,65 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ids that one partition remembers, oldest first, with a hash table to find them. One owner at
- * a time.
+ * The deduplication window of one partition: its recent event ids in append order, indexed by a
+ * hash table. Not thread-safe.
  *
- * <h2>The bytes, in checkpoints, entries and backups</h2>
+ * <h2>Format in checkpoints, journal entries and backups</h2>
  *
  * <pre>{@code
- * long forgottenMs | int count | count × id                                        big-endian
+ * long evictedUpToMs | int count | count × id                                      big-endian
  * id   long idHash | long checksum | long timestampMs | long offset | long appendTimeMs
  * }</pre>
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * Offsets grow from one id to the next. An id's bytes in a chunk never change, so a {@link
- * Snapshot} shares the chunks.
+ * Offsets are strictly increasing. Ids are stored in append-only blocks, so a {@link Snapshot} can
+ * reference the blocks without copying them.
  */
 public final class IdWindow {
-  /** The heap memory of one id at most, with its part of a chunk's header and of the table. */
+  /**
+   * An upper bound on the heap usage per id, including the amortized cost of block headers and the
+   * hash table.
+   */
   public static final int HEAP_BYTES_PER_ID = 50;
 
   private static final int ID_BYTES = 5 * Long.BYTES;
-  private static final int CHUNK_IDS = 16;
+  private static final int IDS_PER_BLOCK = 16;
 
-  private final List<byte[]> chunks = new ArrayList<>();
+  private final List<byte[]> blocks = new ArrayList<>();
 
-  /** A secret factor, so that nobody can choose ids that crowd one place of the table. */
-  private final long factor = ThreadLocalRandom.current().nextLong() | 1;
+  /** A random multiplier that prevents hash flooding by client-chosen ids. */
+  private final long hashMultiplier = ThreadLocalRandom.current().nextLong() | 1;
 
-  /** The number of forgotten ids at the start of the first chunk. */
-  private int skipped;
+  /**
+   * The index of the oldest retained id in the first block. The ids before it have been evicted.
+   */
+  private int firstIndex;
 
   private int size;
-  private long forgottenMs;
+  private long evictedUpToMs;
 
-  /** A table with linear probing, at most 3/4 full. A slot has 0, or an id's index plus 1. */
-  private int[] table = new int[CHUNK_IDS];
+  /**
+   * A hash table with linear probing and a load factor of at most 3/4. A slot holds an id's index
+   * plus 1, or 0 if it is empty.
+   */
+  private int[] table = new int[IDS_PER_BLOCK];
 
   /**
    * An event that was appended with an id; see {@link IdDedupToken.Fingerprint}.
    *
-   * @param appendTimeMs the time of the event's entry
+   * @param appendTimeMs the append time of the event's journal entry
    */
-  public record Remembered(
+  public record IdEntry(
       long idHash, long checksum, long timestampMs, long offset, long appendTimeMs) {
-    private static Remembered at(ByteBuffer in, int index) {
-      int at = index * ID_BYTES;
-      return new Remembered(
-          in.getLong(at),
-          in.getLong(at + 8),
-          in.getLong(at + 16),
-          in.getLong(at + 24),
-          in.getLong(at + 32));
+    private static IdEntry readAt(ByteBuffer in, int index) {
+      int position = index * ID_BYTES;
+      return new IdEntry(
+          in.getLong(position),
+          in.getLong(position + 8),
+          in.getLong(position + 16),
+          in.getLong(position + 24),
+          in.getLong(position + 32));
     }
 
     private void writeTo(ByteBuffer out) {
@@ -73,24 +81,28 @@ public final class IdWindow {
   }
 
   /**
-   * A window at one moment, or a piece of it. Immutable.
+   * An immutable snapshot of a window, or a chunk of such a snapshot.
    *
-   * @param forgottenMs the append time of the newest id that was forgotten; 0 if there is none
+   * @param evictedUpToMs the append time of the newest evicted id, or 0 if none was evicted
    */
-  public record Snapshot(long forgottenMs, List<Remembered> ids) {
-    private static final int PIECE_IDS = 4096;
+  public record Snapshot(long evictedUpToMs, List<IdEntry> ids) {
+    private static final int IDS_PER_CHUNK = 4096;
 
-    /** Returns the ids below this offset in their order, in pieces that fit into an entry. */
-    public List<Snapshot> piecesBelow(long endOffset) {
+    /**
+     * Returns the ids with offsets below {@code endOffset}, in order, split into chunks that each
+     * fit into a journal entry.
+     */
+    public List<Snapshot> chunksBelow(long endOffset) {
       int count = ids.size();
       while (count > 0 && ids.get(count - 1).offset() >= endOffset) {
         count--;
       }
-      List<Snapshot> pieces = new ArrayList<>();
-      for (int from = 0; from < count; from += PIECE_IDS) {
-        pieces.add(new Snapshot(forgottenMs, ids.subList(from, Math.min(count, from + PIECE_IDS))));
+      List<Snapshot> chunks = new ArrayList<>();
+      for (int from = 0; from < count; from += IDS_PER_CHUNK) {
+        chunks.add(
+            new Snapshot(evictedUpToMs, ids.subList(from, Math.min(count, from + IDS_PER_CHUNK))));
       }
-      return pieces;
+      return chunks;
     }
 
     public int sizeBytes() {
@@ -99,24 +111,27 @@ public final class IdWindow {
 
     public byte[] toBytes() {
       ByteBuffer out = ByteBuffer.allocate(sizeBytes());
-      out.putLong(forgottenMs).putInt(ids.size());
+      out.putLong(evictedUpToMs).putInt(ids.size());
       ids.forEach(id -> id.writeTo(out));
       return out.array();
     }
 
-    /** Reads a snapshot that keeps pointing into the bytes, and moves the buffer behind it. */
+    /**
+     * Reads a snapshot and advances the buffer past it. The snapshot is a view of the buffer's
+     * content, not a copy.
+     */
     public static Snapshot readFrom(ByteBuffer in) throws CorruptEntryException {
       if (in.remaining() < Long.BYTES + Integer.BYTES) {
-        throw new CorruptEntryException("ids are cut short: bytes=" + in.remaining());
+        throw new CorruptEntryException("event ids are truncated: bytes=" + in.remaining());
       }
-      long forgottenMs = in.getLong();
+      long evictedUpToMs = in.getLong();
       int count = in.getInt();
       if (count < 0 || count > in.remaining() / ID_BYTES) {
-        throw new CorruptEntryException("ids with an impossible count: count=" + count);
+        throw new CorruptEntryException("invalid event id count: count=" + count);
       }
       ByteBuffer ids = in.slice(in.position(), count * ID_BYTES);
       in.position(in.position() + ids.remaining());
-      return new Snapshot(forgottenMs, view(count, index -> Remembered.at(ids, index)));
+      return new Snapshot(evictedUpToMs, listView(count, index -> IdEntry.readAt(ids, index)));
     }
   }
 
@@ -125,50 +140,51 @@ public final class IdWindow {
     return size;
   }
 
-  /** Returns the append time of the newest id that was forgotten; 0 if there is none. */
-  public long forgottenMs() {
-    return forgottenMs;
+  /** Returns the append time of the newest evicted id, or 0 if none was evicted. */
+  public long evictedUpToMs() {
+    return evictedUpToMs;
   }
 
-  /** Notes that ids up to this append time may be missing. */
-  public void forgotUpTo(long appendTimeMs) {
-    forgottenMs = Math.max(forgottenMs, appendTimeMs);
+  /** Records that ids appended at or before this time may have been evicted. */
+  public void markEvictedUpTo(long appendTimeMs) {
+    evictedUpToMs = Math.max(evictedUpToMs, appendTimeMs);
   }
 
   /** Returns an id by its index; 0 is the oldest. */
-  public Remembered get(int index) {
-    return in(chunks, skipped + Objects.checkIndex(index, size));
+  public IdEntry get(int index) {
+    return entryAt(blocks, firstIndex + Objects.checkIndex(index, size));
   }
 
-  private static Remembered in(List<byte[]> chunks, int place) {
-    return Remembered.at(ByteBuffer.wrap(chunks.get(place / CHUNK_IDS)), place % CHUNK_IDS);
+  private static IdEntry entryAt(List<byte[]> blocks, int index) {
+    return IdEntry.readAt(
+        ByteBuffer.wrap(blocks.get(index / IDS_PER_BLOCK)), index % IDS_PER_BLOCK);
   }
 
-  /** Returns the event with this id, or null. */
-  public @Nullable Remembered find(long idHash) {
-    int found = table[slotOf(idHash)];
-    return found == 0 ? null : get(found - 1);
+  /** Returns the entry with this id hash, or null if there is none. */
+  public @Nullable IdEntry find(long idHash) {
+    int slotValue = table[slotOf(idHash)];
+    return slotValue == 0 ? null : get(slotValue - 1);
   }
 
-  /** Returns the slot that has this id, or the free one that would get it. */
+  /** Returns the slot that holds this id, or the empty slot where it would be inserted. */
   private int slotOf(long idHash) {
-    int slot = (int) Math.unsignedMultiplyHigh(idHash * factor, table.length);
+    int slot = (int) Math.unsignedMultiplyHigh(idHash * hashMultiplier, table.length);
     while (table[slot] != 0 && get(table[slot] - 1).idHash() != idHash) {
       slot = slot + 1 == table.length ? 0 : slot + 1;
     }
     return slot;
   }
 
-  /** Adds an id, unless the window has reached its offset already. */
-  public void add(Remembered id) {
+  /** Appends an id. Ignored unless its offset is greater than that of the newest id. */
+  public void add(IdEntry id) {
     if (size > 0 && id.offset() <= get(size - 1).offset()) {
       return;
     }
-    int inChunk = (skipped + size) % CHUNK_IDS;
-    if (inChunk == 0) {
-      chunks.add(new byte[CHUNK_IDS * ID_BYTES]);
+    int indexInBlock = (firstIndex + size) % IDS_PER_BLOCK;
+    if (indexInBlock == 0) {
+      blocks.add(new byte[IDS_PER_BLOCK * ID_BYTES]);
     }
-    id.writeTo(ByteBuffer.wrap(chunks.getLast()).position(inChunk * ID_BYTES));
+    id.writeTo(ByteBuffer.wrap(blocks.getLast()).position(indexInBlock * ID_BYTES));
     size++;
     table[slotOf(id.idHash())] = size;
     if (size > table.length / 4 * 3) {
@@ -176,44 +192,48 @@ public final class IdWindow {
     }
   }
 
-  /** Forgets the oldest ids, as far as they were appended before this time. */
-  public void forgetBefore(long appendTimeMs) {
-    int old = 0;
-    while (old < size && get(old).appendTimeMs() < appendTimeMs) {
-      old++;
+  /** Evicts the oldest ids, stopping at the first one appended at or after the given time. */
+  public void evictBefore(long appendTimeMs) {
+    int expiredCount = 0;
+    while (expiredCount < size && get(expiredCount).appendTimeMs() < appendTimeMs) {
+      expiredCount++;
     }
-    keepLast(size - old);
+    keepLast(size - expiredCount);
   }
 
-  /** Forgets all but the newest ids. If any is forgotten, this takes time for each that stays. */
+  /**
+   * Evicts all but the newest {@code count} ids. Any eviction rebuilds the hash table, in time
+   * linear in the remaining ids.
+   */
   public void keepLast(int count) {
     if (count < size) {
-      forgotUpTo(get(size - count - 1).appendTimeMs());
-      skipped += size - count;
+      markEvictedUpTo(get(size - count - 1).appendTimeMs());
+      firstIndex += size - count;
       size = count;
-      chunks.subList(0, skipped / CHUNK_IDS).clear();
-      skipped %= CHUNK_IDS;
+      blocks.subList(0, firstIndex / IDS_PER_BLOCK).clear();
+      firstIndex %= IDS_PER_BLOCK;
       rebuildTable();
     }
   }
 
   private void rebuildTable() {
-    table = new int[Math.max(CHUNK_IDS, 2 * size)];
+    table = new int[Math.max(IDS_PER_BLOCK, 2 * size)];
     for (int index = 0; index < size; index++) {
       table[slotOf(get(index).idHash())] = index + 1;
     }
   }
 
   public Snapshot snapshot() {
-    List<byte[]> shared = List.copyOf(chunks);
-    int first = skipped;
-    return new Snapshot(forgottenMs, view(size, index -> in(shared, first + index)));
+    List<byte[]> sharedBlocks = List.copyOf(blocks);
+    int first = firstIndex;
+    return new Snapshot(
+        evictedUpToMs, listView(size, index -> entryAt(sharedBlocks, first + index)));
   }
 
-  private static List<Remembered> view(int count, IntFunction<Remembered> element) {
+  private static List<IdEntry> listView(int count, IntFunction<IdEntry> element) {
     return new AbstractList<>() {
       @Override
-      public Remembered get(int index) {
+      public IdEntry get(int index) {
         return element.apply(Objects.checkIndex(index, count));
       }
 

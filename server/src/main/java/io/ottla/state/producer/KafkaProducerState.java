@@ -1,132 +1,137 @@
 package io.ottla.state.producer;
 
-import io.ottla.state.producer.SequenceCheckResult.AppendedBefore;
+import io.ottla.state.producer.SequenceCheckResult.Duplicate;
 import io.ottla.state.producer.SequenceCheckResult.Fenced;
 import io.ottla.state.producer.SequenceCheckResult.Gap;
-import io.ottla.state.producer.SequenceCheckResult.Next;
-import io.ottla.state.producer.SequenceCheckResult.Repeated;
+import io.ottla.state.producer.SequenceCheckResult.InOrder;
+import io.ottla.state.producer.SequenceCheckResult.OldDuplicate;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
 
 /**
- * What one partition knows of one Kafka producer. Immutable.
+ * The sequence state of one idempotent Kafka producer in one partition. Immutable.
  *
- * <h2>Always true</h2>
+ * <p>Retains the sequence ranges and offsets of the last {@link #MAX_BATCHES} batches. A client
+ * never has more batches in flight, so every retry of an appended batch matches one of them.
  *
- * The partition has each record of the producer's epoch from sequence 0 to {@link #lastSequence}
- * exactly once, and in the order of the sequences. It has no other record of this epoch. This holds
- * because an epoch begins with sequence 0, and each further batch begins where the one before
- * ended.
+ * <h2>Invariant</h2>
  *
- * <p>So a sequence that is not above the last one is certainly there. Kafka itself takes any
- * sequence from a producer that it does not know. That would lose records here, where the next
- * batch of a connection is on its way before the first is answered. If the first one is refused,
- * the next one would be taken as the beginning.
+ * For the current epoch, the partition has appended exactly the records from sequence 0 to {@link
+ * #lastSequence}, each once and in order. This holds because an epoch must start at sequence 0, and
+ * each batch must continue where the previous one ended. Any sequence number up to the last one is
+ * therefore a duplicate.
  *
- * <p>There is one exception: a producer that goes on from a deleted topic begins with its oldest
- * batch ({@link DedupToken.OfBatch}). All of the above then holds from that batch on, and nothing
- * in front of it is called appended.
+ * <p>This is stricter than Kafka, which accepts any initial sequence number from an unknown
+ * producer. Here that would lose records, because a connection's batches are pipelined: if the
+ * first batch were rejected, the second would be accepted as the start of the sequence.
  *
- * <h2>What is remembered</h2>
- *
- * The last {@link #BATCHES} batches with their offsets. A client has at most so many under way, so
- * each retry is found among them.
+ * <p>The one exception is a producer that continues after its topic was deleted and recreated. It
+ * starts with its oldest unacknowledged batch; see {@link DedupToken.OfBatch}. The invariant then
+ * holds from that batch onwards, and earlier sequence numbers are never reported as duplicates.
  */
 final class KafkaProducerState {
-  /** The most batches that are remembered, and that a client has under way. */
-  static final int BATCHES = 5;
+  /**
+   * The number of batches retained, which equals a client's maximum number of batches in flight.
+   */
+  static final int MAX_BATCHES = 5;
 
   /**
-   * The heap bytes of an instance besides its batches: the object, the array's header, and its
-   * place in a map with its key.
+   * The heap overhead in addition to the batches: the object, the array header, and a map entry
+   * with its key.
    */
   private static final int OVERHEAD_BYTES = 144;
 
-  /** The longs for each batch: both sequences in one, then the base offset. */
-  private static final int LONGS = 2;
+  /**
+   * Each batch takes two longs: the packed first and last sequence numbers, then the base offset.
+   */
+  private static final int LONGS_PER_BATCH = 2;
 
   /**
-   * The distance from which a sequence counts as lying ahead and not behind. Sequences begin again
-   * after {@link Integer#MAX_VALUE}, so each number lies on both sides.
+   * Sequence numbers wrap around after {@link Integer#MAX_VALUE}, so their order is ambiguous. A
+   * number that is at least this far below the last one is treated as a future one.
    */
-  private static final int HALF = 1 << 30;
+  private static final int HALF_SEQUENCE_SPACE = 1 << 30;
 
   private final short epoch;
   private final long lastUsedMs;
 
-  /** Whether the partition has the epoch from sequence 0 on. */
-  private final boolean isFromZero;
+  /** Whether the first batch of this epoch in the partition had sequence 0. */
+  private final boolean startsAtZero;
 
-  /** The batches, the oldest first; at least one. Nobody changes the array. */
+  /** One or more batches, oldest first. Never modified. */
   private final long[] batches;
 
-  private KafkaProducerState(short epoch, boolean isFromZero, long lastUsedMs, long[] batches) {
-    this.isFromZero = isFromZero;
+  private KafkaProducerState(short epoch, boolean startsAtZero, long lastUsedMs, long[] batches) {
+    this.startsAtZero = startsAtZero;
     this.epoch = epoch;
     this.lastUsedMs = lastUsedMs;
     this.batches = batches;
   }
 
-  /** Returns what is to be done with a batch of a producer that the partition does not know. */
-  static SequenceCheckResult judgeFirst(BatchSequence batch) {
-    return batch.first() == 0 ? new Next() : new Gap();
+  /** Validates the first batch of a new producer or epoch. */
+  static SequenceCheckResult checkFirstBatch(BatchSequence batch) {
+    return batch.first() == 0 ? new InOrder() : new Gap();
   }
 
   /**
-   * Returns the state after the first batch of an unknown producer.
+   * Returns the state after the first batch of a new producer or epoch.
    *
-   * @param nowMs the time of the batch's entry
+   * @param nowMs the append time of the batch's entry
    */
-  static KafkaProducerState begin(BatchSequence batch, long baseOffset, long nowMs) {
+  static KafkaProducerState ofFirstBatch(BatchSequence batch, long baseOffset, long nowMs) {
     return new KafkaProducerState(
-        batch.epoch(), batch.first() == 0, nowMs, new long[] {packed(batch), baseOffset});
+        batch.epoch(), batch.first() == 0, nowMs, new long[] {packSequences(batch), baseOffset});
   }
 
-  /** Returns what is to be done with a batch of this producer. */
-  SequenceCheckResult judge(BatchSequence batch) {
+  /** Validates the epoch and sequence numbers of a batch from this producer. */
+  SequenceCheckResult checkSequence(BatchSequence batch) {
     if (batch.epoch() != epoch) {
-      return batch.epoch() < epoch ? new Fenced() : judgeFirst(batch);
+      return batch.epoch() < epoch ? new Fenced() : checkFirstBatch(batch);
     }
-    for (int i = 0; i < batches.length; i += LONGS) {
-      if (batches[i] == packed(batch)) {
-        return new Repeated(batches[i + 1]);
+    for (int i = 0; i < batches.length; i += LONGS_PER_BATCH) {
+      if (batches[i] == packSequences(batch)) {
+        return new Duplicate(batches[i + 1]);
       }
     }
-    if (batch.first() == BatchSequence.after(lastSequence(), 1)) {
-      return new Next();
+    if (batch.first() == BatchSequence.increment(lastSequence(), 1)) {
+      return new InOrder();
     }
-    // Only plain numbers are compared. After the sequences have begun again, a higher number may be
-    // an old one or one that is still to come. A retry that is older than the remembered batches
-    // does not exist then, and to call a record appended that is not would lose it.
-    boolean isBehind =
-        isFromZero
+    // Compare without wraparound. After a wrap, a higher number could be either old or still to
+    // come, and wrongly reporting it as a duplicate would lose records. Reporting a gap is safe,
+    // because no retry is older than the retained batches in that case.
+    boolean isOldDuplicate =
+        startsAtZero
             && batch.first() <= batch.last()
             && batch.last() <= lastSequence()
-            && lastSequence() - batch.first() < HALF;
-    return isBehind ? new AppendedBefore() : new Gap();
+            && lastSequence() - batch.first() < HALF_SEQUENCE_SPACE;
+    return isOldDuplicate ? new OldDuplicate() : new Gap();
   }
 
-  /** Returns the state after a batch is appended, for which {@link #judge} said {@link Next}. */
-  KafkaProducerState plus(BatchSequence batch, long baseOffset, long nowMs) {
-    require(judge(batch) instanceof Next, batch);
+  /**
+   * Returns the state after appending a batch for which {@link #checkSequence} returned {@link
+   * InOrder}.
+   */
+  KafkaProducerState withBatch(BatchSequence batch, long baseOffset, long nowMs) {
+    requireInOrder(checkSequence(batch) instanceof InOrder, batch);
     if (batch.epoch() != epoch) {
-      return begin(batch, baseOffset, Math.max(lastUsedMs, nowMs));
+      return ofFirstBatch(batch, baseOffset, Math.max(lastUsedMs, nowMs));
     }
     if (baseOffset <= batches[batches.length - 1]) {
-      throw new IllegalStateException("offsets go back: %s at %d".formatted(batch, baseOffset));
+      throw new IllegalStateException(
+          "base offset did not increase: batch=%s baseOffset=%d".formatted(batch, baseOffset));
     }
-    int kept = Math.min(batches.length, (BATCHES - 1) * LONGS);
-    long[] more = new long[kept + LONGS];
-    System.arraycopy(batches, batches.length - kept, more, 0, kept);
-    more[kept] = packed(batch);
-    more[kept + 1] = baseOffset;
-    return new KafkaProducerState(epoch, isFromZero, Math.max(lastUsedMs, nowMs), more);
+    int keptLength = Math.min(batches.length, (MAX_BATCHES - 1) * LONGS_PER_BATCH);
+    long[] newBatches = new long[keptLength + LONGS_PER_BATCH];
+    System.arraycopy(batches, batches.length - keptLength, newBatches, 0, keptLength);
+    newBatches[keptLength] = packSequences(batch);
+    newBatches[keptLength + 1] = baseOffset;
+    return new KafkaProducerState(epoch, startsAtZero, Math.max(lastUsedMs, nowMs), newBatches);
   }
 
-  private static void require(boolean isNext, BatchSequence batch) {
+  private static void requireInOrder(boolean isNext, BatchSequence batch) {
     if (!isNext) {
-      throw new IllegalStateException("a batch out of its order was appended: " + batch);
+      throw new IllegalStateException("batch was appended out of order: " + batch);
     }
   }
 
@@ -134,64 +139,65 @@ final class KafkaProducerState {
     return epoch;
   }
 
-  /** Returns the sequence of the last record of the epoch. */
+  /** Returns the sequence number of the last appended record. */
   int lastSequence() {
-    return (int) batches[batches.length - LONGS];
+    return (int) batches[batches.length - LONGS_PER_BATCH];
   }
 
-  /** Returns the time at which the producer's last batch was appended, according to its entry. */
+  /** Returns the append time of the producer's last batch. */
   long lastUsedMs() {
     return lastUsedMs;
   }
 
-  /** Returns the heap bytes that the state takes. */
+  /** Returns the estimated heap usage. */
   int sizeBytes() {
     return OVERHEAD_BYTES + batches.length * Long.BYTES;
   }
 
-  private static long packed(BatchSequence batch) {
+  private static long packSequences(BatchSequence batch) {
     return (long) batch.first() << Integer.SIZE | batch.last();
   }
 
   /**
-   * Writes the state in this format:
+   * Serializes the state.
    *
    * <pre>{@code
    * short epoch | long lastUsedMs | byte count | count × (int first | int last | long baseOffset)
    * }</pre>
    *
-   * The count is negative if the partition does not have the epoch from sequence 0 on.
+   * The count is negated if the epoch did not start at sequence 0 in this partition.
    */
   void writeTo(DataOutputStream out) throws IOException {
     out.writeShort(epoch);
     out.writeLong(lastUsedMs);
-    out.writeByte((isFromZero ? 1 : -1) * batches.length / LONGS);
-    for (long number : batches) {
-      out.writeLong(number);
+    out.writeByte((startsAtZero ? 1 : -1) * batches.length / LONGS_PER_BATCH);
+    for (long value : batches) {
+      out.writeLong(value);
     }
   }
 
-  /** Reads the state of a producer, and checks that its batches follow each other. */
+  /** Deserializes a producer's state, and verifies that its batches are contiguous. */
   static KafkaProducerState readFrom(long producerId, DataInputStream in) throws IOException {
     short epoch = in.readShort();
     long lastUsedMs = in.readLong();
     int signedCount = in.readByte();
     int count = Math.abs(signedCount);
-    if (producerId < 0 || epoch < 0 || count < 1 || count > BATCHES) {
+    if (producerId < 0 || epoch < 0 || count < 1 || count > MAX_BATCHES) {
       throw new CorruptEntryException(
-          "producer makes no sense: id=%d epoch=%d batches=%d".formatted(producerId, epoch, count));
+          "invalid producer state: id=%d epoch=%d batches=%d".formatted(producerId, epoch, count));
     }
-    long[] batches = new long[count * LONGS];
-    for (int i = 0; i < batches.length; i += LONGS) {
+    long[] batches = new long[count * LONGS_PER_BATCH];
+    for (int i = 0; i < batches.length; i += LONGS_PER_BATCH) {
       batches[i] = in.readLong();
       batches[i + 1] = in.readLong();
       int first = (int) (batches[i] >>> Integer.SIZE);
-      boolean follows =
+      boolean isContiguous =
           i == 0
-              || (first == BatchSequence.after((int) batches[i - LONGS], 1)
+              || (first == BatchSequence.increment((int) batches[i - LONGS_PER_BATCH], 1)
                   && batches[i + 1] > batches[i - 1]);
-      if (!follows || first < 0 || (int) batches[i] < 0) {
-        throw new CorruptEntryException("batches of producer %d have gaps".formatted(producerId));
+      if (!isContiguous || first < 0 || (int) batches[i] < 0) {
+        throw new CorruptEntryException(
+            "batches of producer %d are not contiguous".formatted(producerId));
       }
     }
     return new KafkaProducerState(epoch, signedCount > 0, lastUsedMs, batches);

@@ -13,39 +13,40 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sequences of the Kafka producers that have sent to one partition, so that no batch is
- * appended twice and none is left out. {@link KafkaProducerState} states what is always true.
+ * Tracks the sequence numbers of one partition's Kafka producers, to detect duplicate and missing
+ * batches. See {@link KafkaProducerState} for the invariant.
  *
- * <p>Only the group's apply thread changes an instance. Any thread may call {@link #knows} and
- * {@link #hasIdle}.
+ * <p>Modified only by the group's apply thread. Any thread may call {@link #contains} and {@link
+ * #hasIdle}.
  */
 public final class KafkaProducerStates {
   private final Map<Long, KafkaProducerState> producers = new ConcurrentHashMap<>();
-  private final ProducerMemory.StoreMemory memory;
+  private final ProducerMemory.Account memory;
 
-  /** The number of bytes that all producers take of {@code memory}. */
+  /** The total size of all producer states, as charged to {@code memory}. */
   private long sizeBytes;
 
-  /** All producers at one moment, by their ids. Immutable. */
+  /** An immutable snapshot of all producer states, by producer id. */
   public record Snapshot(SortedMap<Long, KafkaProducerState> producers) {
-    /** The snapshot without producers. */
     public static final Snapshot EMPTY = new Snapshot(new TreeMap<>());
 
-    /** Returns whether there is no producer. */
     public boolean isEmpty() {
       return producers.isEmpty();
     }
 
-    /** Writes {@code int count | count × (long producerId | KafkaProducerState)}, sorted. */
+    /**
+     * Writes {@code int count | count × (long producerId | KafkaProducerState)}, sorted by producer
+     * id.
+     */
     public void writeTo(DataOutputStream out) throws IOException {
       out.writeInt(producers.size());
-      for (Map.Entry<Long, KafkaProducerState> producer : producers.entrySet()) {
-        out.writeLong(producer.getKey());
-        producer.getValue().writeTo(out);
+      for (Map.Entry<Long, KafkaProducerState> entry : producers.entrySet()) {
+        out.writeLong(entry.getKey());
+        entry.getValue().writeTo(out);
       }
     }
 
-    /** Reads what {@link #writeTo} wrote. */
+    /** Deserializes the output of {@link #writeTo}. */
     public static Snapshot readFrom(DataInputStream in) throws IOException {
       SortedMap<Long, KafkaProducerState> producers = new TreeMap<>();
       int count = in.readInt();
@@ -58,103 +59,104 @@ public final class KafkaProducerStates {
   }
 
   /** Creates an instance from a snapshot. */
-  public KafkaProducerStates(Snapshot saved, ProducerMemory.StoreMemory memory) {
+  public KafkaProducerStates(Snapshot snapshot, ProducerMemory.Account memory) {
     this.memory = memory;
-    producers.putAll(saved.producers());
-    producers.values().forEach(producer -> add(producer.sizeBytes()));
+    producers.putAll(snapshot.producers());
+    producers.values().forEach(producer -> adjustSize(producer.sizeBytes()));
   }
 
   /**
-   * Returns what is to be done with a batch.
+   * Validates the epoch and sequence numbers of a batch. Has no side effects.
    *
-   * @param isOldest see {@link DedupToken.OfBatch}
-   * @param forgotten the producers that the group's partitions have forgotten
+   * @param isOldest whether this is the producer's oldest unacknowledged batch; see {@link
+   *     DedupToken.OfBatch}
+   * @param expired the producers whose state has expired in any partition of the group
    */
-  public SequenceCheckResult judge(
-      BatchSequence batch, boolean isOldest, ExpiredProducers forgotten) {
+  public SequenceCheckResult checkSequence(
+      BatchSequence batch, boolean isOldest, ProducerIdSet expired) {
     KafkaProducerState producer = producers.get(batch.producerId());
     if (producer != null) {
-      return producer.judge(batch);
+      return producer.checkSequence(batch);
     }
-    SequenceCheckResult verdict = KafkaProducerState.judgeFirst(batch);
-    if (verdict instanceof SequenceCheckResult.Gap && forgotten.contains(batch.producerId())) {
-      return new SequenceCheckResult.Forgotten(); // the partition may have this batch
+    SequenceCheckResult result = KafkaProducerState.checkFirstBatch(batch);
+    if (result instanceof SequenceCheckResult.Gap && expired.contains(batch.producerId())) {
+      return new SequenceCheckResult.Expired(); // The batch may be a duplicate.
     }
-    return isOldest ? new SequenceCheckResult.Next() : verdict;
+    return isOldest ? new SequenceCheckResult.InOrder() : result;
   }
 
   /**
-   * Records that a batch was appended, for which {@link #judge} said {@link
-   * SequenceCheckResult.Next}.
+   * Records the append of a batch for which {@link #checkSequence} returned {@link
+   * SequenceCheckResult.InOrder}.
    *
-   * @param nowMs the time of the batch's entry
+   * @param nowMs the append time of the batch's entry
    */
-  public void appended(BatchSequence batch, long baseOffset, long nowMs) {
+  public void recordAppend(BatchSequence batch, long baseOffset, long nowMs) {
     KafkaProducerState before = producers.get(batch.producerId());
     KafkaProducerState after =
         before == null
-            ? KafkaProducerState.begin(batch, baseOffset, nowMs)
-            : before.plus(batch, baseOffset, nowMs);
+            ? KafkaProducerState.ofFirstBatch(batch, baseOffset, nowMs)
+            : before.withBatch(batch, baseOffset, nowMs);
     producers.put(batch.producerId(), after);
-    add(after.sizeBytes() - sizeBytes(before));
+    adjustSize(after.sizeBytes() - sizeBytes(before));
   }
 
   private static int sizeBytes(@Nullable KafkaProducerState producer) {
     return producer == null ? 0 : producer.sizeBytes();
   }
 
-  /** Forgets the producers that have sent nothing since this time, and returns their ids. */
-  public List<Long> forgetIdle(long idleBeforeMs) {
-    List<Long> forgotten = new ArrayList<>();
+  /** Removes the producers whose last append was before the given time, and returns their ids. */
+  public List<Long> expireIdle(long idleBeforeMs) {
+    List<Long> expired = new ArrayList<>();
     producers.forEach(
         (id, producer) -> {
           if (producer.lastUsedMs() < idleBeforeMs) {
-            forgotten.add(id);
-            add(-producer.sizeBytes());
+            expired.add(id);
+            adjustSize(-producer.sizeBytes());
           }
         });
-    producers.keySet().removeAll(forgotten);
-    return forgotten;
+    producers.keySet().removeAll(expired);
+    return expired;
   }
 
-  /** Returns whether {@link #forgetIdle} would forget a producer now. */
+  /** Returns whether {@link #expireIdle} would currently remove any producer. */
   public boolean hasIdle(long idleBeforeMs) {
     return producers.values().stream().anyMatch(producer -> producer.lastUsedMs() < idleBeforeMs);
   }
 
-  /** Returns whether the producer has appended here and is not forgotten. */
-  public boolean knows(long producerId) {
+  /** Returns whether the producer has appended to this partition and has not expired. */
+  public boolean contains(long producerId) {
     return producers.containsKey(producerId);
   }
 
-  /** Returns the ids of the remembered producers. Any thread may call this. */
+  /** Returns the ids of the tracked producers. Thread-safe. */
   public Stream<Long> ids() {
     return producers.keySet().stream();
   }
 
-  /** A producer's last record in the partition, and the entry time of it. */
+  /** The sequence number and append time of a producer's last record in the partition. */
   public record LastWrite(long producerId, short epoch, int sequence, long timeMs) {}
 
-  /** Returns the last write of each remembered producer. Any thread may call this. */
+  /** Returns the last write of each tracked producer. Thread-safe. */
   public List<LastWrite> lastWrites() {
     List<LastWrite> writes = new ArrayList<>();
     producers.forEach(
-        (id, one) ->
-            writes.add(new LastWrite(id, one.epoch(), one.lastSequence(), one.lastUsedMs())));
+        (id, state) ->
+            writes.add(new LastWrite(id, state.epoch(), state.lastSequence(), state.lastUsedMs())));
     return writes;
   }
 
-  /** Releases the memory of the partition, which is dropped. */
+  /** Releases the charged memory when the partition is dropped. */
   public void release() {
-    add(-sizeBytes);
+    adjustSize(-sizeBytes);
   }
 
-  private void add(long bytes) {
-    sizeBytes += bytes;
-    memory.add(bytes);
+  private void adjustSize(long deltaBytes) {
+    sizeBytes += deltaBytes;
+    memory.add(deltaBytes);
   }
 
-  /** Returns all producers as they are now. */
+  /** Returns a snapshot of all producer states. */
   public Snapshot snapshot() {
     return producers.isEmpty() ? Snapshot.EMPTY : new Snapshot(new TreeMap<>(producers));
   }

@@ -8,111 +8,121 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 
 /**
- * The heap memory for what the partitions of all replicas in this process remember of producers,
- * ids and queues. It knows its limit and the amount in use, and holds the objects that replicas
- * share. Thread-safe.
+ * The heap budget for the producer, event id, transaction and queue state of all replicas in this
+ * process. Tracks usage against a limit, and interns objects that replicas have in common.
+ * Thread-safe.
  *
- * <h2>What is counted</h2>
+ * <h2>Accounting</h2>
  *
- * Each replica counts the memory that it would take if it shared nothing. All replicas of a group
- * share one instance of each full block, so the real amount is lower.
+ * Each replica is charged as if nothing were interned. Actual usage can be lower, because local
+ * replicas of a group use a single instance of each closed sequence block.
  *
- * <h2>What the bound does</h2>
+ * <h2>Enforcement</h2>
  *
- * While {@link #isFull} holds, no producer may begin with another partition. The leader refuses
- * this before anything is appended. While {@link #isTight} holds, the leaders shorten what is
- * remembered, by an entry ({@code ShortenProducers}). The application of an entry never depends on
- * this memory, but only on the entries.
+ * While {@link #isFull} is true, leaders reject appends from producers that are new to a partition,
+ * before proposing them. While {@link #isUnderPressure} is true, leaders propose {@code
+ * EvictSequences} commands to free memory. Applying an entry never depends on this budget, so
+ * replicas remain deterministic.
  */
 public final class ProducerMemory {
-  /** The most ids of one store with any heap, since each checkpoint writes them all. */
-  private static final int MOST_IDS = 2_000_000;
+  /**
+   * The maximum number of event ids per replica, regardless of heap size, because every checkpoint
+   * writes all of them.
+   */
+  private static final int MAX_IDS = 2_000_000;
 
   private final LongSupplier limitBytes;
-  private final List<StoreMemory> shares = new CopyOnWriteArrayList<>();
+  private final List<Account> accounts = new CopyOnWriteArrayList<>();
   private final Interner<SequenceBlock> blocks = Interner.newWeakInterner();
   private final Interner<ProducerKey> producers = Interner.newWeakInterner();
 
-  /** Creates a memory whose limit may change. */
+  /** Creates a budget whose limit may change over time. */
   public ProducerMemory(LongSupplier limitBytes) {
     this.limitBytes = limitBytes;
   }
 
-  /** Creates an unlimited memory for a single store. */
+  /** Creates a budget without a limit. */
   public static ProducerMemory unlimited() {
     return new ProducerMemory(() -> Long.MAX_VALUE);
   }
 
-  /** Returns the number of bytes that all replicas together take now. */
-  public long heldBytes() {
-    long held = 0;
-    for (StoreMemory share : shares) {
-      held += share.heldBytes.get() + share.queueBytes;
+  /** Returns the total number of bytes charged to all replicas. */
+  public long usedBytes() {
+    long total = 0;
+    for (Account account : accounts) {
+      total += account.usedBytes.get() + account.queueBytes;
     }
-    return held;
+    return total;
   }
 
   /**
-   * Returns whether more than three quarters are taken, so that no producer may begin with another
-   * partition.
+   * Returns whether usage exceeds 75% of the limit, in which case partitions accept no new
+   * producers.
    */
   public boolean isFull() {
     return isFullWith(limitBytes.getAsLong());
   }
 
-  /** Returns whether the memory would be {@link #isFull full} with this limit. */
-  public boolean isFullWith(long otherLimitBytes) {
-    return heldBytes() > otherLimitBytes / 4 * 3;
-  }
-
-  /** Returns whether more than half is taken, so that what is remembered should be shortened. */
-  public boolean isTight() {
-    return heldBytes() > limitBytes.getAsLong() / 2;
+  /** Returns whether the budget would be {@link #isFull full} under the given limit. */
+  public boolean isFullWith(long assumedLimitBytes) {
+    return usedBytes() > assumedLimitBytes / 4 * 3;
   }
 
   /**
-   * Returns the number of ids that one store may remember. All stores together may take a third of
-   * this memory for ids.
+   * Returns whether usage exceeds 50% of the limit, in which case old producer state should be
+   * evicted.
    */
-  public int mostIds() {
-    long storeBytes = limitBytes.getAsLong() / 3 / Math.max(1, shares.size());
-    return Math.clamp(storeBytes / IdWindow.HEAP_BYTES_PER_ID, 1, MOST_IDS);
+  public boolean isUnderPressure() {
+    return usedBytes() > limitBytes.getAsLong() / 2;
   }
 
-  /** Returns the part of their memory that all queues would use. They have a third of the whole. */
-  public double usedByQueues(long moreBytes) {
-    long bytes = moreBytes;
-    for (StoreMemory share : shares) {
-      bytes += share.queueBytes;
+  /**
+   * Returns the maximum number of event ids per replica. Ids may use a third of the budget, divided
+   * evenly among the replicas.
+   */
+  public int maxIds() {
+    long bytesPerReplica = limitBytes.getAsLong() / 3 / Math.max(1, accounts.size());
+    return Math.clamp(bytesPerReplica / IdWindow.HEAP_BYTES_PER_ID, 1, MAX_IDS);
+  }
+
+  /**
+   * Returns the fraction of the queue quota that would be in use after adding the given number of
+   * bytes. The quota is a third of the budget, and the result may exceed 1.
+   */
+  public double queueUtilization(long additionalBytes) {
+    long bytes = additionalBytes;
+    for (Account account : accounts) {
+      bytes += account.queueBytes;
     }
     return 3.0 * bytes / limitBytes.getAsLong();
   }
 
-  /** Opens the share of one store, which counts until it is closed. */
-  public StoreMemory open() {
-    StoreMemory share = new StoreMemory();
-    shares.add(share);
-    return share;
+  /** Opens an account for one replica. Its usage counts against the budget until it is closed. */
+  public Account openAccount() {
+    Account account = new Account();
+    accounts.add(account);
+    return account;
   }
 
   /**
-   * The memory that one store takes. The store's apply thread changes the amount; any thread may
-   * read it.
+   * The memory usage of one replica. Updated by the replica's apply thread; any thread may read it.
    */
-  public final class StoreMemory implements AutoCloseable {
-    private final AtomicLong heldBytes = new AtomicLong();
+  public final class Account implements AutoCloseable {
+    private final AtomicLong usedBytes = new AtomicLong();
 
     private volatile long queueBytes;
 
-    private StoreMemory() {}
+    private Account() {}
 
-    public void holdForQueues(long bytes) {
+    /** Sets the current size of the replica's queue state. */
+    public void setQueueBytes(long bytes) {
       queueBytes = bytes;
     }
 
-    public void add(long bytes) {
-      if (bytes != 0) {
-        heldBytes.addAndGet(bytes);
+    /** Adjusts the usage of all state other than queues. A negative value releases memory. */
+    public void add(long deltaBytes) {
+      if (deltaBytes != 0) {
+        usedBytes.addAndGet(deltaBytes);
       }
     }
 
@@ -120,19 +130,19 @@ public final class ProducerMemory {
       return ProducerMemory.this.isFull();
     }
 
-    /** Returns the equal block that all replicas share. */
-    public SequenceBlock shared(SequenceBlock block) {
+    /** Returns the canonical instance of the block, shared by all replicas. */
+    public SequenceBlock intern(SequenceBlock block) {
       return blocks.intern(block);
     }
 
-    /** Returns the equal key that all partitions share. */
-    public ProducerKey shared(ProducerKey producer) {
+    /** Returns the canonical instance of the key, shared by all partitions. */
+    public ProducerKey intern(ProducerKey producer) {
       return producers.intern(producer);
     }
 
     @Override
     public void close() {
-      shares.remove(this);
+      accounts.remove(this);
     }
   }
 }

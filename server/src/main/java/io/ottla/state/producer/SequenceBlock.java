@@ -9,32 +9,29 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A block of sequences of one producer in one partition, the lowest first, with the progress of
- * each. {@link SequenceCodec} defines the bytes. Immutable. Blocks with the same bytes are equal,
- * so that the replicas of a process can share them.
+ * An ascending list of one producer's sequence numbers in one partition, each with its progress,
+ * encoded by {@link SequenceCodec}. Blocks are compared by content, so that they can be interned
+ * across the replicas in a process. Immutable.
  */
 final class SequenceBlock {
-  /**
-   * The heap bytes of a block besides its content: the object, the array's header and the
-   * references.
-   */
+  /** The heap overhead in addition to the content: the object, the array header and references. */
   static final int OVERHEAD_BYTES = 64;
 
   /**
-   * The most bytes of a block. The tail may have one sequence more than are remembered, before the
-   * lowest is forgotten.
+   * The maximum encoded size. A window's tail can temporarily hold one sequence more than the
+   * limit, before the lowest is evicted.
    */
-  private static final int LARGEST_BLOCK_BYTES =
-      (SequenceWindow.SEQUENCES + 1) * SequenceCodec.MOST_BYTES;
+  private static final int MAX_BLOCK_BYTES =
+      (SequenceWindow.MAX_SEQUENCES + 1) * SequenceCodec.MAX_ITEM_BYTES;
 
   private final byte[] bytes;
   private final int count;
   private final long lastSequence;
 
   /**
-   * Creates a block that takes over these bytes.
+   * Creates a block that takes ownership of the array.
    *
-   * @param count the number of sequences in the bytes; 0 only for an empty tail
+   * @param count the number of encoded sequences; 0 only for a window's empty tail
    */
   SequenceBlock(byte[] bytes, int count, long lastSequence) {
     this.bytes = bytes;
@@ -42,35 +39,34 @@ final class SequenceBlock {
     this.lastSequence = lastSequence;
   }
 
-  /** A sequence of a block, with its progress. Immutable. */
+  /** A sequence number and its progress. Immutable. */
   record Item(long sequence, SequenceProgress progress) {}
 
-  /** Returns a block of these items, which must be in order and not empty. */
+  /** Encodes a non-empty, sorted list of items. */
   static SequenceBlock of(List<Item> items) {
-    ByteBuffer out = ByteBuffer.allocate(items.size() * SequenceCodec.MOST_BYTES);
-    SequenceCodec.DeltaBase before = SequenceCodec.DeltaBase.NOTHING;
+    ByteBuffer out = ByteBuffer.allocate(items.size() * SequenceCodec.MAX_ITEM_BYTES);
+    SequenceCodec.DeltaBase base = SequenceCodec.DeltaBase.INITIAL;
     for (Item item : items) {
-      SequenceCodec.write(before, item.sequence(), item.progress(), out);
-      before = SequenceCodec.DeltaBase.of(item.sequence(), item.progress());
+      SequenceCodec.write(base, item.sequence(), item.progress(), out);
+      base = SequenceCodec.DeltaBase.of(item.sequence(), item.progress());
     }
     byte[] bytes = Arrays.copyOf(out.array(), out.position());
     return new SequenceBlock(bytes, items.size(), items.getLast().sequence());
   }
 
   /**
-   * Returns the block without its lowest {@code skipped} sequences, which must be fewer than it
-   * has.
+   * Returns this block without its lowest {@code skipCount} sequences. At least one must remain.
    */
-  SequenceBlock withoutFirst(int skipped) {
-    if (skipped == 0) {
+  SequenceBlock withoutFirst(int skipCount) {
+    if (skipCount == 0) {
       return this;
     }
-    List<Item> items = items(reader());
-    return of(items.subList(skipped, items.size()));
+    List<Item> items = readItems(reader());
+    return of(items.subList(skipCount, items.size()));
   }
 
-  /** Returns the items from the reader's position to the end of its run. */
-  static List<Item> items(SequenceCodec.SequenceReader reader) {
+  /** Reads all remaining items into a mutable list. */
+  static List<Item> readItems(SequenceCodec.SequenceReader reader) {
     List<Item> items = new ArrayList<>();
     while (reader.next()) {
       items.add(new Item(reader.sequence(), reader.progress()));
@@ -79,18 +75,18 @@ final class SequenceBlock {
   }
 
   /**
-   * Adds an item to {@code items} in order, or replaces the item with the same sequence. Returns
-   * the changed list.
+   * Inserts an item into a sorted list in place, replacing any item with the same sequence number,
+   * and returns the list.
    */
-  static List<Item> with(Item item, List<Item> items) {
-    int at = 0;
-    while (at < items.size() && items.get(at).sequence() < item.sequence()) {
-      at++;
+  static List<Item> upsert(Item item, List<Item> items) {
+    int index = 0;
+    while (index < items.size() && items.get(index).sequence() < item.sequence()) {
+      index++;
     }
-    if (at < items.size() && items.get(at).sequence() == item.sequence()) {
-      items.set(at, item);
+    if (index < items.size() && items.get(index).sequence() == item.sequence()) {
+      items.set(index, item);
     } else {
-      items.add(at, item);
+      items.add(index, item);
     }
     return items;
   }
@@ -107,7 +103,7 @@ final class SequenceBlock {
     return bytes.length;
   }
 
-  /** Returns the block's own bytes, which must not be changed. */
+  /** Returns the backing array, which must not be modified. */
   byte[] bytes() {
     return bytes;
   }
@@ -129,32 +125,33 @@ final class SequenceBlock {
   }
 
   /**
-   * Reads a block of a checkpoint, whose sequences must grow strictly.
+   * Reads a block from a checkpoint, and verifies that its sequence numbers are strictly
+   * increasing.
    *
-   * @param below the sequence that all of the block must exceed
+   * @param previousSequence the exclusive lower bound for the block's sequence numbers
    */
-  static SequenceBlock readFrom(DataInputStream in, long below) throws IOException {
+  static SequenceBlock readFrom(DataInputStream in, long previousSequence) throws IOException {
     int count = in.readUnsignedShort();
     int sizeBytes = in.readInt();
-    if (sizeBytes < 0 || sizeBytes > LARGEST_BLOCK_BYTES) {
-      throw new CorruptEntryException("block of an impossible size: sizeBytes=" + sizeBytes);
+    if (sizeBytes < 0 || sizeBytes > MAX_BLOCK_BYTES) {
+      throw new CorruptEntryException("invalid sequence block size: sizeBytes=" + sizeBytes);
     }
     byte[] bytes = new byte[sizeBytes];
     in.readFully(bytes);
-    long last = below;
+    long last = previousSequence;
     SequenceCodec.SequenceReader reader = new SequenceCodec.SequenceReader(bytes, bytes.length);
     try {
       for (int i = 0; i < count; i++) {
         if (!reader.next() || reader.sequence() <= last) {
-          throw new CorruptEntryException("window is not in order: sequence=" + last);
+          throw new CorruptEntryException("sequence block is out of order: sequence=" + last);
         }
         last = reader.sequence();
       }
     } catch (BufferUnderflowException e) {
-      throw new CorruptEntryException("window is cut short: sequence=" + last, e);
+      throw new CorruptEntryException("sequence block is truncated: sequence=" + last, e);
     }
     if (!reader.isAtEnd()) {
-      throw new CorruptEntryException("window with a tail: sequence=" + last);
+      throw new CorruptEntryException("sequence block has trailing bytes: sequence=" + last);
     }
     return new SequenceBlock(bytes, count, last);
   }

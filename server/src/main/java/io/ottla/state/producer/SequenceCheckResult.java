@@ -1,26 +1,32 @@
 package io.ottla.state.producer;
 
-/** A decision about a batch of a Kafka producer. Immutable. */
+/**
+ * The result of validating the epoch and sequence numbers of a Kafka producer's batch. Immutable.
+ */
 public sealed interface SequenceCheckResult {
-  /** The batch follows the last one and must be appended. */
-  record Next() implements SequenceCheckResult {}
+  /** The batch has the next expected sequence number and must be appended. */
+  record InOrder() implements SequenceCheckResult {}
 
   /**
-   * The partition has this batch already.
+   * The partition already contains this exact batch.
    *
-   * @param baseOffset the offset of the batch's first record
+   * @param baseOffset the base offset of the original batch
    */
-  record Repeated(long baseOffset) implements SequenceCheckResult {}
+  record Duplicate(long baseOffset) implements SequenceCheckResult {}
 
-  /** The partition has all records of the batch already, and has forgotten their offsets. */
-  record AppendedBefore() implements SequenceCheckResult {}
+  /**
+   * The partition already contains all records of the batch, but no longer tracks their offsets.
+   */
+  record OldDuplicate() implements SequenceCheckResult {}
 
-  /** Records in front of the batch are missing, or the partition has only a part of the batch. */
+  /**
+   * Earlier records are missing, or the batch only partially overlaps the records already appended.
+   */
   record Gap() implements SequenceCheckResult {}
 
   /** The producer has already sent batches with a higher epoch. */
   record Fenced() implements SequenceCheckResult {}
 
-  /** The producer was idle for too long, and the partition does not know its sequences any more. */
-  record Forgotten() implements SequenceCheckResult {}
+  /** The producer was idle for too long, and its sequence state has been removed. */
+  record Expired() implements SequenceCheckResult {}
 }

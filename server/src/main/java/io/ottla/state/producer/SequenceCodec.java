@@ -4,99 +4,101 @@ import io.ottla.state.producer.SequenceDedupToken.Mark;
 import java.nio.ByteBuffer;
 
 /**
- * The byte format of a run of sequences, with what a partition has of each. Each sequence is
- * written as its differences from the one before. Stateless; a {@link SequenceReader} has one owner
- * at a time.
+ * Delta-encodes a list of items, each a sequence number and its {@link SequenceProgress}.
+ * Stateless; a {@link SequenceReader} is not thread-safe.
+ *
+ * <p>Each field in brackets is a varint, and is omitted if its flag is set.
  *
  * <pre>{@code
- * byte flags | [sequence] | [line] | long checksum | [firstOffset] | [span] | [count] | [timestampMs]
- * flag 1   sequence is the last one + 1      else varint of its distance to that
- *      2   line is count - 1                 else varint of line
- *      4   firstOffset is behind the last    else varint of its distance to that
- *          one's lastOffset
- *      8   lastOffset - firstOffset is       else varint of it
- *          count - 1
- *      16  count is 1                        else varint of it
- *      32  timestampMs is the last one's     else varint of its distance to that
- * varint   zigzag, 7 bits a byte, lowest first: small numbers of either sign take one byte
+ * byte flags | [sequence] | [line] | long checksum | [firstOffset] | [span] | [count]
+ * | [timestampMs]
+ *
+ * flag  field        value if omitted          otherwise encoded as
+ *    1  sequence     previous sequence + 1     delta from previous sequence
+ *    2  line         count - 1                 the value
+ *    4  firstOffset  previous lastOffset + 1   delta from previous lastOffset + 1
+ *    8  span         count - 1                 lastOffset - firstOffset
+ *   16  count        1                         the value
+ *   32  timestampMs  previous timestampMs      delta from previous timestampMs
  * }</pre>
  *
- * The first sequence of a run is compared with sequence -1, lastOffset -1 and time 0. All
- * arithmetic wraps around, so every value can be restored. A request of one event usually takes 10
- * to 15 bytes.
+ * Varints are zigzag-encoded with 7 bits per byte, low bits first, so small values of either sign
+ * take one byte. The first item is relative to sequence -1, last offset -1 and timestamp 0.
+ * Arithmetic wraps on overflow, so the encoding is lossless for all values. A single-event request
+ * typically takes 10 to 15 bytes.
  */
 final class SequenceCodec {
-  /** The most bytes that one sequence takes. */
-  static final int MOST_BYTES = 1 + Long.BYTES + 6 * 10;
+  /** The maximum encoded size of one item. */
+  static final int MAX_ITEM_BYTES = 1 + Long.BYTES + 6 * 10;
 
   private static final int NEXT_SEQUENCE = 1;
   private static final int LINE_IS_LAST = 2;
   private static final int NEXT_OFFSET = 4;
   private static final int NO_GAPS = 8;
   private static final int ONE_EVENT = 16;
-  private static final int SAME_TIME = 32;
+  private static final int SAME_TIMESTAMP = 32;
   private static final int ALL_FLAGS = 63;
 
   private SequenceCodec() {}
 
-  /** The values with which the next sequence of a run is compared. Immutable. */
+  /** The values relative to which the next item is encoded. Immutable. */
   record DeltaBase(long sequence, long nextOffset, long timestampMs) {
-    /** The values before the first sequence. */
-    static final DeltaBase NOTHING = new DeltaBase(-1, 0, 0);
+    /** The base for the first item. */
+    static final DeltaBase INITIAL = new DeltaBase(-1, 0, 0);
 
     static DeltaBase of(long sequence, SequenceProgress progress) {
       return new DeltaBase(sequence, progress.lastOffset() + 1, progress.timestampMs());
     }
   }
 
-  /** Writes one sequence. {@code out} must have room for {@link #MOST_BYTES}. */
-  static void write(DeltaBase before, long sequence, SequenceProgress progress, ByteBuffer out) {
+  /** Writes one item. {@code out} must have at least {@link #MAX_ITEM_BYTES} remaining. */
+  static void write(DeltaBase base, long sequence, SequenceProgress progress, ByteBuffer out) {
     long line = progress.mark().line();
     long count = progress.count();
     long span = progress.lastOffset() - progress.firstOffset();
     int flags =
-        flag(NEXT_SEQUENCE, sequence == before.sequence() + 1)
+        flag(NEXT_SEQUENCE, sequence == base.sequence() + 1)
             | flag(LINE_IS_LAST, line == count - 1)
-            | flag(NEXT_OFFSET, progress.firstOffset() == before.nextOffset())
+            | flag(NEXT_OFFSET, progress.firstOffset() == base.nextOffset())
             | flag(NO_GAPS, span == count - 1)
             | flag(ONE_EVENT, count == 1)
-            | flag(SAME_TIME, progress.timestampMs() == before.timestampMs());
+            | flag(SAME_TIMESTAMP, progress.timestampMs() == base.timestampMs());
     out.put((byte) flags);
-    writeUnless(flags, NEXT_SEQUENCE, sequence - before.sequence(), out);
-    writeUnless(flags, LINE_IS_LAST, line, out);
+    writeUnlessFlagged(flags, NEXT_SEQUENCE, sequence - base.sequence(), out);
+    writeUnlessFlagged(flags, LINE_IS_LAST, line, out);
     out.putLong(progress.mark().checksum());
-    writeUnless(flags, NEXT_OFFSET, progress.firstOffset() - before.nextOffset(), out);
-    writeUnless(flags, NO_GAPS, span, out);
-    writeUnless(flags, ONE_EVENT, count, out);
-    writeUnless(flags, SAME_TIME, progress.timestampMs() - before.timestampMs(), out);
+    writeUnlessFlagged(flags, NEXT_OFFSET, progress.firstOffset() - base.nextOffset(), out);
+    writeUnlessFlagged(flags, NO_GAPS, span, out);
+    writeUnlessFlagged(flags, ONE_EVENT, count, out);
+    writeUnlessFlagged(flags, SAME_TIMESTAMP, progress.timestampMs() - base.timestampMs(), out);
   }
 
   private static int flag(int flag, boolean isSet) {
     return isSet ? flag : 0;
   }
 
-  private static void writeUnless(int flags, int flag, long number, ByteBuffer out) {
+  private static void writeUnlessFlagged(int flags, int flag, long value, ByteBuffer out) {
     if ((flags & flag) == 0) {
-      long rest = number << 1 ^ number >> 63;
-      while ((rest & ~0x7fL) != 0) {
-        out.put((byte) (rest | 0x80));
-        rest >>>= 7;
+      long zigzag = value << 1 ^ value >> 63;
+      while ((zigzag & ~0x7fL) != 0) {
+        out.put((byte) (zigzag | 0x80));
+        zigzag >>>= 7;
       }
-      out.put((byte) rest);
+      out.put((byte) zigzag);
     }
   }
 
   /**
-   * Reads the sequences of a run one after the other. If the bytes are not a run, it may throw
-   * {@code BufferUnderflowException} or return any values.
+   * A cursor over encoded items. On malformed input, it may throw {@code BufferUnderflowException}
+   * or return arbitrary values.
    */
   static final class SequenceReader {
     private final ByteBuffer in;
-    private long sequence = DeltaBase.NOTHING.sequence();
+    private long sequence = DeltaBase.INITIAL.sequence();
     private long line;
     private long checksum;
     private long firstOffset;
-    private long lastOffset = DeltaBase.NOTHING.nextOffset() - 1;
+    private long lastOffset = DeltaBase.INITIAL.nextOffset() - 1;
     private long count;
     private long timestampMs;
 
@@ -105,45 +107,46 @@ final class SequenceCodec {
     }
 
     /**
-     * Moves to the next sequence. Returns false at the end, or if the sequence has unknown flags.
+     * Advances to the next item. Returns false at the end of the input, or if the item has unknown
+     * flags.
      */
     boolean next() {
       if (!in.hasRemaining()) {
         return false;
       }
       int flags = in.get();
-      sequence += has(flags, NEXT_SEQUENCE) ? 1 : varint();
-      boolean lineIsLast = has(flags, LINE_IS_LAST);
-      line = lineIsLast ? 0 : varint();
+      sequence += hasFlag(flags, NEXT_SEQUENCE) ? 1 : readVarint();
+      boolean lineIsLast = hasFlag(flags, LINE_IS_LAST);
+      line = lineIsLast ? 0 : readVarint();
       checksum = in.getLong();
-      firstOffset = lastOffset + 1 + (has(flags, NEXT_OFFSET) ? 0 : varint());
-      boolean noGaps = has(flags, NO_GAPS);
-      long span = noGaps ? 0 : varint();
-      count = has(flags, ONE_EVENT) ? 1 : varint();
+      firstOffset = lastOffset + 1 + (hasFlag(flags, NEXT_OFFSET) ? 0 : readVarint());
+      boolean noGaps = hasFlag(flags, NO_GAPS);
+      long span = noGaps ? 0 : readVarint();
+      count = hasFlag(flags, ONE_EVENT) ? 1 : readVarint();
       line = lineIsLast ? count - 1 : line;
       lastOffset = firstOffset + (noGaps ? count - 1 : span);
-      timestampMs += has(flags, SAME_TIME) ? 0 : varint();
+      timestampMs += hasFlag(flags, SAME_TIMESTAMP) ? 0 : readVarint();
       return (flags & ~ALL_FLAGS) == 0;
     }
 
-    private static boolean has(int flags, int flag) {
+    private static boolean hasFlag(int flags, int flag) {
       return (flags & flag) != 0;
     }
 
-    private long varint() {
-      long number = 0;
+    private long readVarint() {
+      long value = 0;
       int shift = 0;
-      byte part = in.get();
-      while (part < 0) {
-        number |= (part & 0x7fL) << shift;
+      byte nextByte = in.get();
+      while (nextByte < 0) {
+        value |= (nextByte & 0x7fL) << shift;
         shift += 7;
-        part = in.get();
+        nextByte = in.get();
       }
-      number |= (long) part << shift;
-      return number >>> 1 ^ -(number & 1);
+      value |= (long) nextByte << shift;
+      return value >>> 1 ^ -(value & 1);
     }
 
-    /** Returns the position at which the next sequence begins. */
+    /** Returns the byte position of the next item. */
     int positionBytes() {
       return in.position();
     }

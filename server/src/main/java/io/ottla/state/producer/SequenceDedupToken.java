@@ -3,14 +3,15 @@ package io.ottla.state.producer;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 /**
- * The statement of an HTTP producer about a batch. Its requests may arrive in any order within a
- * window. Immutable.
+ * Deduplicates a batch by the sequence number of an HTTP producer's request. Requests may arrive
+ * out of order within a window, and a streaming request may append several batches under one
+ * sequence number. Immutable.
  *
- * @param sequence the sequence of the request, which grows per producer
- * @param before the progress that the sequence must have in the partition for the batch to be
- *     appended
- * @param after the progress of the sequence once the batch is appended
- * @param timestampMs the timestamp of the batch's events that have none of their own
+ * @param sequence the request's sequence number, which increases per producer
+ * @param before the progress that the request must have reached in the partition for this batch to
+ *     be appended
+ * @param after the request's progress after this batch
+ * @param timestampMs the default timestamp for the batch's events that do not specify one
  */
 public record SequenceDedupToken(
     @JsonProperty("producer") ProducerKey producer,
@@ -19,21 +20,21 @@ public record SequenceDedupToken(
     @JsonProperty("after") Mark after,
     @JsonProperty("timestampMs") long timestampMs)
     implements DedupToken {
-  /** Returns this claim for events that got another time. */
-  public SequenceDedupToken at(long otherTimestampMs) {
-    return new SequenceDedupToken(producer, sequence, before, after, otherTimestampMs);
+  /** Returns a copy with the given default timestamp. */
+  public SequenceDedupToken withTimestamp(long newTimestampMs) {
+    return new SequenceDedupToken(producer, sequence, before, after, newTimestampMs);
   }
 
   /**
-   * The identity of a producer. Immutable.
+   * A producer id and epoch. Immutable.
    *
-   * @param producerId the id from the registration
-   * @param epoch the producer's epoch, which is 0
+   * @param producerId the id allocated by the cluster
+   * @param epoch the producer epoch; always 0 for HTTP producers
    */
   public record ProducerKey(
       @JsonProperty("producerId") long producerId, @JsonProperty("epoch") short epoch)
       implements Comparable<ProducerKey> {
-    /** Returns the key of a producer of the HTTP interface. */
+    /** Returns the key of an HTTP producer. */
     public static ProducerKey ofHttp(long producerId) {
       return new ProducerKey(producerId, (short) 0);
     }
@@ -46,12 +47,12 @@ public record SequenceDedupToken(
   }
 
   /**
-   * The progress of a sequence in one partition. Immutable.
+   * Marks how much of a request has been appended to one partition. Immutable.
    *
-   * @param line the number of the last event in its request or stream, from 0; -1 before the first
-   *     event
-   * @param checksum the checksum of all events of the partition up to that one, including their
-   *     line numbers
+   * @param line the zero-based index of the last appended event within its request or stream, or -1
+   *     before the first event
+   * @param checksum the cumulative checksum of the request's events for this partition up to that
+   *     event, including their line numbers
    */
   public record Mark(@JsonProperty("line") long line, @JsonProperty("checksum") long checksum) {
     /** The mark before the first event. */

@@ -3,21 +3,23 @@ package io.ottla.state.producer;
 import io.ottla.state.producer.SequenceDedupToken.Mark;
 
 /**
- * The part of one producer's sequence that a partition has. Immutable.
+ * Describes the events that a partition has appended under one sequence number of an HTTP producer.
+ * Immutable.
  *
- * @param mark the last event that the partition has, and the checksum up to that event
- * @param firstOffset the offset of the sequence's first event
- * @param lastOffset the offset of the sequence's last event; events in between may belong to others
- * @param count the number of the sequence's events in the partition
- * @param timestampMs the timestamp given to the events of the first batch that had none of their
- *     own
+ * @param mark the last appended event, and the cumulative checksum up to it
+ * @param firstOffset the offset of the first event
+ * @param lastOffset the offset of the last event, inclusive; events of other requests may be
+ *     interleaved
+ * @param count the number of appended events
+ * @param timestampMs the default timestamp assigned to the first batch's events that did not
+ *     specify one
  */
 public record SequenceProgress(
     Mark mark, long firstOffset, long lastOffset, long count, long timestampMs) {
 
-  /** Returns the progress after another batch of the sequence was appended. */
-  public SequenceProgress plus(Mark after, long batchOffset, int batchCount) {
+  /** Returns the progress after appending another batch with the same sequence number. */
+  public SequenceProgress withBatch(Mark newMark, long baseOffset, int recordCount) {
     return new SequenceProgress(
-        after, firstOffset, batchOffset + batchCount - 1, count + batchCount, timestampMs);
+        newMark, firstOffset, baseOffset + recordCount - 1, count + recordCount, timestampMs);
   }
 }

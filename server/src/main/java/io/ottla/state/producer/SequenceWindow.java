@@ -13,103 +13,105 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The latest sequences of one producer that one partition remembers, with the progress of each.
+ * A sliding window over the latest sequence numbers of one HTTP producer in one partition, with the
+ * progress of each. The <em>floor</em> is the highest sequence number that has been evicted.
  *
- * <h2>The memory</h2>
+ * <h2>Memory layout</h2>
  *
  * <pre>{@code
- * blocks  | closed block | … | closed block |  tail, open: grows at its end
- *    skipped ^ forgotten ones of the first block        lastSequence ^
+ * | closed block | … | closed block | open tail |
+ *   ^ may start with evicted sequences        ^ lastSequence
  * }</pre>
  *
- * The end of a block depends on its sequences, and not on when they came. Replicas therefore build
- * equal blocks, and share them. About one sequence in 64 ends a block, once there is a later
- * sequence. Blocks never change, so a change creates a new block. The tail grows behind the part
- * that a snapshot shows. Its last sequence is overwritten in place whenever it changes.
+ * Block boundaries depend on the sequence numbers, not on when they arrive, so replicas build equal
+ * blocks and can intern them. About one sequence number in 64 is a boundary, and its block is
+ * closed when a higher one arrives. Closed blocks are copy-on-write. The tail is appended to in
+ * place. Its last item is also updated in place, unless a snapshot references it.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * The remembered sequences grow strictly, are at most {@link #SEQUENCES}, and are all above the
- * floor. A sequence that was appended is either remembered or not above the floor. All other
- * sequences were never appended here. What is remembered depends only on the calls, and not on
- * where blocks end.
+ * The window holds at most {@link #MAX_SEQUENCES} sequence numbers, strictly increasing and all
+ * above the floor. A sequence number above the floor has been appended to the partition if and only
+ * if it is in the window. The contents depend only on the calls made, not on block boundaries.
  *
  * <h2>Threads</h2>
  *
- * The group's apply thread owns a window. Any thread may call {@link #lastUsedMs} and {@link
- * #remembered}. A {@link Snapshot} is immutable.
+ * Confined to the group's apply thread, except that any thread may call {@link #lastUsedMs} and
+ * {@link #size}. A {@link Snapshot} is immutable.
  */
 public final class SequenceWindow {
-  /** The most sequences that are remembered. */
-  static final int SEQUENCES = 1024;
+  /** The maximum number of sequences in a window. */
+  static final int MAX_SEQUENCES = 1024;
 
-  /** The floor before any sequence was forgotten. */
-  static final long NOTHING_FORGOTTEN = -1;
+  /** The initial floor, before anything has been evicted. */
+  static final long NO_SEQUENCE = -1;
 
-  /** The heap bytes of an empty window, including its place in a map. */
+  /** The heap usage of an empty window, including its map entry. */
   static final int OVERHEAD_BYTES = 216;
 
-  private static final long MIXER = 0x9e3779b97f4a7c15L; // 2^64 / golden ratio, odd
-  private static final int ONE_OF_64 = 58;
+  private static final long HASH_MULTIPLIER = 0x9e3779b97f4a7c15L; // 2^64 / golden ratio, odd
+  private static final int BOUNDARY_HASH_SHIFT = 58;
   private static final SequenceBlock[] NO_BLOCKS = {};
   private static final byte[] NO_BYTES = {};
 
-  private final ProducerMemory.StoreMemory memory;
+  private final ProducerMemory.Account memory;
   private SequenceBlock[] blocks = NO_BLOCKS;
   private int blocksBytes;
 
   /**
-   * The bytes of the open tail. The last sequence is overwritten while a stream grows, unless a
-   * snapshot shows it.
+   * The encoded items of the open tail. The last item is overwritten as a streaming request
+   * progresses; the array is copied first if a snapshot references that item.
    */
   private byte[] tail = NO_BYTES;
 
   private int tailBytes;
   private int tailCount;
 
-  /** The number of the tail's bytes that a snapshot may show. */
-  private int shownBytes;
+  /**
+   * The length of the tail prefix that a snapshot may reference, and that must not be overwritten.
+   */
+  private int sharedTailBytes;
 
-  /** The number of remembered sequences. */
+  /** The number of sequences in the window. */
   private int count;
 
   /**
-   * The number of forgotten sequences in the first block, which is less than the block has. The
-   * tail has no forgotten sequences.
+   * The number of evicted sequences still stored at the start of the first block; always less than
+   * the block's count. The tail never contains evicted sequences.
    */
-  private int skipped;
+  private int evictedPrefix;
 
-  /** The floor before the {@link #skipped} sequences were forgotten. */
-  private long floorBelow = NOTHING_FORGOTTEN;
+  /** The floor, not counting the {@link #evictedPrefix}. */
+  private long baseFloor = NO_SEQUENCE;
 
-  /** The highest sequence that was ever here, or the floor if there is none. */
-  private long lastSequence = NOTHING_FORGOTTEN;
+  /** The highest sequence number ever added, which equals the floor if the window is empty. */
+  private long lastSequence = NO_SEQUENCE;
 
   /**
-   * The position of the tail's last sequence, if the tail has any. {@link #beforeLast} has the
-   * values with which that sequence is compared.
+   * The byte position of the tail's last item, if any. That item is encoded relative to {@link
+   * #lastDeltaBase}.
    */
   private int lastPositionBytes;
 
-  private DeltaBase beforeLast = DeltaBase.NOTHING;
+  private DeltaBase lastDeltaBase = DeltaBase.INITIAL;
 
-  /** The offset with which the next sequence is compared, together with {@link #timestampMs}. */
+  /** Together with {@link #timestampMs}, part of the delta base for the next item. */
   private long nextOffset;
 
   private long timestampMs;
   private volatile long lastUsedMs;
 
   /** A copy of {@link #count} for other threads. */
-  private volatile int remembered;
+  private volatile int publishedCount;
 
   /**
-   * The state of a window at one moment. Immutable, since nothing writes to {@code tail} below
-   * {@code tailBytes}.
+   * A snapshot of a window. Effectively immutable, because the first {@code tailBytes} of {@code
+   * tail} are never overwritten.
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
+  @SuppressWarnings("ArrayRecordComponent") // equals() is never used
   public record Snapshot(
       SequenceBlock[] blocks,
-      int skipped,
+      int evictedPrefix,
       byte[] tail,
       int tailBytes,
       int tailCount,
@@ -129,13 +131,13 @@ public final class SequenceWindow {
       out.writeLong(floor);
       out.writeShort(blocks.length);
       for (int i = 0; i < blocks.length; i++) {
-        SequenceBlock block = i == 0 ? blocks[0].withoutFirst(skipped) : blocks[i];
-        write(block.count(), block.bytes(), block.sizeBytes(), out);
+        SequenceBlock block = i == 0 ? blocks[0].withoutFirst(evictedPrefix) : blocks[i];
+        writeBlock(block.count(), block.bytes(), block.sizeBytes(), out);
       }
-      write(tailCount, tail, tailBytes, out);
+      writeBlock(tailCount, tail, tailBytes, out);
     }
 
-    private static void write(int count, byte[] bytes, int sizeBytes, DataOutputStream out)
+    private static void writeBlock(int count, byte[] bytes, int sizeBytes, DataOutputStream out)
         throws IOException {
       out.writeShort(count);
       out.writeInt(sizeBytes);
@@ -146,110 +148,107 @@ public final class SequenceWindow {
       long lastUsedMs = in.readLong();
       long floor = in.readLong();
       SequenceBlock[] blocks = new SequenceBlock[in.readUnsignedShort()];
-      long below = floor;
+      long previousSequence = floor;
       int count = 0;
       for (int i = 0; i < blocks.length; i++) {
-        blocks[i] = SequenceBlock.readFrom(in, below);
+        blocks[i] = SequenceBlock.readFrom(in, previousSequence);
         count += blocks[i].count();
         if (blocks[i].count() == 0) {
-          throw new CorruptEntryException("window with an empty block: block=" + i);
+          throw new CorruptEntryException("sequence window has an empty block: block=" + i);
         }
-        below = blocks[i].lastSequence();
+        previousSequence = blocks[i].lastSequence();
       }
-      SequenceBlock tail = SequenceBlock.readFrom(in, below);
+      SequenceBlock tail = SequenceBlock.readFrom(in, previousSequence);
       count += tail.count();
-      if (count > SEQUENCES) {
-        throw new CorruptEntryException("window with an impossible count: count=" + count);
+      if (count > MAX_SEQUENCES) {
+        throw new CorruptEntryException("sequence window is too large: count=" + count);
       }
       return new Snapshot(
           blocks, 0, tail.bytes(), tail.sizeBytes(), tail.count(), floor, lastUsedMs);
     }
   }
 
-  /** Creates a window that remembers nothing. */
-  public SequenceWindow(ProducerMemory.StoreMemory memory) {
+  /** Creates an empty window. */
+  public SequenceWindow(ProducerMemory.Account memory) {
     this.memory = memory;
   }
 
   /** Creates a window from a snapshot. */
-  public SequenceWindow(Snapshot saved, ProducerMemory.StoreMemory memory) {
+  public SequenceWindow(Snapshot snapshot, ProducerMemory.Account memory) {
     this.memory = memory;
-    SequenceBlock[] own = saved.blocks.clone();
-    count = saved.tailCount - saved.skipped;
-    floorBelow = saved.floor;
-    lastSequence = saved.floor;
-    for (int i = 0; i < own.length; i++) {
-      own[i] = memory.shared(own[i]);
-      count += own[i].count();
-      lastSequence = own[i].lastSequence();
+    SequenceBlock[] interned = snapshot.blocks.clone();
+    count = snapshot.tailCount - snapshot.evictedPrefix;
+    baseFloor = snapshot.floor;
+    lastSequence = snapshot.floor;
+    for (int i = 0; i < interned.length; i++) {
+      interned[i] = memory.intern(interned[i]);
+      count += interned[i].count();
+      lastSequence = interned[i].lastSequence();
     }
-    setBlocks(own);
-    skipped = saved.skipped;
-    tail = Arrays.copyOf(saved.tail, saved.tailBytes);
-    tailBytes = saved.tailBytes;
-    tailCount = saved.tailCount;
+    setBlocks(interned);
+    evictedPrefix = snapshot.evictedPrefix;
+    tail = Arrays.copyOf(snapshot.tail, snapshot.tailBytes);
+    tailBytes = snapshot.tailBytes;
+    tailCount = snapshot.tailCount;
     SequenceReader reader = new SequenceReader(tail, tailBytes);
-    DeltaBase before = DeltaBase.NOTHING;
+    DeltaBase base = DeltaBase.INITIAL;
     for (int i = 0; i < tailCount; i++) {
       int positionBytes = reader.positionBytes();
       reader.next();
-      isLast(positionBytes, before, reader.sequence(), reader.progress());
-      before = DeltaBase.of(reader.sequence(), reader.progress());
+      setLastItem(positionBytes, base, reader.sequence(), reader.progress());
+      base = DeltaBase.of(reader.sequence(), reader.progress());
     }
-    lastUsedMs = saved.lastUsedMs;
-    remembered = count;
+    lastUsedMs = snapshot.lastUsedMs;
+    publishedCount = count;
   }
 
-  /** Returns the number of remembered sequences. */
-  public int remembered() {
-    return remembered;
+  /** Returns the number of sequences in the window. */
+  public int size() {
+    return publishedCount;
   }
 
-  /** Returns the time at which the producer's last batch came, according to the batch's entry. */
+  /** Returns the append time of the last entry that contained a batch from this producer. */
   public long lastUsedMs() {
     return lastUsedMs;
   }
 
-  /** Records that a batch of the producer came at this time. */
+  /** Records that the producer was active at the given time. */
   public void touch(long nowMs) {
     lastUsedMs = Math.max(lastUsedMs, nowMs);
   }
 
-  /** Returns the heap bytes that the window takes if it shares nothing. */
+  /** Returns the estimated heap usage, ignoring the savings from interning. */
   public long sizeBytes() {
     return (long) OVERHEAD_BYTES + tail.length + blocksBytes;
   }
 
   /**
-   * Returns whether the sequence is not above the floor, so that nothing is known about it any
-   * more.
+   * Returns whether the sequence number is at or below the floor, so that its outcome can no longer
+   * be determined.
    */
-  public boolean isForgotten(long sequence) {
+  public boolean isEvicted(long sequence) {
     return sequence <= lastSequence && sequence <= floor();
   }
 
   private long floor() {
-    if (skipped == 0) {
-      return floorBelow;
+    if (evictedPrefix == 0) {
+      return baseFloor;
     }
     SequenceReader reader = blocks[0].reader();
-    for (int i = 0; i < skipped; i++) {
+    for (int i = 0; i < evictedPrefix; i++) {
       reader.next();
     }
     return reader.sequence();
   }
 
-  /**
-   * Returns the progress of the sequence, or null if the partition has none of it or has forgotten
-   * it.
-   */
+  /** Returns the progress of a sequence, or null if it was never appended or has been evicted. */
   public @Nullable SequenceProgress find(long sequence) {
-    if (sequence > lastSequence || isForgotten(sequence)) {
+    if (sequence > lastSequence || isEvicted(sequence)) {
       return null;
     }
-    int block = blockOf(sequence);
+    int index = blockIndexOf(sequence);
     SequenceReader reader =
-        block < blocks.length ? blocks[block].reader() : new SequenceReader(tail, tailBytes);
+        index < blocks.length ? blocks[index].reader() : new SequenceReader(tail, tailBytes);
     while (reader.next() && reader.sequence() <= sequence) {
       if (reader.sequence() == sequence) {
         return reader.progress();
@@ -258,201 +257,206 @@ public final class SequenceWindow {
     return null;
   }
 
-  /** Records the progress of the sequence. This may forget the lowest sequence to make room. */
+  /**
+   * Sets the progress of a sequence, and evicts the lowest sequence if the window overflows.
+   *
+   * @throws IllegalStateException if the sequence has already been evicted
+   */
   public void put(long sequence, SequenceProgress progress) {
-    if (isForgotten(sequence)) {
-      throw new IllegalStateException("sequence " + sequence + " is forgotten, floor " + floor());
+    if (isEvicted(sequence)) {
+      throw new IllegalStateException(
+          "sequence has been evicted: sequence=" + sequence + " floor=" + floor());
     }
     if (sequence > lastSequence) {
       append(sequence, progress);
     } else {
-      change(new Item(sequence, progress));
+      upsert(new Item(sequence, progress));
     }
-    if (count > SEQUENCES) {
-      forgetLowest();
+    if (count > MAX_SEQUENCES) {
+      evictLowest();
     }
-    remembered = count;
+    publishedCount = count;
   }
 
-  /**
-   * Forgets all but the last {@code keep} sequences. Changes nothing if there are no more than
-   * these.
-   */
-  public void keepLast(int keep) {
-    if (count <= keep) {
+  /** Evicts all but the highest {@code keepCount} sequences. */
+  public void keepLast(int keepCount) {
+    if (count <= keepCount) {
       return;
     }
-    while (blocks.length > 0 && count - (blocks[0].count() - skipped) >= keep) {
-      count -= blocks[0].count() - skipped;
+    while (blocks.length > 0 && count - (blocks[0].count() - evictedPrefix) >= keepCount) {
+      count -= blocks[0].count() - evictedPrefix;
       dropFirstBlock();
     }
     if (blocks.length > 0) {
-      skipped += count - keep;
-      count = keep;
-      dropSkipped();
+      evictedPrefix += count - keepCount;
+      count = keepCount;
+      dropEvictedPrefix();
     } else {
-      List<Item> items = SequenceBlock.items(new SequenceReader(tail, tailBytes));
-      int forgotten = count - keep;
-      floorBelow = forgotten == 0 ? floorBelow : items.get(forgotten - 1).sequence();
-      rewriteTail(items.subList(forgotten, items.size()));
+      List<Item> items = SequenceBlock.readItems(new SequenceReader(tail, tailBytes));
+      int evictCount = count - keepCount;
+      baseFloor = evictCount == 0 ? baseFloor : items.get(evictCount - 1).sequence();
+      rewriteTail(items.subList(evictCount, items.size()));
       tail = Arrays.copyOf(tail, tailBytes);
     }
-    remembered = count;
+    publishedCount = count;
   }
 
   /** Returns a snapshot of the window. */
   public Snapshot snapshot() {
-    shownBytes = tailBytes;
-    return new Snapshot(blocks, skipped, tail, tailBytes, tailCount, floor(), lastUsedMs);
+    sharedTailBytes = tailBytes;
+    return new Snapshot(blocks, evictedPrefix, tail, tailBytes, tailCount, floor(), lastUsedMs);
   }
 
   private void append(long sequence, SequenceProgress progress) {
     if (tailCount > 0 && endsBlock(lastSequence)) {
       closeTail();
     }
-    DeltaBase before =
-        tailCount == 0 ? DeltaBase.NOTHING : new DeltaBase(lastSequence, nextOffset, timestampMs);
+    DeltaBase base =
+        tailCount == 0 ? DeltaBase.INITIAL : new DeltaBase(lastSequence, nextOffset, timestampMs);
     tailCount++;
     count++;
-    writeLast(tailBytes, before, sequence, progress);
+    writeLast(tailBytes, base, sequence, progress);
   }
 
   /**
-   * Writes the tail's last sequence at a position, and replaces everything from there on. See
-   * {@link #tail}.
+   * Writes the tail's last item at a position, discarding anything after it. Copies the array if it
+   * is too small or a snapshot references that position.
    */
   private void writeLast(
-      int positionBytes, DeltaBase before, long sequence, SequenceProgress progress) {
-    ByteBuffer written = ByteBuffer.allocate(SequenceCodec.MOST_BYTES);
-    SequenceCodec.write(before, sequence, progress, written);
-    int endBytes = positionBytes + written.position();
-    if (endBytes > tail.length || positionBytes < shownBytes) {
+      int positionBytes, DeltaBase base, long sequence, SequenceProgress progress) {
+    ByteBuffer encoded = ByteBuffer.allocate(SequenceCodec.MAX_ITEM_BYTES);
+    SequenceCodec.write(base, sequence, progress, encoded);
+    int endBytes = positionBytes + encoded.position();
+    if (endBytes > tail.length || positionBytes < sharedTailBytes) {
       tail = Arrays.copyOf(tail, Math.max(endBytes, positionBytes + positionBytes / 4));
-      shownBytes = 0;
+      sharedTailBytes = 0;
     }
-    written.flip().get(tail, positionBytes, endBytes - positionBytes);
+    encoded.flip().get(tail, positionBytes, endBytes - positionBytes);
     tailBytes = endBytes;
-    isLast(positionBytes, before, sequence, progress);
+    setLastItem(positionBytes, base, sequence, progress);
   }
 
-  private void isLast(
-      int positionBytes, DeltaBase before, long sequence, SequenceProgress progress) {
+  private void setLastItem(
+      int positionBytes, DeltaBase base, long sequence, SequenceProgress progress) {
     lastPositionBytes = positionBytes;
-    beforeLast = before;
+    lastDeltaBase = base;
     lastSequence = sequence;
     nextOffset = progress.lastOffset() + 1;
     timestampMs = progress.timestampMs();
   }
 
   /**
-   * Returns whether a block ends with this sequence, as about one in 64 does. A client may choose
-   * its sequences so that none of them ends a block.
+   * Returns whether the sequence number is a block boundary, which holds for about one in 64. A
+   * client can choose numbers that are never boundaries, so this does not bound the block size.
    */
   private static boolean endsBlock(long sequence) {
-    return (sequence * MIXER) >>> ONE_OF_64 == 0;
+    return (sequence * HASH_MULTIPLIER) >>> BOUNDARY_HASH_SHIFT == 0;
   }
 
   private void closeTail() {
-    SequenceBlock[] more = Arrays.copyOf(blocks, blocks.length + 1);
-    more[blocks.length] =
-        memory.shared(new SequenceBlock(Arrays.copyOf(tail, tailBytes), tailCount, lastSequence));
-    setBlocks(more);
-    emptyTail();
+    SequenceBlock[] newBlocks = Arrays.copyOf(blocks, blocks.length + 1);
+    newBlocks[blocks.length] =
+        memory.intern(new SequenceBlock(Arrays.copyOf(tail, tailBytes), tailCount, lastSequence));
+    setBlocks(newBlocks);
+    clearTail();
   }
 
-  private void emptyTail() {
+  private void clearTail() {
     tail = NO_BYTES;
     tailBytes = 0;
     tailCount = 0;
-    shownBytes = 0;
+    sharedTailBytes = 0;
   }
 
-  /** Rewrites a block with one more sequence, or with a new progress of one of its sequences. */
-  private void change(Item item) {
-    int at = blockOf(item.sequence());
-    if (at == 0 && skipped > 0) {
-      dropSkipped();
+  /**
+   * Inserts or updates an item at or below {@link #lastSequence}, by rewriting its block or the
+   * tail.
+   */
+  private void upsert(Item item) {
+    int index = blockIndexOf(item.sequence());
+    if (index == 0 && evictedPrefix > 0) {
+      dropEvictedPrefix();
     }
-    if (at == blocks.length && item.sequence() == lastSequence && tailCount > 0) {
-      writeLast(lastPositionBytes, beforeLast, item.sequence(), item.progress());
+    if (index == blocks.length && item.sequence() == lastSequence && tailCount > 0) {
+      writeLast(lastPositionBytes, lastDeltaBase, item.sequence(), item.progress());
       return;
     }
-    if (at == blocks.length) {
+    if (index == blocks.length) {
       rewriteTail(
-          SequenceBlock.with(item, SequenceBlock.items(new SequenceReader(tail, tailBytes))));
+          SequenceBlock.upsert(item, SequenceBlock.readItems(new SequenceReader(tail, tailBytes))));
       return;
     }
-    List<Item> items = SequenceBlock.with(item, SequenceBlock.items(blocks[at].reader()));
-    count += items.size() - blocks[at].count();
-    List<SequenceBlock> changed = new ArrayList<>(Arrays.asList(blocks));
-    changed.remove(at);
-    changed.addAll(at, cut(items));
-    setBlocks(changed.toArray(NO_BLOCKS));
+    List<Item> items = SequenceBlock.upsert(item, SequenceBlock.readItems(blocks[index].reader()));
+    count += items.size() - blocks[index].count();
+    List<SequenceBlock> newBlocks = new ArrayList<>(Arrays.asList(blocks));
+    newBlocks.remove(index);
+    newBlocks.addAll(index, splitIntoBlocks(items));
+    setBlocks(newBlocks.toArray(NO_BLOCKS));
   }
 
   private void rewriteTail(List<Item> items) {
     count -= tailCount;
-    emptyTail();
+    clearTail();
     items.forEach(item -> append(item.sequence(), item.progress()));
   }
 
-  private List<SequenceBlock> cut(List<Item> items) {
-    List<SequenceBlock> cut = new ArrayList<>();
+  private List<SequenceBlock> splitIntoBlocks(List<Item> items) {
+    List<SequenceBlock> result = new ArrayList<>();
     int first = 0;
     for (int i = 0; i < items.size(); i++) {
       if (endsBlock(items.get(i).sequence()) || i + 1 == items.size()) {
-        cut.add(memory.shared(SequenceBlock.of(items.subList(first, i + 1))));
+        result.add(memory.intern(SequenceBlock.of(items.subList(first, i + 1))));
         first = i + 1;
       }
     }
-    return cut;
+    return result;
   }
 
-  private void forgetLowest() {
+  private void evictLowest() {
     if (blocks.length == 0) {
       closeTail();
     }
     count--;
-    skipped++;
-    if (skipped == blocks[0].count()) {
+    evictedPrefix++;
+    if (evictedPrefix == blocks[0].count()) {
       dropFirstBlock();
     }
   }
 
   private void dropFirstBlock() {
-    floorBelow = blocks[0].lastSequence();
-    skipped = 0;
+    baseFloor = blocks[0].lastSequence();
+    evictedPrefix = 0;
     setBlocks(Arrays.copyOfRange(blocks, 1, blocks.length));
   }
 
-  /** Rewrites the first block without its forgotten sequences. */
-  private void dropSkipped() {
-    if (skipped > 0) {
-      SequenceBlock[] changed = blocks.clone();
-      changed[0] = memory.shared(blocks[0].withoutFirst(skipped));
-      floorBelow = floor();
-      skipped = 0;
-      setBlocks(changed);
+  /** Rewrites the first block without its evicted sequences. */
+  private void dropEvictedPrefix() {
+    if (evictedPrefix > 0) {
+      SequenceBlock[] newBlocks = blocks.clone();
+      newBlocks[0] = memory.intern(blocks[0].withoutFirst(evictedPrefix));
+      baseFloor = floor();
+      evictedPrefix = 0;
+      setBlocks(newBlocks);
     }
   }
 
-  private void setBlocks(SequenceBlock[] changed) {
-    blocks = changed;
+  private void setBlocks(SequenceBlock[] newBlocks) {
+    blocks = newBlocks;
     blocksBytes = 0;
-    for (SequenceBlock block : changed) {
+    for (SequenceBlock block : newBlocks) {
       blocksBytes += SequenceBlock.OVERHEAD_BYTES + block.sizeBytes();
     }
   }
 
   /**
-   * Returns the index of the block where the sequence is or would be. The number of blocks stands
-   * for the tail.
+   * Returns the index of the block in which the sequence belongs, or {@code blocks.length} for the
+   * tail.
    */
-  private int blockOf(long sequence) {
-    int at = 0;
-    while (at < blocks.length && blocks[at].lastSequence() < sequence) {
-      at++;
+  private int blockIndexOf(long sequence) {
+    int index = 0;
+    while (index < blocks.length && blocks[index].lastSequence() < sequence) {
+      index++;
     }
-    return at;
+    return index;
   }
 }

@@ -1,18 +1,26 @@
 package io.ottla.state.queue;
 
 /**
- * Neighbouring events of one partition that are in the same state. Immutable.
+ * A range of consecutive events in one partition that have the same delivery state. Immutable.
  *
- * @param end the offset behind the last event
- * @param deliveries how often they were given since they were new or redriven
- * @param dueMs when they may be given (again), by the clock of their {@link QueueTable}
- * @param lease the lease that they were last given to; 0 if they are not in work
- * @param isLast whether they die if this delivery fails
- * @param reason why they are dead; otherwise empty
+ * @param first the first offset, inclusive
+ * @param end the end offset, exclusive
+ * @param deliveries the number of deliveries since the events were published or redriven
+ * @param dueMs when the events become available for delivery or redelivery, on the {@link
+ *     QueueTable} clock
+ * @param lease the lease that holds the events, or 0 if they are not leased
+ * @param isLastAttempt whether the events are dead-lettered if the current delivery fails
+ * @param reason why the events were dead-lettered; empty for all other events
  */
 public record DeliveryRange(
-    long first, long end, int deliveries, long dueMs, long lease, boolean isLast, String reason) {
-  static DeliveryRange idle(long first, long end, int deliveries, long dueMs) {
+    long first,
+    long end,
+    int deliveries,
+    long dueMs,
+    long lease,
+    boolean isLastAttempt,
+    String reason) {
+  static DeliveryRange unleased(long first, long end, int deliveries, long dueMs) {
     return new DeliveryRange(first, end, deliveries, dueMs, 0, false, "");
   }
 
@@ -20,9 +28,9 @@ public record DeliveryRange(
     return end - first;
   }
 
-  /** Returns the events of this run that lie in {@code [from, to)}. */
-  DeliveryRange part(long from, long to) {
+  /** Returns the intersection of this range with {@code [from, to)}. */
+  DeliveryRange slice(long from, long to) {
     return new DeliveryRange(
-        Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, isLast, reason);
+        Math.max(first, from), Math.min(end, to), deliveries, dueMs, lease, isLastAttempt, reason);
   }
 }

@@ -13,7 +13,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
-/** Runs that do not overlap, ordered by offset and by the time at which they are due. One owner. */
+/** A set of disjoint delivery ranges, indexed by offset and by due time. Not thread-safe. */
 final class DeliveryRangeSet {
   static final Comparator<DeliveryRange> BY_DUE =
       (a, b) ->
@@ -21,72 +21,81 @@ final class DeliveryRangeSet {
               ? Long.compare(a.first(), b.first())
               : Long.compare(a.dueMs(), b.dueMs());
 
-  /** The heap memory of a run with its nodes in both trees. */
-  static final int RUN_BYTES = 170;
+  /** The heap usage of one range, including its nodes in both trees. */
+  static final int RANGE_BYTES = 170;
 
   private final TreeMap<Long, DeliveryRange> byOffset = new TreeMap<>();
   private final TreeSet<DeliveryRange> byDue = new TreeSet<>(BY_DUE);
-  private final Map<Long, Integer> runsOfLease = new HashMap<>();
-  private long events;
+  private final Map<Long, Integer> rangeCountByLease = new HashMap<>();
+  private long eventCount;
   private long heapBytes;
 
-  void add(DeliveryRange run) {
-    DeliveryRange after = from(run.first());
-    if (run.count() <= 0 || (after != null && after.first() < run.end())) {
-      throw new IllegalStateException("a run is empty or overlaps another: first=" + run.first());
+  void add(DeliveryRange range) {
+    DeliveryRange next = ceiling(range.first());
+    if (range.count() <= 0 || (next != null && next.first() < range.end())) {
+      throw new IllegalStateException("range is empty or overlaps another: first=" + range.first());
     }
-    byOffset.put(run.first(), run);
-    byDue.add(run);
-    account(run, 1);
+    byOffset.put(range.first(), range);
+    byDue.add(range);
+    updateTotals(range, 1);
   }
 
-  /** Removes a run, or a part of one. */
-  void remove(DeliveryRange part) {
-    DeliveryRange whole = Objects.requireNonNull(byOffset.remove(byOffset.floorKey(part.first())));
-    byDue.remove(whole);
-    account(whole, -1);
-    if (whole.first() < part.first()) {
-      add(whole.part(0, part.first()));
+  /**
+   * Removes a range, which must lie within a single stored range. Any remainder on either side is
+   * kept.
+   */
+  void remove(DeliveryRange range) {
+    DeliveryRange enclosing =
+        Objects.requireNonNull(byOffset.remove(byOffset.floorKey(range.first())));
+    byDue.remove(enclosing);
+    updateTotals(enclosing, -1);
+    if (enclosing.first() < range.first()) {
+      add(enclosing.slice(0, range.first()));
     }
-    if (part.end() < whole.end()) {
-      add(whole.part(part.end(), whole.end()));
+    if (range.end() < enclosing.end()) {
+      add(enclosing.slice(range.end(), enclosing.end()));
     }
   }
 
-  /** Removes the events below an offset, and returns their number. */
+  /** Removes the events below an offset, and returns how many were removed. */
   long removeBelow(long offset) {
-    long before = events;
+    long countBefore = eventCount;
     within(0, offset).forEach(this::remove);
-    return before - events;
+    return countBefore - eventCount;
   }
 
-  private void account(DeliveryRange run, int sign) {
-    events += sign * run.count();
-    heapBytes += sign * (RUN_BYTES + 2L * run.reason().length());
-    runsOfLease.merge(run.lease(), sign, (a, b) -> a + b == 0 ? null : a + b);
+  private void updateTotals(DeliveryRange range, int sign) {
+    eventCount += sign * range.count();
+    heapBytes += sign * (RANGE_BYTES + 2L * range.reason().length());
+    rangeCountByLease.merge(range.lease(), sign, (a, b) -> a + b == 0 ? null : a + b);
   }
 
-  /** Returns the run that has this offset, or else the next one. */
-  @Nullable DeliveryRange from(long offset) {
-    Map.Entry<Long, DeliveryRange> found = byOffset.floorEntry(offset);
-    if (found == null || found.getValue().end() <= offset) {
-      found = byOffset.higherEntry(offset);
+  /**
+   * Returns the range that contains the offset, otherwise the next higher range, or null if there
+   * is none.
+   */
+  @Nullable DeliveryRange ceiling(long offset) {
+    Map.Entry<Long, DeliveryRange> entry = byOffset.floorEntry(offset);
+    if (entry == null || entry.getValue().end() <= offset) {
+      entry = byOffset.higherEntry(offset);
     }
-    return found == null ? null : found.getValue();
+    return entry == null ? null : entry.getValue();
   }
 
-  boolean hasAny(long first, long end) {
-    DeliveryRange run = from(first);
-    return run != null && run.first() < end;
+  boolean overlaps(long first, long end) {
+    DeliveryRange range = ceiling(first);
+    return range != null && range.first() < end;
   }
 
-  /** Returns the parts of the runs that lie in {@code [first, end)}. */
+  /** Returns the ranges that overlap {@code [first, end)}, clipped to that interval. */
   List<DeliveryRange> within(long first, long end) {
-    List<DeliveryRange> parts = new ArrayList<>();
-    for (DeliveryRange run = from(first); run != null && run.first() < end; run = from(run.end())) {
-      parts.add(run.part(first, end));
+    List<DeliveryRange> slices = new ArrayList<>();
+    for (DeliveryRange range = ceiling(first);
+        range != null && range.first() < end;
+        range = ceiling(range.end())) {
+      slices.add(range.slice(first, end));
     }
-    return parts;
+    return slices;
   }
 
   @Nullable DeliveryRange firstDue() {
@@ -97,28 +106,30 @@ final class DeliveryRangeSet {
     return byDue.isEmpty() ? 0 : byDue.last().dueMs();
   }
 
-  /** Counts the events that are due, and stops when there are enough. */
-  long dueEvents(long nowMs, long enough) {
+  /**
+   * Counts the events that are due. Stops early once the count reaches or exceeds {@code limit}.
+   */
+  long countDue(long nowMs, long limit) {
     long due = 0;
-    for (DeliveryRange run : byDue) {
-      if (run.dueMs() > nowMs || due >= enough) {
+    for (DeliveryRange range : byDue) {
+      if (range.dueMs() > nowMs || due >= limit) {
         break;
       }
-      due += run.count();
+      due += range.count();
     }
     return due;
   }
 
   boolean hasLease(long lease) {
-    return runsOfLease.containsKey(lease);
+    return rangeCountByLease.containsKey(lease);
   }
 
   int size() {
     return byOffset.size();
   }
 
-  long events() {
-    return events;
+  long eventCount() {
+    return eventCount;
   }
 
   long heapBytes() {
@@ -127,19 +138,19 @@ final class DeliveryRangeSet {
 
   void writeTo(DataOutput out) throws IOException {
     out.writeInt(size());
-    for (DeliveryRange run : byOffset.values()) {
-      out.writeLong(run.first());
-      out.writeLong(run.end());
-      out.writeInt(run.deliveries());
-      out.writeLong(run.dueMs());
-      out.writeLong(run.lease());
-      out.writeBoolean(run.isLast());
-      out.writeUTF(run.reason());
+    for (DeliveryRange range : byOffset.values()) {
+      out.writeLong(range.first());
+      out.writeLong(range.end());
+      out.writeInt(range.deliveries());
+      out.writeLong(range.dueMs());
+      out.writeLong(range.lease());
+      out.writeBoolean(range.isLastAttempt());
+      out.writeUTF(range.reason());
     }
   }
 
   void readFrom(DataInput in) throws IOException {
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       add(
           new DeliveryRange(
               in.readLong(),

@@ -10,68 +10,90 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A change of one queue in one partition. Immutable. Its bytes are its kind, and then its
- * components in their order, as {@link DataOutputStream} writes them.
+ * A change to the state of one queue in one partition. Immutable.
+ *
+ * <p>Serialized as a kind byte followed by the record components in order, in the encoding of
+ * {@link DataOutputStream}.
  */
 public sealed interface QueueCommand {
-  /** Begins at an offset. A state that exists stays as it is, unless this is a reset. Kind 1. */
+  /**
+   * Initializes the queue state to start at an offset. Existing state is kept unless {@code
+   * isReset} is true. Kind 1.
+   */
   record Open(long offset, boolean isReset) implements QueueCommand {}
 
-  /** Forgets the state. Kind 2. */
+  /** Deletes the queue state. Kind 2. */
   record Close() implements QueueCommand {}
 
   /**
-   * Applies acks, and then gives up to {@code maxEvents} events to a lease. Kind 3.
+   * Applies acknowledgements, and then assigns up to {@code maxEvents} events to a lease. Kind 3.
    *
-   * @param again whether the lease gets only the events that it has already, if there are any
+   * @param isRetry if true and the lease already holds events, those are redelivered instead of new
+   *     ones
    */
-  record Work(QueueRules rules, long lease, int maxEvents, boolean again, List<Ack> acks)
+  record AckAndTake(QueueRules rules, long lease, int maxEvents, boolean isRetry, List<Ack> acks)
       implements QueueCommand {}
 
   /**
-   * The settings by which one change is decided. They travel in the entry, so all replicas use the
-   * same.
+   * The queue settings under which a command is applied. They are part of the journal entry, so
+   * that all replicas use the same values.
    *
-   * @param room the most events that may be unfinished after a delivery, and the most dead letters
+   * @param capacity the limit on delivered but unfinished events, and separately on dead letters
    */
-  record QueueRules(int leaseMs, int maxDeliveries, boolean ordered, int room) {}
+  record QueueRules(int leaseMs, int maxDeliveries, boolean ordered, int capacity) {}
 
   /**
-   * A verdict on those events of {@code [first, end)} that the lease has. Dead letters have the
-   * lease 0.
+   * Acknowledges the events in {@code [first, end)} that are held by the given lease.
    *
-   * @param delayMs when released events are due again, or {@link #BACK_OFF}
-   * @param reason what the events show if they die
+   * @param lease the lease id, or 0 to address dead letters
+   * @param delayMs the delay before released events are redelivered, or {@link #BACK_OFF}
+   * @param reason the failure reason to record if the events are dead-lettered
    */
-  record Ack(Verdict verdict, long lease, long first, long end, long delayMs, String reason) {
-    /** Stands for a delay of one second that doubles with each delivery, up to an hour. */
+  record Ack(AckType type, long lease, long first, long end, long delayMs, String reason) {
+    /** Selects exponential backoff: one second, doubling with each delivery, up to one hour. */
     public static final long BACK_OFF = -1;
 
-    public Ack(Verdict verdict, long lease, long first, long end) {
-      this(verdict, lease, first, end, 0, "");
+    public Ack(AckType type, long lease, long first, long end) {
+      this(type, lease, first, end, 0, "");
     }
   }
 
   /**
-   * The things that an ack can say. Entries have their places in this list, so add only at the end.
+   * The type of an acknowledgement. Ordinals are persisted in the journal, so add new constants
+   * only at the end.
    */
-  enum Verdict {
+  enum AckType {
+
+    /** The events were processed successfully. */
     ACCEPT,
+
+    /**
+     * Processing failed. The events are redelivered, or dead-lettered if this was their last
+     * attempt.
+     */
     RELEASE,
+
+    /** Dead-letters the events without further attempts. */
     REJECT,
+
+    /** Extends the lease. */
     RENEW,
-    /** The events have not reached the worker, so their delivery does not count. */
+    /** The events never reached the worker, so the delivery attempt is not counted. */
     UNDO,
-    /** The log has no events at these offsets any more. */
+    /** The log no longer contains events at these offsets. */
     SKIP,
+
+    /** Returns dead letters to the queue and resets their delivery count. */
     REDRIVE,
+
+    /** Removes dead letters permanently. */
     DISCARD;
 
-    private static final List<Verdict> BY_CODE = List.of(values());
+    private static final List<AckType> BY_CODE = List.of(values());
   }
 
   default byte[] toBytes() {
-    return QueueTable.bytesOf(
+    return QueueTable.encode(
         out -> {
           switch (this) {
             case Open open -> {
@@ -80,23 +102,23 @@ public sealed interface QueueCommand {
               out.writeBoolean(open.isReset());
             }
             case Close _ -> out.writeByte(2);
-            case Work work -> write(work, out);
+            case AckAndTake command -> write(command, out);
           }
         });
   }
 
-  private static void write(Work work, DataOutputStream out) throws IOException {
+  private static void write(AckAndTake command, DataOutputStream out) throws IOException {
     out.writeByte(3);
-    out.writeInt(work.rules().leaseMs());
-    out.writeInt(work.rules().maxDeliveries());
-    out.writeBoolean(work.rules().ordered());
-    out.writeInt(work.rules().room());
-    out.writeLong(work.lease());
-    out.writeInt(work.maxEvents());
-    out.writeBoolean(work.again());
-    out.writeInt(work.acks().size());
-    for (Ack ack : work.acks()) {
-      out.writeByte(Verdict.BY_CODE.indexOf(ack.verdict()));
+    out.writeInt(command.rules().leaseMs());
+    out.writeInt(command.rules().maxDeliveries());
+    out.writeBoolean(command.rules().ordered());
+    out.writeInt(command.rules().capacity());
+    out.writeLong(command.lease());
+    out.writeInt(command.maxEvents());
+    out.writeBoolean(command.isRetry());
+    out.writeInt(command.acks().size());
+    for (Ack ack : command.acks()) {
+      out.writeByte(AckType.BY_CODE.indexOf(ack.type()));
       out.writeLong(ack.lease());
       out.writeLong(ack.first());
       out.writeLong(ack.end());
@@ -105,7 +127,7 @@ public sealed interface QueueCommand {
     }
   }
 
-  /** Reads what {@link #toBytes} has returned. */
+  /** Deserializes the output of {@link #toBytes}, without changing the buffer's position. */
   static QueueCommand read(ByteBuffer bytes) throws IOException {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(bytes.position(), copy);
@@ -115,19 +137,18 @@ public sealed interface QueueCommand {
       case 2 -> new Close();
       case 3 -> {
         var rules = new QueueRules(in.readInt(), in.readInt(), in.readBoolean(), in.readInt());
-        yield new Work(rules, in.readLong(), in.readInt(), in.readBoolean(), readAcks(in));
+        yield new AckAndTake(rules, in.readLong(), in.readInt(), in.readBoolean(), readAcks(in));
       }
-      default -> throw new IOException("change of a queue of an unknown kind: kind=" + copy[0]);
+      default -> throw new IOException("unknown queue command kind: kind=" + copy[0]);
     };
   }
 
   private static List<Ack> readAcks(DataInput in) throws IOException {
     List<Ack> acks = new ArrayList<>();
-    for (int left = in.readInt(); left > 0; left--) {
-      Verdict verdict = Verdict.BY_CODE.get(in.readByte());
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
+      AckType type = AckType.BY_CODE.get(in.readByte());
       acks.add(
-          new Ack(
-              verdict, in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readUTF()));
+          new Ack(type, in.readLong(), in.readLong(), in.readLong(), in.readLong(), in.readUTF()));
     }
     return acks;
   }

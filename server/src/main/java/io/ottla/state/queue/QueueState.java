@@ -1,9 +1,9 @@
 package io.ottla.state.queue;
 
 import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.state.queue.QueueCommand.Work;
 import java.io.DataInput;
 import java.io.DataOutput;
 import java.io.IOException;
@@ -13,73 +13,91 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of one queue in one partition. One owner.
+ * The delivery state of one queue in one partition. Not thread-safe.
  *
  * <pre>{@code
- * next ──▶ unseen ── take ──▶ leased ── accept ──▶ finished, and not stored
- *            ▲                ▲ │  └── reject, or the last delivery failed ──▶ dead
- *            │           take │ ▼ release                                       │
- *            │               waiting                                            │
- *            └─────────────────────────── redrive ──────────────────────────────┘
+ * log ──▶ undelivered ── take ──▶ leased ── accept ──▶ finished (not stored)
+ *              ▲                  ▲ │  └── reject, or the last attempt failed ──▶ dead
+ *              │             take │ ▼ release                                      │
+ *              │                 waiting                                           │
+ *              └───────────────────────────── redrive ─────────────────────────────┘
  * }</pre>
  *
- * There are no timers: a leased event is simply due again when its lease is over.
+ * There are no timers: a leased event becomes due again when its lease expires.
  *
- * <h2>Always true</h2>
+ * <p>After many consecutive failed deliveries, the queue is <em>failing</em>: the workers, not the
+ * events, are assumed to be at fault, and automatic dead-lettering is suspended until an event is
+ * accepted.
  *
- * Each offset below {@code next} is finished, or in exactly one run. Nobody is given an event while
- * another lease for it lasts. A finished event is never given again. No event dies of a delivery
- * that began or ended while the queue was failing.
+ * <h2>Invariants</h2>
+ *
+ * Each offset below {@code nextOffset} is either finished or in exactly one range. An event is
+ * never delivered while another unexpired lease holds it, or after it has finished. A delivery that
+ * started or ended while the queue was failing never counts as an event's last attempt.
  */
 public final class QueueState {
+
+  /** A due time that is never reached. Also used as an unbounded offset or count. */
   public static final long NEVER = Long.MAX_VALUE;
 
-  /** The most runs that one take gives, as each may need a read of its own. */
-  public static final int MOST_RUNS = 100;
+  /** The maximum number of ranges per take, because each range may require a separate log read. */
+  public static final int MAX_RANGES_PER_TAKE = 100;
 
-  /** The number of failures in a row from which the workers are to blame, and not the events. */
-  private static final int FAILING = 50;
-
-  /** From this delivery on, an event comes alone. A poison event then takes no others with it. */
-  private static final int ALONE_FROM = 3;
+  /** The minimum number of consecutive failures at which the queue is considered failing. */
+  private static final int FAILING_THRESHOLD = 50;
 
   /**
-   * The most delayed runs that one take copies. The leader sees full memory only between entries.
+   * From this delivery attempt onwards, events are delivered individually, so that a poison event
+   * does not cause others to fail.
    */
-  private static final int MOST_COPIED_RUNS = 256;
+  private static final int FIRST_UNBATCHED_DELIVERY = 3;
 
-  private static final int DELAYED_RUNS_PER_ROOM = 10;
-  private static final long LONGEST_BACK_OFF_MS = 3_600_000;
+  /**
+   * The maximum number of delayed ranges that one take copies into this state. Needed because the
+   * leader checks the memory budget only between entries.
+   */
+  private static final int MAX_COPIED_RANGES = 256;
 
-  /** Events without a delivery: delayed on publish, redriven, or about to be given. */
-  private final DeliveryRangeSet unseen = new DeliveryRangeSet();
+  private static final int DELAYED_CAPACITY_FACTOR = 10;
+  private static final long MAX_BACKOFF_MS = 3_600_000;
+
+  /**
+   * Events awaiting their first delivery: delayed by the producer, redriven, or about to be leased.
+   */
+  private final DeliveryRangeSet undelivered = new DeliveryRangeSet();
 
   private final DeliveryRangeSet leased = new DeliveryRangeSet();
   private final DeliveryRangeSet waiting = new DeliveryRangeSet();
   private final DeliveryRangeSet dead = new DeliveryRangeSet();
-  private final List<DeliveryRangeSet> all = List.of(unseen, leased, waiting, dead);
-  private long next;
-  private long failuresInARow;
+  private final List<DeliveryRangeSet> rangeSets = List.of(undelivered, leased, waiting, dead);
+  private long nextOffset;
+  private long consecutiveFailures;
   private long accepted;
   private long failed;
   private long expired;
 
   /**
-   * The result of a {@link Work}.
+   * The result of an {@link AckAndTake} command.
    *
-   * @param settled for each ack, the number of events that it has changed
-   * @param lost the acks that name unfinished events which their lease did not have
+   * @param settledCounts the number of events that each acknowledgement affected, in command order
+   * @param staleAcks the acknowledgements that covered unfinished events not held by their lease
+   * @param delivered the ranges assigned to the command's lease, in offset order
    */
-  public record WorkResult(List<Long> settled, List<Ack> lost, List<DeliveryRange> given) {}
+  public record AckAndTakeResult(
+      List<Long> settledCounts, List<Ack> staleAcks, List<DeliveryRange> delivered) {}
 
   /**
-   * The numbers of events in each state, and of all that were ever accepted, failed or expired.
+   * The current number of events in each state, and the cumulative counts of accepted, failed and
+   * expired events.
    *
-   * @param fresh the events that are due for their first delivery
+   * @param ready the events that are due for their first delivery
+   * @param inFlight the events held by an unexpired lease
+   * @param waiting the events that are delayed or awaiting redelivery
+   * @param failing whether automatic dead-lettering is suspended after consecutive failures
    */
   public record QueueCounts(
-      long fresh,
-      long inWork,
+      long ready,
+      long inFlight,
       long waiting,
       long dead,
       long accepted,
@@ -90,8 +108,8 @@ public final class QueueState {
 
     public QueueCounts plus(QueueCounts other) {
       return new QueueCounts(
-          fresh + other.fresh,
-          inWork + other.inWork,
+          ready + other.ready,
+          inFlight + other.inFlight,
           waiting + other.waiting,
           dead + other.dead,
           accepted + other.accepted,
@@ -101,330 +119,383 @@ public final class QueueState {
     }
   }
 
-  QueueState(long next) {
-    this.next = next;
+  QueueState(long nextOffset) {
+    this.nextOffset = nextOffset;
   }
 
-  /** Forgets the events that retention has removed. */
+  /** Drops the events below the new log start offset, and counts them as expired. */
   void trim(long startOffset) {
-    all.forEach(runs -> expired += runs.removeBelow(startOffset));
-    expired += Math.max(0, startOffset - next);
-    next = Math.max(next, startOffset);
+    rangeSets.forEach(ranges -> expired += ranges.removeBelow(startOffset));
+    expired += Math.max(0, startOffset - nextOffset);
+    nextOffset = Math.max(nextOffset, startOffset);
   }
 
   long heapBytes() {
-    return unseen.heapBytes() + leased.heapBytes() + waiting.heapBytes() + dead.heapBytes();
+    return undelivered.heapBytes() + leased.heapBytes() + waiting.heapBytes() + dead.heapBytes();
   }
 
-  /** The state at one time, under one set of rules. Its public methods change nothing. */
-  public final class Moment {
+  /**
+   * The queue state evaluated at a given time and under given rules. The public methods have no
+   * side effects.
+   */
+  public final class View {
     private final QueueRules rules;
     private final long nowMs;
     private final long endOffset;
     private final DeliveryRangeSet delays;
 
-    /** The runs of the current take. They are in no tree until it ends. */
-    private final List<DeliveryRange> given = new ArrayList<>();
+    /**
+     * The ranges leased by the current take. They belong to no range set until the take completes.
+     */
+    private final List<DeliveryRange> delivered = new ArrayList<>();
 
-    private long givenEvents;
+    private long deliveredCount;
 
-    Moment(QueueRules rules, long nowMs, long endOffset, DeliveryRangeSet delays) {
+    View(QueueRules rules, long nowMs, long endOffset, DeliveryRangeSet delays) {
       this.rules = rules;
       this.nowMs = nowMs;
       this.endOffset = endOffset;
       this.delays = delays;
     }
 
-    WorkResult apply(Work work) {
-      List<Ack> lost = work.acks().stream().filter(this::isLost).toList();
-      List<Long> settled = new ArrayList<>();
-      work.acks().forEach(ack -> settled.add(settle(ack)));
-      take(work);
-      given.sort(Comparator.comparingLong(DeliveryRange::first));
-      given.forEach(leased::add);
-      return new WorkResult(settled, lost, given);
+    AckAndTakeResult apply(AckAndTake command) {
+      List<Ack> staleAcks = command.acks().stream().filter(this::isStale).toList();
+      List<Long> settledCounts = new ArrayList<>();
+      command.acks().forEach(ack -> settledCounts.add(settle(ack)));
+      take(command);
+      delivered.sort(Comparator.comparingLong(DeliveryRange::first));
+      delivered.forEach(leased::add);
+      return new AckAndTakeResult(settledCounts, staleAcks, delivered);
     }
 
-    private boolean isLost(Ack ack) {
-      return unseen.hasAny(ack.first(), ack.end())
-          || waiting.hasAny(ack.first(), ack.end())
-          || (ack.verdict() != Verdict.REJECT && dead.hasAny(ack.first(), ack.end()))
+    private boolean isStale(Ack ack) {
+      return undelivered.overlaps(ack.first(), ack.end())
+          || waiting.overlaps(ack.first(), ack.end())
+          || (ack.type() != AckType.REJECT && dead.overlaps(ack.first(), ack.end()))
           || leased.within(ack.first(), ack.end()).stream().anyMatch(r -> r.lease() != ack.lease());
     }
 
     private long settle(Ack ack) {
-      boolean isOfDead = ack.verdict() == Verdict.REDRIVE || ack.verdict() == Verdict.DISCARD;
-      DeliveryRangeSet runs = isOfDead ? dead : leased;
+      boolean targetsDeadLetters = ack.type() == AckType.REDRIVE || ack.type() == AckType.DISCARD;
+      DeliveryRangeSet ranges = targetsDeadLetters ? dead : leased;
       long settled = 0;
-      for (DeliveryRange run : runs.within(ack.first(), ack.end())) {
-        if (run.lease() == ack.lease()) {
-          runs.remove(run);
-          settle(ack, run);
-          settled += run.count();
+      for (DeliveryRange range : ranges.within(ack.first(), ack.end())) {
+        if (range.lease() == ack.lease()) {
+          ranges.remove(range);
+          settle(ack, range);
+          settled += range.count();
         }
       }
       return settled;
     }
 
-    private void settle(Ack ack, DeliveryRange run) {
-      switch (ack.verdict()) {
+    private void settle(Ack ack, DeliveryRange range) {
+      switch (ack.type()) {
         case ACCEPT -> {
-          accepted += run.count();
-          failuresInARow = 0;
+          accepted += range.count();
+          consecutiveFailures = 0;
         }
         case RELEASE -> {
-          if (!diesOfFailure(run, ack.reason())) {
-            rest(run, run.deliveries(), nowMs + delayMs(ack, run.deliveries()));
+          if (!recordFailure(range, ack.reason())) {
+            requeue(range, range.deliveries(), nowMs + retryDelayMs(ack, range.deliveries()));
           }
         }
         case REJECT -> {
-          failed += run.count();
-          bury(run, ack.reason());
+          failed += range.count();
+          deadLetter(range, ack.reason());
         }
-        case RENEW -> leased.add(lease(run, run.deliveries(), run.lease(), run.isLast()));
-        case UNDO -> rest(run, run.deliveries() - 1, 0);
-        case SKIP -> expired += run.count();
-        case REDRIVE -> rest(run, 0, nowMs);
+        case RENEW ->
+            leased.add(withLease(range, range.deliveries(), range.lease(), range.isLastAttempt()));
+        case UNDO -> requeue(range, range.deliveries() - 1, 0);
+        case SKIP -> expired += range.count();
+        case REDRIVE -> requeue(range, 0, nowMs);
         case DISCARD -> {}
       }
     }
 
-    /** Events that only live because the queue is failing back off, whatever the worker wants. */
-    private long delayMs(Ack ack, int deliveries) {
-      long backOffMs = Math.min(1000L << Math.min(deliveries - 1, 20), LONGEST_BACK_OFF_MS);
-      boolean backsOff = ack.delayMs() == Ack.BACK_OFF || deliveries >= rules.maxDeliveries();
-      return Math.max(ack.delayMs(), backsOff ? backOffMs : 0);
+    /**
+     * Returns the redelivery delay. Events that have exhausted their attempts, but were kept
+     * because the queue is failing, wait for at least the backoff regardless of the requested
+     * delay.
+     */
+    private long retryDelayMs(Ack ack, int deliveries) {
+      long backoffMs = Math.min(1000L << Math.min(deliveries - 1, 20), MAX_BACKOFF_MS);
+      boolean useBackoff = ack.delayMs() == Ack.BACK_OFF || deliveries >= rules.maxDeliveries();
+      return Math.max(ack.delayMs(), useBackoff ? backoffMs : 0);
     }
 
-    private void rest(DeliveryRange run, int deliveries, long dueMs) {
-      (deliveries == 0 ? unseen : waiting)
-          .add(DeliveryRange.idle(run.first(), run.end(), deliveries, dueMs));
+    private void requeue(DeliveryRange range, int deliveries, long dueMs) {
+      (deliveries == 0 ? undelivered : waiting)
+          .add(DeliveryRange.unleased(range.first(), range.end(), deliveries, dueMs));
     }
 
-    private DeliveryRange lease(DeliveryRange run, int deliveries, long lease, boolean isLast) {
+    private DeliveryRange withLease(
+        DeliveryRange range, int deliveries, long lease, boolean isLastAttempt) {
       return new DeliveryRange(
-          run.first(), run.end(), deliveries, nowMs + rules.leaseMs(), lease, isLast, "");
+          range.first(),
+          range.end(),
+          deliveries,
+          nowMs + rules.leaseMs(),
+          lease,
+          isLastAttempt,
+          "");
     }
 
-    /** Counts a failed delivery, and buries the run if it was its last. */
-    private boolean diesOfFailure(DeliveryRange run, String reason) {
-      failed += run.count();
+    /**
+     * Counts a failed delivery, and dead-letters the range if this was its last attempt.
+     *
+     * @return true if the attempts are exhausted, false if the caller must requeue or redeliver the
+     *     range
+     */
+    private boolean recordFailure(DeliveryRange range, String reason) {
+      failed += range.count();
       if (!rules.ordered()) {
-        failuresInARow += run.count();
-      } else if (given.isEmpty() && run.first() < firstUnfinished()) {
-        // Only the first event counts. No accept could end a failing that a poison event has begun.
-        failuresInARow++;
+        consecutiveFailures += range.count();
+      } else if (delivered.isEmpty() && range.first() < firstUnfinished()) {
+        // Count only the first unfinished event. Otherwise a poison event could put an ordered
+        // queue into the failing state, and then block the accept needed to leave it.
+        consecutiveFailures++;
       }
-      boolean dies = run.isLast() && !isFailing();
-      if (dies) {
-        bury(run, reason);
+      boolean exhausted = range.isLastAttempt() && !isFailing();
+      if (exhausted) {
+        deadLetter(range, reason);
       }
-      return dies;
+      return exhausted;
     }
 
     private boolean isFailing() {
-      return failuresInARow >= FAILING && failuresInARow > rules.maxDeliveries();
+      return consecutiveFailures >= FAILING_THRESHOLD
+          && consecutiveFailures > rules.maxDeliveries();
     }
 
-    private void bury(DeliveryRange run, String reason) {
-      if (dead.events() + run.count() <= rules.room()) {
+    /**
+     * Dead-letters a range or, if the dead letter limit would be exceeded, requeues it with the
+     * maximum backoff.
+     */
+    private void deadLetter(DeliveryRange range, String reason) {
+      if (dead.eventCount() + range.count() <= rules.capacity()) {
         dead.add(
-            new DeliveryRange(run.first(), run.end(), run.deliveries(), NEVER, 0, false, reason));
+            new DeliveryRange(
+                range.first(), range.end(), range.deliveries(), NEVER, 0, false, reason));
       } else {
-        rest(run, run.deliveries(), nowMs + LONGEST_BACK_OFF_MS);
+        requeue(range, range.deliveries(), nowMs + MAX_BACKOFF_MS);
       }
     }
 
-    private void take(Work work) {
-      if (work.again() && holds(work.lease())) {
-        for (DeliveryRange run : leased.within(0, next)) {
-          if (run.lease() == work.lease() && !give(run, work)) {
+    private void take(AckAndTake command) {
+      if (command.isRetry() && hasLease(command.lease())) {
+        for (DeliveryRange range : leased.within(0, nextOffset)) {
+          if (range.lease() == command.lease() && !deliver(range, command)) {
             break;
           }
         }
       }
-      boolean goesOn = given.isEmpty() && !(rules.ordered() && leased.lastDueMs() > nowMs);
-      int mostUnseen = unseen.size() + MOST_COPIED_RUNS;
-      while (goesOn && givenEvents < work.maxEvents()) {
-        DeliveryRange run = candidate();
-        if (run != null && run.dueMs() <= nowMs) {
-          goesOn = give(run, work);
-        } else if (mayAdvance() && unseen.size() < mostUnseen) {
-          advance(Math.min(work.maxEvents() - givenEvents, room()));
+      boolean canContinue = delivered.isEmpty() && !(rules.ordered() && leased.lastDueMs() > nowMs);
+      int maxUndelivered = undelivered.size() + MAX_COPIED_RANGES;
+      while (canContinue && deliveredCount < command.maxEvents()) {
+        DeliveryRange range = nextCandidate();
+        if (range != null && range.dueMs() <= nowMs) {
+          canContinue = deliver(range, command);
+        } else if (canAdvance() && undelivered.size() < maxUndelivered) {
+          advance(Math.min(command.maxEvents() - deliveredCount, remainingCapacity()));
         } else {
-          goesOn = false;
+          canContinue = false;
         }
       }
     }
 
-    /** Gives a run or its beginning, unless that dies instead. Returns whether more may follow. */
-    private boolean give(DeliveryRange run, Work work) {
-      int delivery = run.deliveries() + 1;
-      boolean alone = delivery > 1 && delivery >= Math.min(ALONE_FROM, rules.maxDeliveries());
-      long most = Math.min(work.maxEvents() - givenEvents, delivery == 1 ? room() : NEVER);
-      if (most <= 0 || given.size() >= (alone ? 1 : MOST_RUNS)) {
+    /**
+     * Leases a range or a prefix of it, or dead-letters it if its last attempt was never
+     * acknowledged.
+     *
+     * @return whether the take may continue with more ranges
+     */
+    private boolean deliver(DeliveryRange range, AckAndTake command) {
+      int delivery = range.deliveries() + 1;
+      boolean unbatched =
+          delivery > 1 && delivery >= Math.min(FIRST_UNBATCHED_DELIVERY, rules.maxDeliveries());
+      long maxEvents =
+          Math.min(
+              command.maxEvents() - deliveredCount, delivery == 1 ? remainingCapacity() : NEVER);
+      if (maxEvents <= 0 || delivered.size() >= (unbatched ? 1 : MAX_RANGES_PER_TAKE)) {
         return false;
       }
-      DeliveryRange part = run.part(0, run.first() + (alone ? 1 : most));
-      (run.lease() != 0 ? leased : delivery == 1 ? unseen : waiting).remove(part);
-      if (run.lease() != 0 && diesOfFailure(part, "no worker finished it")) {
+      DeliveryRange slice = range.slice(0, range.first() + (unbatched ? 1 : maxEvents));
+      (range.lease() != 0 ? leased : delivery == 1 ? undelivered : waiting).remove(slice);
+      if (range.lease() != 0 && recordFailure(slice, "no worker finished it")) {
         return true;
       }
-      boolean isLast = delivery >= rules.maxDeliveries() && !isFailing();
-      given.add(lease(part, delivery, work.lease(), isLast));
-      givenEvents += part.count();
-      return !alone;
+      boolean isLastAttempt = delivery >= rules.maxDeliveries() && !isFailing();
+      delivered.add(withLease(slice, delivery, command.lease(), isLastAttempt));
+      deliveredCount += slice.count();
+      return !unbatched;
     }
 
-    /** Returns the run that is given next, whether it is due or not. */
-    private @Nullable DeliveryRange candidate() {
+    /** Returns the next range to deliver, even if it is not due yet, or null if there is none. */
+    private @Nullable DeliveryRange nextCandidate() {
       return rules.ordered()
-          ? lowest(unseen.from(0))
-          : least(
+          ? lowestRange(undelivered.ceiling(0))
+          : min(
               DeliveryRangeSet.BY_DUE,
               leased.firstDue(),
               waiting.firstDue(),
-              room() > 0 ? unseen.firstDue() : null);
+              remainingCapacity() > 0 ? undelivered.firstDue() : null);
     }
 
-    private @Nullable DeliveryRange lowest(@Nullable DeliveryRange ofUnseen) {
-      return least(
+    private @Nullable DeliveryRange lowestRange(@Nullable DeliveryRange undeliveredRange) {
+      return min(
           Comparator.comparingLong(DeliveryRange::first),
-          leased.from(0),
-          waiting.from(0),
-          ofUnseen);
+          leased.ceiling(0),
+          waiting.ceiling(0),
+          undeliveredRange);
     }
 
     /**
-     * Returns how many events may get a first delivery. An ordered queue has its order as a bound.
+     * Returns how many more events may have their first delivery. An ordered queue does not count
+     * outstanding events, because ordering already bounds them.
      */
-    private long room() {
-      return rules.room()
-          - givenEvents
-          - (rules.ordered() ? 0 : leased.events() + waiting.events());
+    private long remainingCapacity() {
+      return rules.capacity()
+          - deliveredCount
+          - (rules.ordered() ? 0 : leased.eventCount() + waiting.eventCount());
     }
 
-    private boolean mayAdvance() {
-      boolean hasRoom =
-          room() > 0
-              && (unseen.size() < DELAYED_RUNS_PER_ROOM * rules.room()
-                  || !delays.hasAny(next, next + 1));
-      return next < endOffset && hasRoom && !(rules.ordered() && candidate() != null);
+    private boolean canAdvance() {
+      boolean hasCapacity =
+          remainingCapacity() > 0
+              && (undelivered.size() < DELAYED_CAPACITY_FACTOR * rules.capacity()
+                  || !delays.overlaps(nextOffset, nextOffset + 1));
+      return nextOffset < endOffset && hasCapacity && !(rules.ordered() && nextCandidate() != null);
     }
 
-    /** Moves {@code next} over one delayed run, or over events without a delay. */
-    private void advance(long most) {
-      DeliveryRange delayed = delays.from(next);
-      long plainEnd = Math.min(next + most, delayed == null ? endOffset : delayed.first());
-      DeliveryRange run =
-          delayed != null && plainEnd <= next
-              ? delayed.part(next, NEVER)
-              : DeliveryRange.idle(next, plainEnd, 0, nowMs);
-      unseen.add(run);
-      next = run.end();
+    /**
+     * Advances {@code nextOffset} over either one delayed range or up to {@code maxEvents}
+     * undelayed events, and adds them to the undelivered set.
+     */
+    private void advance(long maxEvents) {
+      DeliveryRange delayed = delays.ceiling(nextOffset);
+      long undelayedEnd =
+          Math.min(nextOffset + maxEvents, delayed == null ? endOffset : delayed.first());
+      DeliveryRange range =
+          delayed != null && undelayedEnd <= nextOffset
+              ? delayed.slice(nextOffset, NEVER)
+              : DeliveryRange.unleased(nextOffset, undelayedEnd, 0, nowMs);
+      undelivered.add(range);
+      nextOffset = range.end();
     }
 
-    /** Returns whether the lease has any event. */
-    public boolean holds(long lease) {
+    /** Returns whether the lease holds any event. */
+    public boolean hasLease(long lease) {
       return leased.hasLease(lease);
     }
 
-    /** Returns whether the ack's lease still holds each of its events. */
-    public boolean awaitsAll(Ack ack) {
-      return !isLost(ack)
+    /** Returns whether the acknowledgement's lease still holds every event in its range. */
+    public boolean leaseHoldsAll(Ack ack) {
+      return !isStale(ack)
           && leased.within(ack.first(), ack.end()).stream().mapToLong(DeliveryRange::count).sum()
               == ack.end() - ack.first();
     }
 
-    /** Returns whether each event of the ack was given and finished, by any worker. */
+    /**
+     * Returns whether every event in the acknowledgement's range has been finished, by any worker.
+     */
     public boolean isFinished(Ack ack) {
-      return ack.end() <= next
-          && all.stream().noneMatch(runs -> runs.hasAny(ack.first(), ack.end()));
+      return ack.end() <= nextOffset
+          && rangeSets.stream().noneMatch(ranges -> ranges.overlaps(ack.first(), ack.end()));
     }
 
     /**
-     * Returns whether an ack would still end its lease of its first event, so that it is no
-     * repetition.
+     * Returns whether the acknowledgement would end the lease on its first event, which means that
+     * it is not a duplicate. Always false for a renewal.
      */
-    public boolean awaits(Ack ack) {
-      DeliveryRange run = ack.verdict() == Verdict.RENEW ? null : leased.from(ack.first());
-      return run != null && run.first() <= ack.first() && run.lease() == ack.lease();
+    public boolean isAwaitingAck(Ack ack) {
+      DeliveryRange range = ack.type() == AckType.RENEW ? null : leased.ceiling(ack.first());
+      return range != null && range.first() <= ack.first() && range.lease() == ack.lease();
     }
 
-    /** Returns the time until a take has something to do; not positive if it has now. */
-    public long untilDueMs() {
-      DeliveryRange run = candidate();
-      long dueMs = mayAdvance() ? 0 : run == null ? NEVER : run.dueMs();
+    /** Returns the time until a take can make progress, which is zero or negative if it can now. */
+    public long timeUntilDueMs() {
+      DeliveryRange range = nextCandidate();
+      long dueMs = canAdvance() ? 0 : range == null ? NEVER : range.dueMs();
       return Math.max(dueMs, rules.ordered() ? leased.lastDueMs() : 0) - nowMs;
     }
 
-    /** Returns about how many workers could each get an event now, up to {@code enough}. */
-    public long dueEvents(long enough) {
-      if (untilDueMs() > 0) {
+    /** Estimates how many workers could each receive an event now, up to {@code limit}. */
+    public long estimateDueEvents(long limit) {
+      if (timeUntilDueMs() > 0) {
         return 0;
       }
-      long due = Math.max(0, Math.min(room(), endOffset - next + unseen.dueEvents(nowMs, enough)));
-      due += leased.dueEvents(nowMs, enough - due) + waiting.dueEvents(nowMs, enough - due);
-      return rules.ordered() ? 1 : Math.clamp(due, 1, enough);
+      long due =
+          Math.max(
+              0,
+              Math.min(
+                  remainingCapacity(),
+                  endOffset - nextOffset + undelivered.countDue(nowMs, limit)));
+      due += leased.countDue(nowMs, limit - due) + waiting.countDue(nowMs, limit - due);
+      return rules.ordered() ? 1 : Math.clamp(due, 1, limit);
     }
 
-    /** Returns the offset below which all events are finished or dead. */
+    /** Returns the offset below which all events are finished or dead-lettered. */
     public long firstUnfinished() {
-      return firstOf(lowest(unseen.from(0)));
+      return firstOffsetOf(lowestRange(undelivered.ceiling(0)));
     }
 
-    /** Returns about the first unfinished offset, without events that their publisher delays. */
+    /**
+     * Estimates the first unfinished offset, ignoring events whose producer delay has not elapsed.
+     */
     public long firstOverdue() {
-      return firstOf(lowest(unseen.dueEvents(nowMs, 1) > 0 ? unseen.firstDue() : null));
+      return firstOffsetOf(
+          lowestRange(undelivered.countDue(nowMs, 1) > 0 ? undelivered.firstDue() : null));
     }
 
-    private long firstOf(@Nullable DeliveryRange run) {
-      return run == null ? next : run.first();
+    private long firstOffsetOf(@Nullable DeliveryRange range) {
+      return range == null ? nextOffset : range.first();
     }
 
-    public List<DeliveryRange> deadFrom(long offset) {
+    /** Returns the dead letters at or after an offset, in offset order. */
+    public List<DeliveryRange> deadLettersFrom(long offset) {
       return dead.within(offset, NEVER);
     }
 
     public QueueCounts counts() {
-      long delayed = unseen.events() - unseen.dueEvents(nowMs, NEVER);
-      for (DeliveryRange run : delays.within(next, endOffset)) {
-        delayed += run.dueMs() > nowMs ? run.count() : 0;
+      long delayed = undelivered.eventCount() - undelivered.countDue(nowMs, NEVER);
+      for (DeliveryRange range : delays.within(nextOffset, endOffset)) {
+        delayed += range.dueMs() > nowMs ? range.count() : 0;
       }
-      long fresh = Math.max(0, endOffset - next) + unseen.events() - delayed;
-      long inWork = leased.events() - leased.dueEvents(nowMs, NEVER);
-      long resting = waiting.events() + leased.events() - inWork + delayed;
+      long ready = Math.max(0, endOffset - nextOffset) + undelivered.eventCount() - delayed;
+      long inFlight = leased.eventCount() - leased.countDue(nowMs, NEVER);
+      long waitingCount = waiting.eventCount() + leased.eventCount() - inFlight + delayed;
       return new QueueCounts(
-          fresh, inWork, resting, dead.events(), accepted, failed, expired, isFailing());
+          ready, inFlight, waitingCount, dead.eventCount(), accepted, failed, expired, isFailing());
     }
   }
 
-  private static @Nullable DeliveryRange least(
-      Comparator<DeliveryRange> order, @Nullable DeliveryRange... runs) {
-    DeliveryRange least = null;
-    for (DeliveryRange run : runs) {
-      least = run != null && (least == null || order.compare(run, least) < 0) ? run : least;
+  private static @Nullable DeliveryRange min(
+      Comparator<DeliveryRange> order, @Nullable DeliveryRange... ranges) {
+    DeliveryRange min = null;
+    for (DeliveryRange range : ranges) {
+      min = range != null && (min == null || order.compare(range, min) < 0) ? range : min;
     }
-    return least;
+    return min;
   }
 
   void writeTo(DataOutput out) throws IOException {
-    for (long number : new long[] {next, failuresInARow, accepted, failed, expired}) {
-      out.writeLong(number);
+    for (long value : new long[] {nextOffset, consecutiveFailures, accepted, failed, expired}) {
+      out.writeLong(value);
     }
-    for (DeliveryRangeSet runs : all) {
-      runs.writeTo(out);
+    for (DeliveryRangeSet ranges : rangeSets) {
+      ranges.writeTo(out);
     }
   }
 
   static QueueState readFrom(DataInput in) throws IOException {
     QueueState state = new QueueState(in.readLong());
-    state.failuresInARow = in.readLong();
+    state.consecutiveFailures = in.readLong();
     state.accepted = in.readLong();
     state.failed = in.readLong();
     state.expired = in.readLong();
-    for (DeliveryRangeSet runs : state.all) {
-      runs.readFrom(in);
+    for (DeliveryRangeSet ranges : state.rangeSets) {
+      ranges.readFrom(in);
     }
     return state;
   }

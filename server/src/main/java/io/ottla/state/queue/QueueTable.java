@@ -1,7 +1,7 @@
 package io.ottla.state.queue;
 
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueState.WorkResult;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -18,26 +18,32 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The queues of one replica of a data group, and the events that their publishers have delayed.
- * Thread-safe; only the apply thread changes it.
+ * The queue states and producer-delayed events of one data group replica. Thread-safe; modified
+ * only by the apply thread.
+ *
+ * <p>The table's clock is the append time of the last applied entry, which never decreases.
+ *
+ * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
- * int count | count × (key | state) | int count | count × (key | runs)
- * key    long topicId msb, lsb | int partition | long source, which is 0 for delays
- * state  long next, failures in a row, accepted, failed, expired | 4 × runs
- * runs   int count | count × the components of a Run
+ * int count | count × (key | state) | int count | count × (key | delayed ranges)
+ * key     long topicId msb, lsb | int partition | long sourceId (0 for delays)
+ * state   long nextOffset, consecutiveFailures, accepted, failed, expired
+ *         | ranges undelivered, leased, waiting, dead
+ * ranges  int count | count × the components of a DeliveryRange
  * }</pre>
- *
- * The table's time is that of the last entry, which never goes back.
  */
 public final class QueueTable {
-  /** The most runs of delayed events in a partition. */
-  public static final int MOST_DELAYED_RUNS = 100_000;
+  /** The maximum number of delayed ranges per partition. */
+  public static final int MAX_DELAYED_RANGES = 100_000;
 
-  /** The heap memory of a run of delayed events. */
-  public static final int RUN_BYTES = DeliveryRangeSet.RUN_BYTES;
+  /** The heap usage of one delayed range. */
+  public static final int RANGE_BYTES = DeliveryRangeSet.RANGE_BYTES;
 
-  /** A delay may be longer by this part of it, so that neighbours share a run. */
+  /**
+   * A due time may be rounded up by the delay divided by this value, so that adjacent events can be
+   * merged into one range.
+   */
   private static final int DELAY_PRECISION = 1000;
 
   private static final long GRACE_MS = 1000;
@@ -45,7 +51,7 @@ public final class QueueTable {
   private static final Comparator<QueueKey> ORDER =
       Comparator.comparing(QueueKey::topicId)
           .thenComparingInt(QueueKey::partition)
-          .thenComparingLong(QueueKey::source);
+          .thenComparingLong(QueueKey::sourceId);
 
   private final Map<QueueKey, QueueState> states = new HashMap<>();
   private final Map<QueueKey, DeliveryRangeSet> delays = new HashMap<>();
@@ -53,95 +59,119 @@ public final class QueueTable {
 
   private long stateBytes;
 
-  /** The name of a state: a partition, and the id under which one queue reads its topic. */
-  public record QueueKey(UUID topicId, int partition, long source) {
-    private QueueKey ofDelays() {
+  /**
+   * Identifies the state of one queue in one partition.
+   *
+   * @param sourceId the id of the queue's subscription to the topic
+   */
+  public record QueueKey(UUID topicId, int partition, long sourceId) {
+    private QueueKey delaysKey() {
       return new QueueKey(topicId, partition, 0);
     }
   }
 
-  /** The delay of the records {@code [first, end)} of a batch, counted from its first record. */
+  /**
+   * The delivery delay for the records at the zero-based indexes {@code [first, end)} of a batch.
+   */
   public record Delay(int first, int end, long delayMs) {}
 
-  /** Sets the clock to the time of an entry, and forgets the delays that are over. */
-  public synchronized void advanceTo(long entryMs) {
-    nowMs = entryMs;
-    for (DeliveryRangeSet runs : delays.values()) {
-      for (DeliveryRange run = runs.firstDue();
-          run != null && run.dueMs() <= nowMs;
-          run = runs.firstDue()) {
-        runs.remove(run);
+  /** Advances the clock to an entry's append time, and removes the delays that have elapsed. */
+  public synchronized void advanceTo(long appendTimeMs) {
+    nowMs = appendTimeMs;
+    for (DeliveryRangeSet ranges : delays.values()) {
+      for (DeliveryRange range = ranges.firstDue();
+          range != null && range.dueMs() <= nowMs;
+          range = ranges.firstDue()) {
+        ranges.remove(range);
       }
     }
-    delays.values().removeIf(runs -> runs.size() == 0);
-  }
-
-  /** Returns whether an entry of this time would free the memory of delays. */
-  public synchronized boolean wantsEntry(long clockMs) {
-    return delays.values().stream().anyMatch(runs -> runs.dueEvents(clockMs - GRACE_MS, 1) > 0);
+    delays.values().removeIf(ranges -> ranges.size() == 0);
   }
 
   /**
-   * Applies a change to a partition with these offsets. Only work on a known state has a result.
+   * Returns whether any delay elapsed at least a grace period before {@code clockMs}, so that
+   * applying an entry would free memory.
    */
-  public synchronized Optional<WorkResult> apply(
-      QueueKey key, QueueCommand change, long startOffset, long endOffset) {
-    Optional<WorkResult> result = Optional.empty();
+  public synchronized boolean hasElapsedDelays(long clockMs) {
+    return delays.values().stream().anyMatch(ranges -> ranges.countDue(clockMs - GRACE_MS, 1) > 0);
+  }
+
+  /**
+   * Applies a command to a queue state.
+   *
+   * @param startOffset the partition's log start offset
+   * @param endOffset the exclusive end of the deliverable offsets
+   * @return the result of a {@link QueueCommand.AckAndTake}; empty for other commands, or if the
+   *     queue is not open
+   */
+  public synchronized Optional<AckAndTakeResult> apply(
+      QueueKey key, QueueCommand command, long startOffset, long endOffset) {
+    Optional<AckAndTakeResult> result = Optional.empty();
     stateBytes -= heapBytes(key);
-    switch (change) {
+    switch (command) {
       case QueueCommand.Open(long offset, boolean isReset) -> {
         if (isReset || !states.containsKey(key)) {
           states.put(key, new QueueState(Math.clamp(offset, startOffset, endOffset)));
         }
       }
       case QueueCommand.Close _ -> states.remove(key);
-      case QueueCommand.Work work ->
-          result = look(key, work.rules(), nowMs, endOffset, state -> state.apply(work));
+      case QueueCommand.AckAndTake ackAndTake ->
+          result =
+              query(key, ackAndTake.rules(), nowMs, endOffset, state -> state.apply(ackAndTake));
     }
     stateBytes += heapBytes(key);
     return result;
   }
 
-  /** Asks a state as an entry of this time would find it. The question runs under the lock. */
-  public synchronized <T> Optional<T> look(
+  /**
+   * Runs a query against a queue's state as an entry appended at {@code clockMs} would see it. The
+   * query runs while the table's lock is held.
+   *
+   * @return the query's result, or empty if the queue is not open in the partition
+   */
+  public synchronized <T> Optional<T> query(
       QueueKey key,
       QueueRules rules,
       long clockMs,
       long endOffset,
-      Function<QueueState.Moment, T> question) {
-    DeliveryRangeSet delayed = delays.getOrDefault(key.ofDelays(), NO_DELAYS);
-    long thenMs = Math.max(nowMs, clockMs);
+      Function<QueueState.View, T> query) {
+    DeliveryRangeSet delayed = delays.getOrDefault(key.delaysKey(), NO_DELAYS);
+    long queryTimeMs = Math.max(nowMs, clockMs);
     return Optional.ofNullable(states.get(key))
-        .map(state -> question.apply(state.new Moment(rules, thenMs, endOffset, delayed)));
+        .map(state -> query.apply(state.new View(rules, queryTimeMs, endOffset, delayed)));
   }
 
-  /** Delays records of the batch that was just appended, for all present and future queues. */
-  public synchronized void delay(UUID topicId, int partition, long baseOffset, Delay delay) {
-    DeliveryRangeSet runs =
+  /**
+   * Delays the delivery of records in the batch that was just appended. Applies to all current and
+   * future queues.
+   */
+  public synchronized void addDelay(UUID topicId, int partition, long baseOffset, Delay delay) {
+    DeliveryRangeSet ranges =
         delays.computeIfAbsent(new QueueKey(topicId, partition, 0), _ -> new DeliveryRangeSet());
     long stepMs = Math.max(1, delay.delayMs() / DELAY_PRECISION);
     long dueMs = Math.ceilDiv(nowMs + delay.delayMs(), stepMs) * stepMs;
     long first = baseOffset + delay.first();
-    DeliveryRange before = runs.from(first - 1);
-    if (before != null && before.dueMs() == dueMs) {
-      runs.remove(before);
-      first = before.first();
+    DeliveryRange previous = ranges.ceiling(first - 1);
+    if (previous != null && previous.dueMs() == dueMs) {
+      ranges.remove(previous);
+      first = previous.first();
     }
-    runs.add(DeliveryRange.idle(first, baseOffset + delay.end(), 0, dueMs));
+    ranges.add(DeliveryRange.unleased(first, baseOffset + delay.end(), 0, dueMs));
   }
 
-  /** Returns whether a partition may have so many more runs of delayed events. */
-  public synchronized boolean hasRoomForDelays(UUID topicId, int partition, int runs) {
-    DeliveryRangeSet present = delays.getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS);
-    return present.size() + runs <= MOST_DELAYED_RUNS;
+  /** Returns whether the partition can hold the given number of additional delayed ranges. */
+  public synchronized boolean hasCapacityForDelays(
+      UUID topicId, int partition, int additionalRanges) {
+    DeliveryRangeSet existing = delays.getOrDefault(new QueueKey(topicId, partition, 0), NO_DELAYS);
+    return existing.size() + additionalRanges <= MAX_DELAYED_RANGES;
   }
 
-  /** Forgets the events that a partition has no more. */
+  /** Removes the state of the events below a partition's new log start offset. */
   public synchronized void trim(UUID topicId, int partition, long startOffset) {
-    QueueKey trimmed = new QueueKey(topicId, partition, 0);
-    delays.getOrDefault(trimmed, NO_DELAYS).removeBelow(startOffset);
+    QueueKey partitionKey = new QueueKey(topicId, partition, 0);
+    delays.getOrDefault(partitionKey, NO_DELAYS).removeBelow(startOffset);
     for (QueueKey key : states.keySet()) {
-      if (key.ofDelays().equals(trimmed)) {
+      if (key.delaysKey().equals(partitionKey)) {
         stateBytes -= heapBytes(key);
         states.get(key).trim(startOffset);
         stateBytes += heapBytes(key);
@@ -149,32 +179,33 @@ public final class QueueTable {
     }
   }
 
+  /** Removes all queue states and delays of a deleted partition. */
   public synchronized void drop(UUID topicId, int partition) {
     trim(topicId, partition, QueueState.NEVER);
     states.keySet().removeIf(key -> key.topicId().equals(topicId) && key.partition() == partition);
   }
 
   /**
-   * Takes the queues and the delays of some partitions out, and returns them as the bytes of a
-   * table.
+   * Removes the matching queue states and delays, and returns them as a serialized table for a
+   * child group.
    */
-  public synchronized byte[] handOver(Predicate<QueueKey> leaves) {
-    QueueTable other = new QueueTable();
-    for (QueueKey key : states.keySet().stream().filter(leaves).toList()) {
+  public synchronized byte[] splitOff(Predicate<QueueKey> isTransferred) {
+    QueueTable childTable = new QueueTable();
+    for (QueueKey key : states.keySet().stream().filter(isTransferred).toList()) {
       stateBytes -= heapBytes(key);
-      other.states.put(key, states.remove(key));
+      childTable.states.put(key, states.remove(key));
     }
-    for (QueueKey key : delays.keySet().stream().filter(leaves).toList()) {
-      other.delays.put(key, delays.remove(key));
+    for (QueueKey key : delays.keySet().stream().filter(isTransferred).toList()) {
+      childTable.delays.put(key, delays.remove(key));
     }
-    return other.toBytes();
+    return childTable.toBytes();
   }
 
   public synchronized Set<QueueKey> keys() {
     return Set.copyOf(states.keySet());
   }
 
-  /** Returns about the heap memory of all runs. */
+  /** Returns the estimated heap usage of all ranges. */
   public synchronized long heapBytes() {
     return stateBytes
         + (delays.isEmpty()
@@ -187,9 +218,12 @@ public final class QueueTable {
     return state == null ? 0 : state.heapBytes();
   }
 
-  /** Returns the same bytes on every replica; none if there are neither queues nor delays. */
+  /**
+   * Serializes the table, identically on every replica. Returns an empty array if there are no
+   * queues and no delays.
+   */
   public synchronized byte[] toBytes() {
-    return states.isEmpty() && delays.isEmpty() ? new byte[0] : bytesOf(this::writeTo);
+    return states.isEmpty() && delays.isEmpty() ? new byte[0] : encode(this::writeTo);
   }
 
   private void writeTo(DataOutputStream out) throws IOException {
@@ -204,17 +238,17 @@ public final class QueueTable {
     }
   }
 
-  /** Fills a new table with the bytes of another one. */
+  /** Loads the output of {@link #toBytes} into this table, which must be empty. */
   public synchronized void load(byte[] bytes) throws IOException {
     if (bytes.length == 0) {
       return;
     }
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
 
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       states.put(readKey(in), QueueState.readFrom(in));
     }
-    for (int left = in.readInt(); left > 0; left--) {
+    for (int remaining = in.readInt(); remaining > 0; remaining--) {
       delays.computeIfAbsent(readKey(in), _ -> new DeliveryRangeSet()).readFrom(in);
     }
     stateBytes = states.values().stream().mapToLong(QueueState::heapBytes).sum();
@@ -224,7 +258,7 @@ public final class QueueTable {
     out.writeLong(key.topicId().getMostSignificantBits());
     out.writeLong(key.topicId().getLeastSignificantBits());
     out.writeInt(key.partition());
-    out.writeLong(key.source());
+    out.writeLong(key.sourceId());
     return out;
   }
 
@@ -232,14 +266,14 @@ public final class QueueTable {
     return new QueueKey(new UUID(in.readLong(), in.readLong()), in.readInt(), in.readLong());
   }
 
-  interface Encoding {
+  interface Encoder {
     void writeTo(DataOutputStream out) throws IOException;
   }
 
-  static byte[] bytesOf(Encoding encoding) {
+  static byte[] encode(Encoder encoder) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try {
-      encoding.writeTo(new DataOutputStream(bytes));
+      encoder.writeTo(new DataOutputStream(bytes));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

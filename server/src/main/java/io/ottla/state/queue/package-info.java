@@ -1,7 +1,7 @@
 /**
- * The state of queues: which events are in work, waiting or dead. It has no I/O, no clock and no
- * threads. Each replica of a data group has one {@link QueueTable}, which applies {@link
- * QueueCommand}s. Read {@link QueueState} first.
+ * The delivery state of queues: which events are in flight, waiting or dead-lettered. This package
+ * has no I/O, clock or threads. Each replica of a data group has one {@link QueueTable}, which
+ * applies {@link QueueCommand}s. Start reading at {@link QueueState}.
  */
 @NullMarked
 package io.ottla.state.queue;

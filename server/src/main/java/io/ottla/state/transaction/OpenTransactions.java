@@ -16,48 +16,50 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Kafka's transactions that have written to a data group, and the fences of those that have ended.
- * The apply thread changes it; any thread may read it.
+ * Tracks the open Kafka transactions that have written to a data group, and fences those that have
+ * ended. Modified by the apply thread; any thread may read it.
  *
- * <p>Always true: a producer has at most one transaction open here, and nothing is written under a
- * number whose end has come. A group joins a transaction before the first write, so that end does
- * come.
+ * <p>Invariant: a producer has at most one open transaction in this group, and no write is accepted
+ * for a transaction after its end has been applied. A group is registered as a participant before
+ * the first write, so it always receives that end.
  */
 public final class OpenTransactions {
   private static final int FENCE_BYTES = 100;
 
   private final SortedMap<Long, OpenTransaction> open = new TreeMap<>();
   private final SortedMap<Long, Fence> fences = new TreeMap<>();
-  private long heldBytes;
+  private long pendingOffsetBytes;
 
   /**
-   * A group's share of an open transaction.
+   * The state of an open transaction in this data group.
    *
-   * @param groups the size of the group's last split before the first write. Children of later
-   *     splits have inherited the transaction
+   * @param groupCount the cluster's data group count after this group's latest split, as of the
+   *     first write. Children created by later splits inherit the transaction
    */
   public record OpenTransaction(
       @JsonProperty("producer") ProducerKey producer,
-      @JsonProperty("number") long number,
-      @JsonProperty("groups") int groups,
+      @JsonProperty("number") long transactionNumber,
+      @JsonProperty("groups") int groupCount,
       @JsonProperty("writes") List<FirstWrite> writes,
-      @JsonProperty("held") List<HeldOffsets> held) {
+      @JsonProperty("held") List<PendingOffsets> pendingOffsets) {
     public OpenTransaction with(FirstWrite write) {
       return new OpenTransaction(
           producer,
-          number,
-          groups,
+          transactionNumber,
+          groupCount,
           Stream.concat(writes.stream(), Stream.of(write)).toList(),
-          held);
+          pendingOffsets);
     }
 
-    public OpenTransaction with(HeldOffsets offsets) {
+    public OpenTransaction with(PendingOffsets offsets) {
       return new OpenTransaction(
           producer,
-          number,
-          groups,
+          transactionNumber,
+          groupCount,
           writes,
-          Stream.concat(held.stream().filter(older -> !offsets.replaces(older)), Stream.of(offsets))
+          Stream.concat(
+                  pendingOffsets.stream().filter(older -> !offsets.supersedes(older)),
+                  Stream.of(offsets))
               .toList());
     }
   }
@@ -69,89 +71,118 @@ public final class OpenTransactions {
       @JsonProperty("offset") long offset) {}
 
   /**
-   * Commits of a consumer group, as the payload of an entry that appends them to {@code
-   * __consumer_offsets}.
+   * A consumer group's offset commits that take effect only if the transaction commits.
+   *
+   * @param commands the entry payload that appends them to {@code __consumer_offsets}
    */
-  public record HeldOffsets(
+  public record PendingOffsets(
       @JsonProperty("group") String group,
       @JsonProperty("partitions") SortedSet<TopicPartition> partitions,
       @JsonProperty("commands") ByteBuffer commands) {
-    private boolean replaces(HeldOffsets older) {
+    private boolean supersedes(PendingOffsets older) {
       return group.equals(older.group) && partitions.containsAll(older.partitions);
     }
   }
 
-  /** The last number of a producer that has ended here, and the entry time of that. */
-  public record Fence(@JsonProperty("number") long number, @JsonProperty("sinceMs") long sinceMs) {}
+  /**
+   * Rejects late writes for a producer's completed transactions.
+   *
+   * @param transactionNumber the highest transaction number that has ended in this group
+   * @param endedAtMs the append time of the entry that ended it
+   */
+  public record Fence(
+      @JsonProperty("number") long transactionNumber, @JsonProperty("sinceMs") long endedAtMs) {}
 
-  public record SavedOpen(
+  /** The open transactions and fences as stored in a checkpoint. */
+  public record OpenTransactionsSnapshot(
       @JsonProperty("open") List<OpenTransaction> open,
       @JsonProperty("fences") SortedMap<Long, Fence> fences) {}
 
   /**
-   * Returns whether a write under this number may be applied. It has to wait while the end of the
-   * transaction before is on its way.
+   * Checks whether a write for the given transaction may be applied.
+   *
+   * @return {@code FENCED} if the transaction has ended, {@code BUSY} if the end of the producer's
+   *     previous transaction has not arrived yet, otherwise {@code DONE}
    */
-  public synchronized TransactionResult judge(long producerId, long number) {
+  public synchronized TransactionResult checkWrite(long producerId, long transactionNumber) {
     Fence fence = fences.get(producerId);
-    if (fence != null && number <= fence.number()) {
+    if (fence != null && transactionNumber <= fence.transactionNumber()) {
       return TransactionResult.FENCED;
     }
-    return of(producerId).filter(one -> one.number() != number).isPresent()
+    return find(producerId)
+            .filter(transaction -> transaction.transactionNumber() != transactionNumber)
+            .isPresent()
         ? TransactionResult.BUSY
         : TransactionResult.DONE;
   }
 
-  public synchronized Optional<OpenTransaction> of(long producerId) {
+  /** Returns the producer's open transaction, if any. */
+  public synchronized Optional<OpenTransaction> find(long producerId) {
     return Optional.ofNullable(open.get(producerId));
   }
 
-  public synchronized void put(OpenTransaction one) {
-    heldBytes += heldBytes(one) - heldBytes(open.put(one.producer().producerId(), one));
+  public synchronized void put(OpenTransaction transaction) {
+    pendingOffsetBytes +=
+        pendingOffsetBytes(transaction)
+            - pendingOffsetBytes(open.put(transaction.producer().producerId(), transaction));
   }
 
-  /** Closes exactly this number, and sets the fence. */
-  public synchronized void end(long producerId, long number, long nowMs) {
+  /**
+   * Fences the given transaction, and removes it if it is open. An open transaction with a
+   * different number is not removed.
+   */
+  public synchronized void end(long producerId, long transactionNumber, long nowMs) {
     fences.merge(
-        producerId, new Fence(number, nowMs), (old, now) -> old.number() > number ? old : now);
-    if (of(producerId).filter(one -> one.number() == number).isPresent()) {
-      heldBytes -= heldBytes(open.remove(producerId));
+        producerId,
+        new Fence(transactionNumber, nowMs),
+        (existing, updated) ->
+            existing.transactionNumber() > transactionNumber ? existing : updated);
+    if (find(producerId)
+        .filter(transaction -> transaction.transactionNumber() == transactionNumber)
+        .isPresent()) {
+      pendingOffsetBytes -= pendingOffsetBytes(open.remove(producerId));
     }
   }
 
-  private static long heldBytes(@Nullable OpenTransaction one) {
-    return one == null
+  private static long pendingOffsetBytes(@Nullable OpenTransaction transaction) {
+    return transaction == null
         ? 0
-        : one.held().stream().mapToLong(offsets -> offsets.commands().remaining()).sum();
+        : transaction.pendingOffsets().stream()
+            .mapToLong(offsets -> offsets.commands().remaining())
+            .sum();
   }
 
   public synchronized List<OpenTransaction> all() {
     return List.copyOf(open.values());
   }
 
-  /** Returns the partitions for which commits of a consumer group are held. */
-  public Set<TopicPartition> heldFor(String group) {
+  /**
+   * Returns the partitions for which a consumer group has offset commits pending in an open
+   * transaction.
+   */
+  public Set<TopicPartition> partitionsWithPendingOffsets(String group) {
     return all().stream()
-        .flatMap(one -> one.held().stream())
+        .flatMap(transaction -> transaction.pendingOffsets().stream())
         .filter(offsets -> offsets.group().equals(group))
         .flatMap(offsets -> offsets.partitions().stream())
         .collect(Collectors.toSet());
   }
 
-  public synchronized void forgetIdle(long beforeMs) {
-    fences.values().removeIf(fence -> fence.sinceMs() < beforeMs);
+  /** Removes the fences of transactions that ended before {@code beforeMs}. */
+  public synchronized void expireFences(long beforeMs) {
+    fences.values().removeIf(fence -> fence.endedAtMs() < beforeMs);
   }
 
   public synchronized long heapBytes() {
-    return heldBytes + (long) fences.size() * FENCE_BYTES;
+    return pendingOffsetBytes + (long) fences.size() * FENCE_BYTES;
   }
 
-  public synchronized SavedOpen save() {
-    return new SavedOpen(all(), new TreeMap<>(fences));
+  public synchronized OpenTransactionsSnapshot snapshot() {
+    return new OpenTransactionsSnapshot(all(), new TreeMap<>(fences));
   }
 
-  public synchronized void restore(SavedOpen saved) {
-    saved.open().forEach(this::put);
-    fences.putAll(saved.fences());
+  public synchronized void restore(OpenTransactionsSnapshot snapshot) {
+    snapshot.open().forEach(this::put);
+    fences.putAll(snapshot.fences());
   }
 }

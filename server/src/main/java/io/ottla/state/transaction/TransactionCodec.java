@@ -22,13 +22,17 @@ public final class TransactionCodec {
     return JsonWithBuffers.write(JSON.writer(), new byte[0], value);
   }
 
-  /** Reads a value whose buffers are copies, so that it keeps no entry in memory. */
+  /**
+   * Deserializes a value. Its buffers are copies, so it does not keep the journal entry in memory.
+   *
+   * @throws CorruptEntryException if the bytes are malformed
+   */
   public static <T> T read(ByteBuffer bytes, Class<T> type) throws CorruptEntryException {
     try {
       return type.cast(
           JsonWithBuffers.read(JSON.readerFor(type), bytes.duplicate(), /* copies= */ true));
     } catch (IOException e) {
-      throw new CorruptEntryException("not a " + type.getSimpleName(), e);
+      throw new CorruptEntryException("malformed " + type.getSimpleName(), e);
     }
   }
 }

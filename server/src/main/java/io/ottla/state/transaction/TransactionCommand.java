@@ -5,91 +5,108 @@ import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.state.producer.SequenceDedupToken;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
-import io.ottla.state.transaction.TransactionOutbox.OwedPart;
-import io.ottla.state.transaction.TransactionOutbox.PartNumber;
-import io.ottla.state.transaction.TransactionOutbox.PromisedPart;
+import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
+import io.ottla.state.transaction.TransactionOutbox.PartSequence;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * A change of what a data group knows of transactions. Its names are part of the format: see {@link
- * TransactionCodec}. Immutable.
+ * A change to a data group's transaction state. The JSON type and property names are part of the
+ * persisted format; see {@link TransactionCodec}. Immutable.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface TransactionCommand {
   /**
-   * Decides a transaction at its home, which applies its own parts and owes the others. If the
-   * home's part accepts leases, they must all be held.
+   * Commits a transaction at its coordinator, which applies its own parts and adds the others to
+   * its outbox. If the coordinator's part acknowledges queue events, all of them must still be held
+   * by their leases.
    *
-   * @param claim the sequence by which a repetition is recognized
+   * @param dedupToken identifies a retry of the same transaction
    */
   @JsonTypeName("Promise")
-  record Promise(
-      @JsonProperty("claim") Optional<SequenceDedupToken> claim,
-      @JsonProperty("parts") List<PromisedPart> parts)
+  record CommitTransaction(
+      @JsonProperty("claim") Optional<SequenceDedupToken> dedupToken,
+      @JsonProperty("parts") List<TransactionPart> parts)
       implements TransactionCommand {
-    public static final Promise NOTHING = new Promise(Optional.empty(), List.of());
+    public static final CommitTransaction EMPTY =
+        new CommitTransaction(Optional.empty(), List.of());
 
-    /** Returns one promise for both. At most one of them may have a claim. */
-    public Promise and(Promise other) {
-      return new Promise(
-          claim.or(other::claim), Stream.concat(parts.stream(), other.parts.stream()).toList());
+    /**
+     * Returns a command with the parts of both commands. At most one of them may have a dedup
+     * token.
+     */
+    public CommitTransaction merge(CommitTransaction other) {
+      return new CommitTransaction(
+          dedupToken.or(other::dedupToken),
+          Stream.concat(parts.stream(), other.parts.stream()).toList());
     }
 
     public int sizeBytes() {
-      return parts.stream().mapToInt(PromisedPart::sizeBytes).sum();
+      return parts.stream().mapToInt(TransactionPart::sizeBytes).sum();
     }
   }
 
-  /** Applies what a home owes to this group, the oldest part first. */
+  /** Applies entries from a coordinator's outbox to this participant group, oldest first. */
   @JsonTypeName("KeepParts")
-  record KeepParts(@JsonProperty("home") int home, @JsonProperty("parts") List<OwedPart> parts)
+  record ApplyParts(
+      @JsonProperty("home") int coordinatorGroup, @JsonProperty("parts") List<OutboxEntry> parts)
       implements TransactionCommand {}
 
-  /** Strikes all that the home owes to a group, up to this number. */
+  /**
+   * Removes the entries that a participant group has applied from the coordinator's outbox, up to
+   * and including {@code upTo}.
+   */
   @JsonTypeName("PartsKept")
-  record PartsKept(@JsonProperty("group") int group, @JsonProperty("upTo") PartNumber upTo)
+  record AcknowledgeParts(@JsonProperty("group") int group, @JsonProperty("upTo") PartSequence upTo)
       implements TransactionCommand {}
 
-  /** Refuses all commits for this long, while a backup makes its cut. 0 ends the pause. */
+  /**
+   * Rejects all commits for the given duration, while a backup determines a consistent boundary. A
+   * duration of 0 ends the pause.
+   */
   @JsonTypeName("PauseCommits")
   record PauseCommits(@JsonProperty("durationMs") long durationMs) implements TransactionCommand {}
 
   /**
-   * A step of a transactional id at its home.
+   * Applies a state transition to a transactional id at its coordinator.
    *
-   * @param spareId an unused producer id, after {@link TransactionResult#NEEDS_ID}
+   * @param newProducerId an unused producer id, supplied when retrying after {@link
+   *     TransactionResult#NEEDS_PRODUCER_ID}
    */
   @JsonTypeName("TakeStep")
-  record TakeStep(
-      @JsonProperty("name") String name,
+  record ApplyStep(
+      @JsonProperty("name") String transactionalId,
       @JsonProperty("step") TransactionStep step,
-      @JsonProperty("spareId") OptionalLong spareId)
+      @JsonProperty("spareId") OptionalLong newProducerId)
       implements TransactionCommand {}
 
-  /** Holds commits of a consumer group back until the transaction of this number ends. */
+  /** Stores a consumer group's offset commits as pending until the given transaction ends. */
   @JsonTypeName("HoldOffsets")
-  record HoldOffsets(
+  record StageOffsets(
       @JsonProperty("producer") ProducerKey producer,
-      @JsonProperty("number") long number,
-      @JsonProperty("offsets") HeldOffsets offsets)
+      @JsonProperty("number") long transactionNumber,
+      @JsonProperty("offsets") PendingOffsets offsets)
       implements TransactionCommand {}
 
   /**
-   * Ends the transaction of this number in a group that has joined it. It comes in a promise,
-   * unless a recovery has lost that.
+   * Commits or aborts a transaction in a participant group. Delivered through the coordinator's
+   * outbox, unless a recovery has lost that outbox entry.
    */
   @JsonTypeName("EndTransaction")
   record EndTransaction(
       @JsonProperty("producerId") long producerId,
-      @JsonProperty("number") long number,
-      @JsonProperty("commits") boolean commits)
+      @JsonProperty("number") long transactionNumber,
+      @JsonProperty("commits") boolean commit)
       implements TransactionCommand {}
 
-  /** Forgets the transactional ids and fences that were last used before this entry time. */
+  /**
+   * Removes the transactional ids and fences that were last used before the given entry append
+   * time.
+   */
   @JsonTypeName("ForgetIdle")
-  record ForgetIdle(@JsonProperty("beforeMs") long beforeMs) implements TransactionCommand {}
+  record ExpireIdle(@JsonProperty("beforeMs") long beforeMs) implements TransactionCommand {}
 }

@@ -15,155 +15,195 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The parts that a data group owes to others, and how far it has kept their promises. The apply
- * thread changes it; any thread may read it.
+ * Holds the transaction parts that a data group must still deliver to other groups, and tracks the
+ * last part that it has applied from each coordinator. Modified by the apply thread; any thread may
+ * read it.
  *
- * <p>Always true: a part is owed until its group has applied it. A group gets a home's parts in the
- * order of their numbers, and skips what it has had. So each part is applied exactly once.
+ * <p>Invariant: an entry stays pending until its destination group has applied it. A group receives
+ * a coordinator's entries in sequence order and skips duplicates, so each part is applied exactly
+ * once.
  */
 public final class TransactionOutbox {
-  private final SortedMap<Integer, NavigableMap<PartNumber, OwedPart>> owed = new TreeMap<>();
-  private final SortedMap<Integer, PartNumber> keptByHome = new TreeMap<>();
-  private PartNumber newest = PartNumber.NONE;
-  private long owedBytes;
-  private int passedOn;
+  private final SortedMap<Integer, NavigableMap<PartSequence, OutboxEntry>> pendingByGroup =
+      new TreeMap<>();
+  private final SortedMap<Integer, PartSequence> lastAppliedByCoordinator = new TreeMap<>();
+  private PartSequence lastSequence = PartSequence.NONE;
+  private long pendingBytes;
+  private int forwardedCount;
 
   /**
-   * The commands of a promise for one data group.
+   * The commands of a transaction that apply to one data group.
    *
-   * @param groups the number of the cluster's data groups when the group was chosen. A later split
-   *     may have given its partitions away
-   * @param commands the payload of an entry
+   * @param group the destination data group
+   * @param groupCount the number of data groups in the cluster when the destination was chosen. A
+   *     later split may have moved its partitions to a child group
+   * @param commands the commands, encoded as the payload of a journal entry
    */
-  public record PromisedPart(
+  public record TransactionPart(
       @JsonProperty("group") int group,
-      @JsonProperty("groups") int groups,
+      @JsonProperty("groups") int groupCount,
       @JsonProperty("commands") ByteBuffer commands) {
-    /** The number of groups for a part that no split concerns. */
-    public static final int ANY_GROUPS = Integer.MAX_VALUE;
+    /** The group count of a part that is not affected by splits. */
+    public static final int ANY_GROUP_COUNT = Integer.MAX_VALUE;
 
     private static final int OVERHEAD_BYTES = 512;
 
-    /** Returns an upper bound of the part's size, in an entry and on the heap. */
+    /** Returns an upper bound on the size of this part, both in a journal entry and on the heap. */
     public int sizeBytes() {
       return commands.remaining() + OVERHEAD_BYTES;
     }
   }
 
-  /** The place of a part in its home's journal. An index alone comes again after a recovery. */
-  public record PartNumber(
+  /**
+   * Orders outbox entries by their position in the coordinator's journal. Includes the term,
+   * because an index can be reused after a recovery.
+   *
+   * @param ordinal the zero-based position among the parts enqueued by the same journal entry
+   */
+  public record PartSequence(
       @JsonProperty("term") long term,
       @JsonProperty("index") long index,
-      @JsonProperty("place") int place)
-      implements Comparable<PartNumber> {
-    public static final PartNumber NONE = new PartNumber(-1, -1, 0);
-    private static final Comparator<PartNumber> ORDER =
-        Comparator.comparingLong(PartNumber::term)
-            .thenComparingLong(PartNumber::index)
-            .thenComparingInt(PartNumber::place);
+      @JsonProperty("place") int ordinal)
+      implements Comparable<PartSequence> {
+    public static final PartSequence NONE = new PartSequence(-1, -1, 0);
+    private static final Comparator<PartSequence> ORDER =
+        Comparator.comparingLong(PartSequence::term)
+            .thenComparingLong(PartSequence::index)
+            .thenComparingInt(PartSequence::ordinal);
 
     @Override
-    public int compareTo(PartNumber other) {
+    public int compareTo(PartSequence other) {
       return ORDER.compare(this, other);
     }
   }
 
   /**
-   * A part that is owed since this entry time. A parent has {@code passedOn} what came for the
-   * partitions of its children.
+   * A transaction part that awaits delivery.
+   *
+   * @param enqueuedAtMs the append time of the journal entry that enqueued the part
+   * @param forwarded whether a parent group is forwarding the part to a child that took over
+   *     partitions in a split
    */
-  public record OwedPart(
-      @JsonProperty("number") PartNumber number,
-      @JsonProperty("sinceMs") long sinceMs,
-      @JsonProperty("passedOn") boolean passedOn,
-      @JsonProperty("part") PromisedPart part) {}
+  public record OutboxEntry(
+      @JsonProperty("number") PartSequence sequence,
+      @JsonProperty("sinceMs") long enqueuedAtMs,
+      @JsonProperty("passedOn") boolean forwarded,
+      @JsonProperty("part") TransactionPart part) {}
 
-  public record SavedPromises(
-      @JsonProperty("owed") List<OwedPart> owed,
-      @JsonProperty("keptByHome") SortedMap<Integer, PartNumber> keptByHome) {}
+  /** The state of the outbox as stored in a checkpoint. */
+  public record OutboxSnapshot(
+      @JsonProperty("owed") List<OutboxEntry> pending,
+      @JsonProperty("keptByHome") SortedMap<Integer, PartSequence> lastAppliedByCoordinator) {}
 
-  public synchronized void owe(PromisedPart part, Entry entry, boolean isPassedOn) {
-    newest =
-        new PartNumber(
-            entry.term(), entry.index(), newest.index() == entry.index() ? newest.place() + 1 : 0);
-    add(new OwedPart(newest, entry.appendTimeMs(), isPassedOn, part));
+  /**
+   * Enqueues a part for delivery to its destination group.
+   *
+   * @param journalEntry the journal entry being applied, which determines the sequence and the
+   *     enqueue time
+   * @param forwarded whether the part is being forwarded to a child group after a split
+   */
+  public synchronized void enqueue(TransactionPart part, Entry journalEntry, boolean forwarded) {
+    lastSequence =
+        new PartSequence(
+            journalEntry.term(),
+            journalEntry.index(),
+            lastSequence.index() == journalEntry.index() ? lastSequence.ordinal() + 1 : 0);
+    add(new OutboxEntry(lastSequence, journalEntry.appendTimeMs(), forwarded, part));
   }
 
-  private void add(OwedPart one) {
-    owed.computeIfAbsent(one.part().group(), _ -> new TreeMap<>()).put(one.number(), one);
-    count(one, 1);
+  private void add(OutboxEntry entry) {
+    pendingByGroup
+        .computeIfAbsent(entry.part().group(), _ -> new TreeMap<>())
+        .put(entry.sequence(), entry);
+    updateTotals(entry, 1);
   }
 
-  private void count(OwedPart one, int sign) {
-    owedBytes += (long) sign * one.part().sizeBytes();
-    passedOn += one.passedOn() ? sign : 0;
+  private void updateTotals(OutboxEntry entry, int sign) {
+    pendingBytes += (long) sign * entry.part().sizeBytes();
+    forwardedCount += entry.forwarded() ? sign : 0;
   }
 
-  public synchronized void strike(int group, PartNumber upTo) {
-    owed.computeIfPresent(
+  /** Removes the entries that a group has applied, up to and including {@code upTo}. */
+  public synchronized void acknowledge(int group, PartSequence upTo) {
+    pendingByGroup.computeIfPresent(
         group,
-        (_, parts) -> {
-          parts.headMap(upTo, true).values().forEach(one -> count(one, -1));
-          parts.headMap(upTo, true).clear();
-          return parts.isEmpty() ? null : parts;
+        (_, entries) -> {
+          entries.headMap(upTo, true).values().forEach(entry -> updateTotals(entry, -1));
+          entries.headMap(upTo, true).clear();
+          return entries.isEmpty() ? null : entries;
         });
   }
 
-  /** Notes that this group applies a part now. Returns false if it has done so before. */
-  public synchronized boolean keeps(int home, PartNumber number) {
-    boolean isNew = number.compareTo(keptByHome.getOrDefault(home, PartNumber.NONE)) > 0;
+  /**
+   * Records that this group is about to apply a part from the given coordinator.
+   *
+   * @return false if the part is a duplicate and must be skipped
+   */
+  public synchronized boolean markApplied(int coordinatorGroup, PartSequence sequence) {
+    boolean isNew =
+        sequence.compareTo(
+                lastAppliedByCoordinator.getOrDefault(coordinatorGroup, PartSequence.NONE))
+            > 0;
     if (isNew) {
-      keptByHome.put(home, number);
+      lastAppliedByCoordinator.put(coordinatorGroup, sequence);
     }
     return isNew;
   }
 
   /**
-   * Returns the oldest parts for a group behind a number. Only the first one may exceed {@code
-   * maxBytes}.
+   * Returns the oldest entries pending for a group whose sequence is greater than {@code after}.
+   * Their total size is at most {@code maxBytes}, except that the first entry is returned
+   * regardless of its size.
    */
-  public synchronized List<OwedPart> owedTo(int group, PartNumber after, int maxBytes) {
-    List<OwedPart> parts = new ArrayList<>();
+  public synchronized List<OutboxEntry> pendingFor(int group, PartSequence after, int maxBytes) {
+    List<OutboxEntry> entries = new ArrayList<>();
     int sizeBytes = 0;
-    for (OwedPart one :
-        owed.getOrDefault(group, Collections.emptyNavigableMap()).tailMap(after, false).values()) {
-      sizeBytes += one.part().sizeBytes();
-      if (sizeBytes > maxBytes && !parts.isEmpty()) {
+    for (OutboxEntry entry :
+        pendingByGroup
+            .getOrDefault(group, Collections.emptyNavigableMap())
+            .tailMap(after, false)
+            .values()) {
+      sizeBytes += entry.part().sizeBytes();
+      if (sizeBytes > maxBytes && !entries.isEmpty()) {
         break;
       }
-      parts.add(one);
+      entries.add(entry);
     }
-    return parts;
+    return entries;
   }
 
-  /** Returns the number of the newest owed part, by group. */
-  public synchronized Map<Integer, PartNumber> newestOwed() {
-    Map<Integer, PartNumber> numbers = new HashMap<>();
-    owed.forEach((group, parts) -> numbers.put(group, parts.lastKey()));
-    return numbers;
+  /** Returns the sequence of the newest pending entry for each destination group. */
+  public synchronized Map<Integer, PartSequence> lastPendingSequences() {
+    Map<Integer, PartSequence> sequences = new HashMap<>();
+    pendingByGroup.forEach((group, entries) -> sequences.put(group, entries.lastKey()));
+    return sequences;
   }
 
-  /** Returns whether a child has yet to apply something that came for this group. */
-  public synchronized boolean isPassingOn() {
-    return passedOn > 0;
+  /** Returns whether a child group has yet to apply a part that this group forwarded to it. */
+  public synchronized boolean hasPendingForwards() {
+    return forwardedCount > 0;
   }
 
-  public synchronized long owedBytes() {
-    return owedBytes;
+  public synchronized long pendingBytes() {
+    return pendingBytes;
   }
 
-  public synchronized OptionalLong oldestMs() {
-    return owed.values().stream().mapToLong(parts -> parts.firstEntry().getValue().sinceMs()).min();
+  /** Returns the enqueue time of the oldest pending entry, or empty if the outbox is empty. */
+  public synchronized OptionalLong oldestEnqueuedAtMs() {
+    return pendingByGroup.values().stream()
+        .mapToLong(entries -> entries.firstEntry().getValue().enqueuedAtMs())
+        .min();
   }
 
-  public synchronized SavedPromises save() {
-    return new SavedPromises(
-        owed.values().stream().flatMap(parts -> parts.values().stream()).toList(),
-        new TreeMap<>(keptByHome));
+  public synchronized OutboxSnapshot snapshot() {
+    return new OutboxSnapshot(
+        pendingByGroup.values().stream().flatMap(entries -> entries.values().stream()).toList(),
+        new TreeMap<>(lastAppliedByCoordinator));
   }
 
-  public synchronized void restore(SavedPromises saved) {
-    saved.owed().forEach(this::add);
-    keptByHome.putAll(saved.keptByHome());
+  /** Loads a snapshot into this outbox, which must be empty. */
+  public synchronized void restore(OutboxSnapshot snapshot) {
+    snapshot.pending().forEach(this::add);
+    lastAppliedByCoordinator.putAll(snapshot.lastAppliedByCoordinator());
   }
 }

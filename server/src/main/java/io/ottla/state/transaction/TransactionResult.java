@@ -1,26 +1,31 @@
 package io.ottla.state.transaction;
 
-/** The outcome of a {@link TransactionCommand}. Only {@link #DONE} has decided anything. */
+/**
+ * The result of applying a {@link TransactionCommand}. Only {@link #DONE} means that the command
+ * took effect.
+ */
 public enum TransactionResult {
   DONE,
-  /** The same was done before. */
-  REPEATED,
-  /** The same change may succeed in a moment. */
+  /** The command is a retry of one that has already taken effect. */
+  DUPLICATE,
+  /** The command cannot take effect yet, but a retry may succeed. */
   BUSY,
-  /** The step must come again with a spare producer id. */
-  NEEDS_ID,
-  /** Another producer or epoch has the id by now, or the transaction is over. */
+  /** The step must be retried with an unused producer id. */
+  NEEDS_PRODUCER_ID,
+  /**
+   * The transactional id now belongs to another producer or epoch, or the transaction has ended.
+   */
   FENCED,
-  /** The transactional id was never used, or is forgotten. */
+  /** The transactional id was never used, or has expired. */
   UNKNOWN_ID,
   /** No transaction is open. */
   NOT_OPEN,
-  /** The sequence belongs to another request. */
+  /** The sequence number was already used by a different request. */
   SEQUENCE_REUSED,
-  /** The outcome of the sequence is forgotten. */
+  /** The result for the sequence number is no longer retained. */
   SEQUENCE_TOO_OLD,
-  /** The events that were read or taken are finished already. */
+  /** The input events have already been committed or acknowledged. */
   ALREADY_COMMITTED,
-  /** The queue has taken events back from the lease. */
+  /** The lease no longer holds all of its events, because the queue has reclaimed some. */
   LEASE_LOST
 }

@@ -8,43 +8,54 @@ import java.util.Optional;
 import java.util.SortedSet;
 
 /**
- * A request of a producer, a timer or an operator about a transactional id. Its names are part of
- * the format. Immutable.
+ * A state transition of a transactional id, requested by a producer, a timer or an operator. The
+ * JSON names are part of the persisted format. Immutable.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface TransactionStep {
   /**
-   * Gives the id to a producer with a new epoch, and aborts what is open.
+   * Assigns the transactional id to a producer with a new epoch, and aborts any open transaction.
    *
-   * @param had what the producer had before; empty for one that starts
+   * @param expectedProducer the producer id and epoch that the client currently holds, or empty for
+   *     a newly started producer
    */
   @JsonTypeName("Enter")
-  record Enter(
-      @JsonProperty("had") Optional<ProducerKey> had, @JsonProperty("timeoutMs") int timeoutMs)
+  record InitProducer(
+      @JsonProperty("had") Optional<ProducerKey> expectedProducer,
+      @JsonProperty("timeoutMs") int timeoutMs)
       implements TransactionStep {}
 
-  /** Adds data groups to the open transaction, before anything is written to them. */
+  /**
+   * Adds data groups to the open transaction. Must precede any write to them.
+   *
+   * @param mayBegin whether to begin a transaction if none is open
+   */
   @JsonTypeName("JoinGroups")
-  record JoinGroups(
+  record AddParticipants(
       @JsonProperty("producer") ProducerKey producer,
       @JsonProperty("groups") SortedSet<Integer> groups,
       @JsonProperty("mayBegin") boolean mayBegin)
       implements TransactionStep {}
 
-  /** Commits or aborts. Clients of KIP-890 get a new epoch for each transaction. */
+  /**
+   * Commits or aborts the open transaction.
+   *
+   * @param bumpEpoch whether to bump the producer epoch, as KIP-890 clients expect after each
+   *     transaction
+   */
   @JsonTypeName("Finish")
-  record Finish(
+  record EndTxn(
       @JsonProperty("producer") ProducerKey producer,
-      @JsonProperty("commits") boolean commits,
-      @JsonProperty("raisesEpoch") boolean raisesEpoch)
+      @JsonProperty("commits") boolean commit,
+      @JsonProperty("raisesEpoch") boolean bumpEpoch)
       implements TransactionStep {}
 
   /**
-   * Aborts the transaction of this number, if it is open. Only after a time-out may its producer go
-   * on (KIP-588).
+   * Aborts the transaction with the given number, if it is still open. The producer may recover
+   * only if the transaction timed out (KIP-588); otherwise it is fenced.
    */
   @JsonTypeName("ForceAbort")
   record ForceAbort(
-      @JsonProperty("number") long number, @JsonProperty("isTimeOut") boolean isTimeOut)
+      @JsonProperty("number") long transactionNumber, @JsonProperty("isTimeOut") boolean timedOut)
       implements TransactionStep {}
 }

@@ -1,18 +1,18 @@
 package io.ottla.state.transaction;
 
 import static io.ottla.state.transaction.TransactionResult.DONE;
+import static io.ottla.state.transaction.TransactionResult.DUPLICATE;
 import static io.ottla.state.transaction.TransactionResult.FENCED;
-import static io.ottla.state.transaction.TransactionResult.NEEDS_ID;
+import static io.ottla.state.transaction.TransactionResult.NEEDS_PRODUCER_ID;
 import static io.ottla.state.transaction.TransactionResult.NOT_OPEN;
-import static io.ottla.state.transaction.TransactionResult.REPEATED;
 import static io.ottla.state.transaction.TransactionResult.UNKNOWN_ID;
 
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.transaction.TransactionCommand.TakeStep;
-import io.ottla.state.transaction.TransactionStep.Enter;
-import io.ottla.state.transaction.TransactionStep.Finish;
+import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionStep.AddParticipants;
+import io.ottla.state.transaction.TransactionStep.EndTxn;
 import io.ottla.state.transaction.TransactionStep.ForceAbort;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.state.transaction.TransactionalId.TransactionPhase;
 import java.util.HashMap;
 import java.util.List;
@@ -24,96 +24,114 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The transactional ids whose home a data group is, with the rules of Kafka's transaction
- * coordinator (KIP-98, 360, 588, 890). The apply thread changes it; any thread may read it.
+ * The transactional ids that a data group coordinates. Implements the state transitions of the
+ * Kafka transaction coordinator (KIP-98, KIP-360, KIP-588, KIP-890). Modified by the apply thread;
+ * any thread may read it.
  */
 public final class TransactionTable {
-  private static final short LAST_EPOCH = Short.MAX_VALUE - 1;
-  private static final int ID_BYTES = 600;
+  private static final short MAX_EPOCH = Short.MAX_VALUE - 1;
+  private static final int HEAP_BYTES_PER_ID = 600;
 
   private final SortedMap<String, TransactionalId> ids = new TreeMap<>();
-  private final Map<String, TransactionalId> open = new HashMap<>();
+  private final Map<String, TransactionalId> idsWithOpenTransaction = new HashMap<>();
 
   /**
-   * Takes a step. If it ends a transaction, the caller must promise that end to the transaction's
-   * groups.
+   * Applies a state transition. If it ends a transaction, the caller must deliver the outcome to
+   * all participant groups.
+   *
+   * @param nowMs the append time of the journal entry being applied
    */
-  public synchronized TransactionResult apply(TakeStep change, long nowMs) {
-    TransactionalId id = ids.get(change.name());
-    OptionalLong spareId = change.spareId();
+  public synchronized TransactionResult apply(ApplyStep command, long nowMs) {
+    TransactionalId id = ids.get(command.transactionalId());
+    OptionalLong newProducerId = command.newProducerId();
     if (id == null) {
-      if (!(change.step() instanceof Enter enter)) {
+      if (!(command.step() instanceof InitProducer init)) {
         return UNKNOWN_ID;
       }
-      return spareId.isEmpty()
-          ? NEEDS_ID
+      return newProducerId.isEmpty()
+          ? NEEDS_PRODUCER_ID
           : put(
               new TransactionalId(
-                  change.name(),
-                  first(spareId),
-                  enter.had(),
-                  enter.timeoutMs(),
+                  command.transactionalId(),
+                  initialKey(newProducerId),
+                  init.expectedProducer(),
+                  init.timeoutMs(),
                   0,
                   TransactionPhase.EMPTY,
                   new TreeSet<>(),
                   nowMs));
     }
-    return switch (change.step()) {
-      case Enter(var had, _) when had.isPresent() && !had.get().equals(id.producer()) ->
-          had.equals(id.former()) ? REPEATED : FENCED;
-      case Enter(var had, int timeoutMs) ->
-          raiseEpoch(id.in(TransactionPhase.EMPTY, nowMs), had, timeoutMs, spareId);
-      case JoinGroups join when !join.producer().equals(id.producer()) -> FENCED;
-      case JoinGroups join ->
-          id.hasOpen() || join.mayBegin() ? put(id.joinedBy(join.groups(), nowMs)) : NOT_OPEN;
-      case Finish finish -> finish(id, finish, spareId, nowMs);
-      case ForceAbort abort when !id.hasOpen() || id.number() != abort.number() -> NOT_OPEN;
+    return switch (command.step()) {
+      case InitProducer(var expected, _)
+          when expected.isPresent() && !expected.get().equals(id.producer()) ->
+          expected.equals(id.previousProducer()) ? DUPLICATE : FENCED;
+      case InitProducer(var expected, int timeoutMs) ->
+          bumpEpoch(
+              id.withPhase(TransactionPhase.EMPTY, nowMs), expected, timeoutMs, newProducerId);
+      case AddParticipants add when !add.producer().equals(id.producer()) -> FENCED;
+      case AddParticipants add ->
+          id.hasOpenTransaction() || add.mayBegin()
+              ? put(id.withParticipants(add.groups(), nowMs))
+              : NOT_OPEN;
+      case EndTxn request -> endTransaction(id, request, newProducerId, nowMs);
+      case ForceAbort abort
+          when !id.hasOpenTransaction() || id.transactionNumber() != abort.transactionNumber() ->
+          NOT_OPEN;
       case ForceAbort abort ->
-          raiseEpoch(
-              id.in(TransactionPhase.ABORTED, nowMs),
-              Optional.of(id.producer()).filter(_ -> abort.isTimeOut()),
+          bumpEpoch(
+              id.withPhase(TransactionPhase.ABORTED, nowMs),
+              Optional.of(id.producer()).filter(_ -> abort.timedOut()),
               id.timeoutMs(),
-              spareId);
+              newProducerId);
     };
   }
 
-  private TransactionResult finish(
-      TransactionalId id, Finish finish, OptionalLong spareId, long nowMs) {
-    TransactionPhase wanted =
-        finish.commits() ? TransactionPhase.COMMITTED : TransactionPhase.ABORTED;
-    Optional<ProducerKey> caller = Optional.of(finish.producer());
-    if (!finish.producer().equals(id.producer())) {
-      // An older client would not learn the new epoch from the answer to an abort.
-      boolean mayRepeat = finish.commits() || finish.raisesEpoch();
-      return mayRepeat && caller.equals(id.former()) && id.phase() == wanted ? REPEATED : FENCED;
+  private TransactionResult endTransaction(
+      TransactionalId id, EndTxn request, OptionalLong newProducerId, long nowMs) {
+    TransactionPhase targetPhase =
+        request.commit() ? TransactionPhase.COMMITTED : TransactionPhase.ABORTED;
+    Optional<ProducerKey> requester = Optional.of(request.producer());
+    if (!request.producer().equals(id.producer())) {
+      // A pre-KIP-890 client would not receive the new epoch in the response to an abort.
+      boolean retriable = request.commit() || request.bumpEpoch();
+      return retriable && requester.equals(id.previousProducer()) && id.phase() == targetPhase
+          ? DUPLICATE
+          : FENCED;
     }
-    if (!id.hasOpen() && finish.commits()) {
-      return id.phase() == wanted && id.former().isEmpty() ? REPEATED : NOT_OPEN;
+    if (!id.hasOpenTransaction() && request.commit()) {
+      return id.phase() == targetPhase && id.previousProducer().isEmpty() ? DUPLICATE : NOT_OPEN;
     }
-    if (finish.raisesEpoch()) {
-      return raiseEpoch(id.in(wanted, nowMs), caller, id.timeoutMs(), spareId);
+    if (request.bumpEpoch()) {
+      return bumpEpoch(id.withPhase(targetPhase, nowMs), requester, id.timeoutMs(), newProducerId);
     }
-    return id.hasOpen() ? put(id.in(wanted, nowMs)) : REPEATED;
+    return id.hasOpenTransaction() ? put(id.withPhase(targetPhase, nowMs)) : DUPLICATE;
   }
 
-  private TransactionResult raiseEpoch(
-      TransactionalId id, Optional<ProducerKey> former, int timeoutMs, OptionalLong spareId) {
-    ProducerKey now = id.producer();
-    if (now.epoch() < LAST_EPOCH) {
+  private TransactionResult bumpEpoch(
+      TransactionalId id,
+      Optional<ProducerKey> previous,
+      int timeoutMs,
+      OptionalLong newProducerId) {
+    ProducerKey current = id.producer();
+    if (current.epoch() < MAX_EPOCH) {
       return put(
-          id.givenTo(
-              new ProducerKey(now.producerId(), (short) (now.epoch() + 1)), former, timeoutMs));
+          id.withProducer(
+              new ProducerKey(current.producerId(), (short) (current.epoch() + 1)),
+              previous,
+              timeoutMs));
     }
-    return spareId.isEmpty() ? NEEDS_ID : put(id.givenTo(first(spareId), former, timeoutMs));
+    return newProducerId.isEmpty()
+        ? NEEDS_PRODUCER_ID
+        : put(id.withProducer(initialKey(newProducerId), previous, timeoutMs));
   }
 
-  private static ProducerKey first(OptionalLong spareId) {
-    return new ProducerKey(spareId.orElseThrow(), (short) 0);
+  private static ProducerKey initialKey(OptionalLong newProducerId) {
+    return new ProducerKey(newProducerId.orElseThrow(), (short) 0);
   }
 
   private TransactionResult put(TransactionalId id) {
     ids.put(id.name(), id);
-    open.compute(id.name(), (_, _) -> id.hasOpen() ? id : null);
+    idsWithOpenTransaction.compute(id.name(), (_, _) -> id.hasOpenTransaction() ? id : null);
     return DONE;
   }
 
@@ -125,19 +143,23 @@ public final class TransactionTable {
     return List.copyOf(ids.values());
   }
 
-  public synchronized List<TransactionalId> withOpen() {
-    return List.copyOf(open.values());
+  public synchronized List<TransactionalId> withOpenTransaction() {
+    return List.copyOf(idsWithOpenTransaction.values());
   }
 
-  public synchronized void forgetIdle(long beforeMs) {
-    ids.values().removeIf(id -> !id.hasOpen() && id.sinceMs() < beforeMs);
+  /**
+   * Removes the ids without an open transaction whose current phase began before {@code beforeMs}.
+   */
+  public synchronized void expireIdle(long beforeMs) {
+    ids.values().removeIf(id -> !id.hasOpenTransaction() && id.phaseStartMs() < beforeMs);
   }
 
+  /** Returns the estimated heap usage of this table. */
   public synchronized long heapBytes() {
-    return (long) ids.size() * ID_BYTES;
+    return (long) ids.size() * HEAP_BYTES_PER_ID;
   }
 
-  public synchronized void restore(List<TransactionalId> saved) {
-    saved.forEach(this::put);
+  public synchronized void restore(List<TransactionalId> snapshot) {
+    snapshot.forEach(this::put);
   }
 }

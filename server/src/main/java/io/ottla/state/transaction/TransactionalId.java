@@ -8,23 +8,24 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The state of a {@code transactional.id} at its home. Immutable.
+ * The state of a {@code transactional.id} on its transaction coordinator. Immutable.
  *
- * @param former what the same client had before the last step. With it, the client may ask for that
- *     step's answer again
- * @param number the number of the open or the last transaction; it only grows, from 1
- * @param groups the data groups that have joined that transaction
- * @param sinceMs the entry time at which the phase began
+ * @param previousProducer the producer id and epoch that the same client held before the last
+ *     transition; used to recognize a retry of that transition
+ * @param transactionNumber the number of the open or most recent transaction. Increases
+ *     monotonically, and is 0 before the first transaction
+ * @param participantGroups the data groups that participate in that transaction
+ * @param phaseStartMs the append time of the journal entry that began the current phase
  */
 public record TransactionalId(
     @JsonProperty("name") String name,
     @JsonProperty("producer") ProducerKey producer,
-    @JsonProperty("former") Optional<ProducerKey> former,
+    @JsonProperty("former") Optional<ProducerKey> previousProducer,
     @JsonProperty("timeoutMs") int timeoutMs,
-    @JsonProperty("number") long number,
+    @JsonProperty("number") long transactionNumber,
     @JsonProperty("phase") TransactionPhase phase,
-    @JsonProperty("groups") SortedSet<Integer> groups,
-    @JsonProperty("sinceMs") long sinceMs) {
+    @JsonProperty("groups") SortedSet<Integer> participantGroups,
+    @JsonProperty("sinceMs") long phaseStartMs) {
   public enum TransactionPhase {
     @JsonProperty("EMPTY")
     EMPTY,
@@ -36,37 +37,56 @@ public record TransactionalId(
     ABORTED
   }
 
-  public boolean hasOpen() {
+  public boolean hasOpenTransaction() {
     return phase == TransactionPhase.OPEN;
   }
 
-  /** Returns whether this producer may write to the data group now. */
-  public boolean admits(ProducerKey writer, int group) {
-    return hasOpen() && producer.equals(writer) && groups.contains(group);
+  /** Returns whether the given producer has an open transaction that includes the data group. */
+  public boolean allowsWrite(ProducerKey writer, int group) {
+    return hasOpenTransaction() && producer.equals(writer) && participantGroups.contains(group);
   }
 
-  TransactionalId in(TransactionPhase next, long nowMs) {
-    return new TransactionalId(name, producer, former, timeoutMs, number, next, groups, nowMs);
+  TransactionalId withPhase(TransactionPhase newPhase, long nowMs) {
+    return new TransactionalId(
+        name,
+        producer,
+        previousProducer,
+        timeoutMs,
+        transactionNumber,
+        newPhase,
+        participantGroups,
+        nowMs);
   }
 
-  TransactionalId givenTo(ProducerKey next, Optional<ProducerKey> before, int nextTimeoutMs) {
-    return new TransactionalId(name, next, before, nextTimeoutMs, number, phase, groups, sinceMs);
+  TransactionalId withProducer(
+      ProducerKey newProducer, Optional<ProducerKey> previous, int newTimeoutMs) {
+    return new TransactionalId(
+        name,
+        newProducer,
+        previous,
+        newTimeoutMs,
+        transactionNumber,
+        phase,
+        participantGroups,
+        phaseStartMs);
   }
 
   /**
-   * A new number is at least the time, so that none comes again after a recovery to an older state.
+   * Returns a copy with additional participants, beginning a transaction if none is open. A new
+   * transaction number is at least {@code nowMs}, so that numbers are not reused after a recovery
+   * to an older state.
    */
-  TransactionalId joinedBy(Set<Integer> more, long nowMs) {
-    SortedSet<Integer> all = new TreeSet<>(more);
-    all.addAll(hasOpen() ? groups : Set.of());
+  TransactionalId withParticipants(Set<Integer> addedGroups, long nowMs) {
+    SortedSet<Integer> participants = new TreeSet<>(addedGroups);
+    participants.addAll(hasOpenTransaction() ? participantGroups : Set.of());
     return new TransactionalId(
         name,
         producer,
         Optional.empty(),
         timeoutMs,
-        hasOpen() ? number : Math.max(number + 1, nowMs),
+        hasOpenTransaction() ? transactionNumber : Math.max(transactionNumber + 1, nowMs),
         TransactionPhase.OPEN,
-        all,
-        hasOpen() ? sinceMs : nowMs);
+        participants,
+        hasOpenTransaction() ? phaseStartMs : nowMs);
   }
 }

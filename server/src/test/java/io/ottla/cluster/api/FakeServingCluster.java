@@ -67,7 +67,7 @@ public interface FakeServingCluster extends ServingCluster {
 
   @Override
   default GroupMemoryLimit groupRoom() {
-    return GroupMemoryLimit.ENDLESS;
+    return GroupMemoryLimit.UNLIMITED;
   }
 
   @Override

@@ -443,11 +443,11 @@ class AccumulatorTest {
           }
           case NotAppended notAppended ->
               assertThat(log).as("seed %d", seed).doesNotContainAnyElementsOf(one.values());
-          case CommandResult.Known _,
-              CommandResult.ByIds _,
-              CommandResult.Worked _,
-              CommandResult.Ruled _,
-              CommandResult.Repeated _ ->
+          case CommandResult.SequenceExists _,
+              CommandResult.IdsChecked _,
+              CommandResult.QueueOutcome _,
+              CommandResult.TransactionOutcome _,
+              CommandResult.Duplicate _ ->
               throw new AssertionError("nothing was claimed");
           case Unknown unknown -> {}
         }

@@ -101,7 +101,7 @@ public final class ScriptedGroup implements ReplicationGroup {
     try {
       RecordBatch batch = RecordBatch.wrap(append.batch());
       batch.verifyChecksum();
-      if (append.claim().orElse(null) instanceof SequenceDedupToken claim) {
+      if (append.dedupToken().orElse(null) instanceof SequenceDedupToken claim) {
         CommandResult known = claim(append, claim, baseOffset, batch.recordCount());
         if (known != null) {
           return known;
@@ -124,7 +124,7 @@ public final class ScriptedGroup implements ReplicationGroup {
     SequenceProgress before = sequences.get(sequence);
     Mark now = before == null ? Mark.START : before.mark();
     if (!now.equals(claim.before())) {
-      return new CommandResult.Known(before);
+      return new CommandResult.SequenceExists(before);
     }
     sequences.put(
         sequence,

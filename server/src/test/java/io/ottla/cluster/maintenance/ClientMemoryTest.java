@@ -145,17 +145,17 @@ class ClientMemoryTest {
       }
       nowMs.addAndGet(ProducerStateEviction.IDLE.toMillis() + 1);
       value(publish(deployment, busy, 0, "v"));
-      for (long sequence = 1; !cluster.producerMemory().isTight(); sequence++) {
+      for (long sequence = 1; !cluster.producerMemory().isUnderPressure(); sequence++) {
         value(publish(deployment, busy, sequence, "v" + sequence));
       }
-      long held = cluster.producerMemory().heldBytes();
+      long held = cluster.producerMemory().usedBytes();
       ProduceResult newest = value(publish(deployment, idle, 59, "v59"));
       nowMs.addAndGet(ProducerStateEviction.IDLE.toMillis() + 1);
       value(publish(deployment, busy, 0, "v"));
 
       TestDeployment.untilDone(
           () -> new ProducerStateEviction(cluster, cluster.producerMemory(), clock).sweep(),
-          () -> cluster.producerMemory().heldBytes() < held);
+          () -> cluster.producerMemory().usedBytes() < held);
 
       assertThat(value(publish(deployment, idle, 59, "v59"))).isEqualTo(newest);
       ServiceError old = refusal(publish(deployment, idle, 3, "v3"));
@@ -187,7 +187,7 @@ class ClientMemoryTest {
       nowMs.addAndGet(ProducerExpiry.IDLE.toMillis() + 1);
       TestDeployment.untilDone(
           () -> cluster(deployment).upkeep().producerExpiry().sweep(),
-          () -> cluster(deployment).producerMemory().heldBytes() == 0);
+          () -> cluster(deployment).producerMemory().usedBytes() == 0);
       value(create.create(TestDeployment.clusterRequest("c2", 1)));
     }
   }
@@ -257,7 +257,7 @@ class ClientMemoryTest {
       assertThat(refusal.code().retriable()).isTrue();
       assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publishWithout(deployment));
-      value(cluster(deployment).submit(new MetadataCommand.ForgetConsumer(first), TIMEOUT));
+      value(cluster(deployment).submit(new MetadataCommand.UnregisterConsumer(first), TIMEOUT));
       value(consumer(create));
     }
   }

@@ -134,7 +134,7 @@ class SplitModelTest {
           case SPLIT_AT, SPLIT_AT + 2 ->
               new DataCommand.SplitGroup(
                   6, new TreeMap<>(Map.of(group + 3, List.of(new PartitionId(TOPIC, group)))));
-          case SPLIT_AT + 3 -> new DataCommand.DropSeeds(6);
+          case SPLIT_AT + 3 -> new DataCommand.DropSplitCheckpoints(6);
           default -> {
             RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
             batch.append(index, null, null, List.of());
@@ -308,7 +308,7 @@ class SplitModelTest {
     @Override
     public SplitCheckpoints seeds(int broker, int group, int size) throws IOException {
       ParentReplica parent = parents.get(group - 1);
-      if (!parent.store.seeds().areOf(size)) {
+      if (!parent.store.splitCheckpoints().isAvailableFor(size)) {
         throw new IOException("no seeds");
       }
       if (flaw == Flaw.PARENT_REPLAYS_INTO_SHARED_FILES) {
@@ -316,7 +316,7 @@ class SplitModelTest {
       } else {
         parent.checkpointTwice();
       }
-      return parent.store.seeds();
+      return parent.store.splitCheckpoints();
     }
 
     @Override

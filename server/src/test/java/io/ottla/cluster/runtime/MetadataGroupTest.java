@@ -94,7 +94,7 @@ class MetadataGroupTest {
   void aCommandThatMayBeDoneTwiceIsSentAgain() {
     Forgetful group = new Forgetful();
 
-    assertThat(refusal(group, new MetadataCommand.ForgetConsumer(7)))
+    assertThat(refusal(group, new MetadataCommand.UnregisterConsumer(7)))
         .isEqualTo(ErrorCode.NOT_COMMITTED);
 
     assertThat(group.submitted).hasValueGreaterThan(1);

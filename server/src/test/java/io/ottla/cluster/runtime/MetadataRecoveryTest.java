@@ -17,8 +17,7 @@ class MetadataRecoveryTest {
     for (CleanupPolicy policy : CleanupPolicy.values()) {
       for (double hours : new double[] {-1, 0.1, 168}) {
         for (long bytes : new long[] {-1, 10, 1_000}) {
-          all.add(
-              TopicConfig.withRetention(hours).withRetentionBytes(bytes).withCleanupPolicy(policy));
+          all.add(TopicConfig.defaults(hours).withRetentionBytes(bytes).withCleanupPolicy(policy));
         }
       }
     }
@@ -36,11 +35,13 @@ class MetadataRecoveryTest {
   }
 
   private static long keptMs(TopicConfig config) {
-    return config.retained() && config.retentionMs() >= 0 ? config.retentionMs() : Long.MAX_VALUE;
+    return config.retentionEnabled() && config.retentionMs() >= 0
+        ? config.retentionMs()
+        : Long.MAX_VALUE;
   }
 
   private static long keptBytes(TopicConfig config) {
     long bytes = config.retentionBytes();
-    return config.retained() && bytes >= 0 ? bytes : Long.MAX_VALUE;
+    return config.retentionEnabled() && bytes >= 0 ? bytes : Long.MAX_VALUE;
   }
 }

@@ -45,7 +45,7 @@ class TakenNamesTest {
       // The other two are enough for an ack.
       await()
           .atMost(Duration.ofSeconds(30))
-          .until(() -> PartitionDirectories.groups(DISK, broker).keySet().containsAll(NAMES));
+          .until(() -> PartitionDirectories.readOwners(DISK, broker).keySet().containsAll(NAMES));
     }
   }
 
@@ -59,22 +59,22 @@ class TakenNamesTest {
         AckedEvents.awaitWhole(deployment, "c1", 3);
       }
     }
-    Map<Path, Integer> sources = PartitionDirectories.groups(DISK, data.resolve("c1/broker-1"));
-    Map<Path, Integer> rebuilt = PartitionDirectories.groups(DISK, broker);
+    Map<Path, Integer> sources = PartitionDirectories.readOwners(DISK, data.resolve("c1/broker-1"));
+    Map<Path, Integer> rebuilt = PartitionDirectories.readOwners(DISK, broker);
     assertThat(rebuilt.values()).containsExactlyInAnyOrderElementsOf(sources.values());
   }
 
   @Test
   void aRebuiltReplicaDoesNotTakeTheDirectoryOfAnotherGroup() throws IOException {
     DISK.deleteTree(topics.resolve("t-0"));
-    int other = PartitionDirectories.groups(DISK, broker).get(Path.of("topics/t-1"));
+    int other = PartitionDirectories.readOwners(DISK, broker).get(Path.of("topics/t-1"));
     Files.move(topics.resolve("t-1"), topics.resolve("t-0"));
     Files.writeString(topics.resolve("t-0/mark"), "the other group's");
 
     assertWholeAfterAStart();
 
     assertThat(topics.resolve("t-0/mark")).hasContent("the other group's");
-    assertThat(PartitionDirectories.groups(DISK, broker))
+    assertThat(PartitionDirectories.readOwners(DISK, broker))
         .containsEntry(Path.of("topics/t-0"), other);
   }
 

@@ -6,7 +6,7 @@ import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.state.transaction.TransactionCommand.Promise;
+import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -22,9 +22,9 @@ class DecidedRecordsTest {
     assertThat(pieces).hasSize(1);
     assertThat(pieces.getFirst().events()).hasSize(30);
     CoordinatorBatch round = new CoordinatorBatch();
-    assertThat(round.hasRoomFor(pieces.getFirst(), Promise.NOTHING)).isTrue();
-    round.add(DecidedRecords.of(commits("h", 2)).getFirst(), Promise.NOTHING);
-    assertThat(round.hasRoomFor(pieces.getFirst(), Promise.NOTHING)).isFalse();
+    assertThat(round.hasRoomFor(pieces.getFirst(), CommitTransaction.EMPTY)).isTrue();
+    round.add(DecidedRecords.of(commits("h", 2)).getFirst(), CommitTransaction.EMPTY);
+    assertThat(round.hasRoomFor(pieces.getFirst(), CommitTransaction.EMPTY)).isFalse();
   }
 
   @Test

@@ -22,12 +22,12 @@ import io.ottla.service.transaction.TransactionCoordinators;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.DataEntryCodec;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
+import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
 import io.ottla.state.transaction.TransactionCommand;
-import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
-import io.ottla.state.transaction.TransactionCommand.TakeStep;
-import io.ottla.state.transaction.TransactionStep.Enter;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
+import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionCommand.StageOffsets;
+import io.ottla.state.transaction.TransactionStep.AddParticipants;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -140,7 +140,7 @@ class RecoveredPartitionTest {
                   .ledHere()
                   .map(
                       led ->
-                          led.transactions().open().all().stream()
+                          led.transactions().openTransactions().all().stream()
                               .map(one -> one.producer().producerId())
                               .toList());
       await().atMost(Duration.ofSeconds(30)).until(open, Optional.of(List.of(1L, 2L))::equals);
@@ -158,19 +158,20 @@ class RecoveredPartitionTest {
     ProducerKey producer = new ProducerKey(producerId, (short) 0);
     applied(
         home,
-        new TakeStep(name, new Enter(Optional.empty(), 3_600_000), OptionalLong.of(producerId)));
+        new ApplyStep(
+            name, new InitProducer(Optional.empty(), 3_600_000), OptionalLong.of(producerId)));
     var joined =
-        (CommandResult.Ruled)
+        (CommandResult.TransactionOutcome)
             applied(
                 home,
-                new TakeStep(
+                new ApplyStep(
                     name,
-                    new JoinGroups(producer, new TreeSet<>(Set.of(written)), true),
+                    new AddParticipants(producer, new TreeSet<>(Set.of(written)), true),
                     OptionalLong.empty()));
-    var offsets = new HeldOffsets("g", new TreeSet<>(), DataEntryCodec.encode(List.of()));
+    var offsets = new PendingOffsets("g", new TreeSet<>(), DataEntryCodec.encode(List.of()));
     applied(
         cluster.dataGroup(written),
-        new HoldOffsets(producer, joined.id().orElseThrow().number(), offsets));
+        new StageOffsets(producer, joined.id().orElseThrow().transactionNumber(), offsets));
   }
 
   private static CommandResult applied(DataGroup group, TransactionCommand change) {

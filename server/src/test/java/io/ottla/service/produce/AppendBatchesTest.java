@@ -10,9 +10,9 @@ import io.ottla.service.produce.ProduceEvents.ProduceCounts;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
+import io.ottla.state.partition.CommandResult.Duplicate;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.state.partition.CommandResult.Repeated;
 import io.ottla.state.partition.KafkaBatches;
 import io.ottla.storage.record.BatchValidationResult;
 import java.nio.ByteBuffer;
@@ -42,7 +42,7 @@ class AppendBatchesTest {
 
     try (TestDeployment deployment = TestDeployment.open(directory)) {
       deployment.awaitReady();
-      assertThat(append(deployment, 0, 0, "a", "b")).isEqualTo(new Repeated(0));
+      assertThat(append(deployment, 0, 0, "a", "b")).isEqualTo(new Duplicate(0));
       assertThat(append(deployment, 0, 2, "c")).isEqualTo(new Appended(2));
       assertThat(reason(append(deployment, 0, 9, "z"))).isEqualTo(Reason.SEQUENCE_GAP);
     }
@@ -68,7 +68,7 @@ class AppendBatchesTest {
       nowMs.addAndGet(DAY.toMillis() + 1_000);
       TestDeployment.untilDone(
           () -> cluster.upkeep().producerExpiry().sweep(),
-          () -> cluster.producerMemory().heldBytes() == 0);
+          () -> cluster.producerMemory().usedBytes() == 0);
       assertThat(reason(append(deployment, 0, 2, "c"))).isEqualTo(Reason.PRODUCER_EXPIRED);
       assertThat(append(deployment, 1, 0, "c")).isEqualTo(new Appended(2));
     }

@@ -85,7 +85,7 @@ class QueueMemoryTest {
   }
 
   private static ServedQueue create(Services use, String name) {
-    var settings = QueueSettings.usual(QueueSettings.EARLIEST);
+    var settings = QueueSettings.defaults(QueueSettings.EARLIEST);
     return value(
         use.queues(Permissions.ALL, Action.OPERATE)
             .create(Optional.empty(), name, List.of("t"), settings, Optional.empty())

@@ -65,7 +65,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
     OptionalLong found = logs.get(partition).timestamps().offsetForTimestamp(timestampMs);
     return found.isPresent()
         ? new OffsetLookup.Found(found.getAsLong(), timestampMs, 0)
-        : new OffsetLookup.NoneYet(logs.get(partition).endOffset());
+        : new OffsetLookup.NotFound(logs.get(partition).endOffset());
   }
 
   @Override
@@ -74,7 +74,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public OffsetLookup latestTimestamp(UUID topicId, int partition) {
+  public OffsetLookup offsetOfMaxTimestamp(UUID topicId, int partition) {
     throw new UnsupportedOperationException();
   }
 
@@ -90,7 +90,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public OptionalLong offsetNear(UUID topicId, int partition, long timestampMs) {
+  public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs) {
     throw new UnsupportedOperationException();
   }
 
@@ -105,7 +105,7 @@ final class SearchedLogs implements PartitionReader, AutoCloseable {
   }
 
   @Override
-  public Optional<Range> damageAt(UUID topicId, int partition, long offset) {
+  public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
     return logs.get(partition).repair().knownCorruptRanges().stream()
         .filter(damage -> damage.startOffset() <= offset && offset < damage.nextOffset())
         .map(damage -> new Range(damage.startOffset(), damage.nextOffset()))

@@ -23,7 +23,7 @@ class AssignorTest {
   private static final UUID TOPIC = new UUID(1, 1);
 
   @Test
-  void aJoinMovesAsFewPartitionsAsBalanceNeeds() {
+  void joinMovesMinimumNumberOfPartitions() {
     Seeds.tryEach(
         seed -> {
           Random random = new Random(seed);
@@ -37,18 +37,18 @@ class AssignorTest {
                   .filter(e -> !after.get(e.getKey()).equals(e.getValue()))
                   .count();
           assertThat(moved).isEqualTo(partitions / (members + 1));
-          checkEven(after, partitions, members + 1);
-          checkEven(assign(partitions, members, after), partitions, members);
+          assertBalanced(after, partitions, members + 1);
+          assertBalanced(assign(partitions, members, after), partitions, members);
         });
   }
 
   @Test
-  void membersOfDifferentTopicsAreBalancedWhereTheyShareOne() {
-    UUID other = new UUID(2, 2);
-    SortedMap<UUID, Integer> partitions = new TreeMap<>(Map.of(TOPIC, 4, other, 4));
+  void balancesMembersWithOverlappingSubscriptions() {
+    UUID otherTopic = new UUID(2, 2);
+    SortedMap<UUID, Integer> partitions = new TreeMap<>(Map.of(TOPIC, 4, otherTopic, 4));
     Map<UUID, SortedSet<String>> subscribers = new HashMap<>();
     subscribers.put(TOPIC, new TreeSet<>(List.of("1", "2")));
-    subscribers.put(other, new TreeSet<>(List.of("2")));
+    subscribers.put(otherTopic, new TreeSet<>(List.of("2")));
 
     var owners = Assignor.assign(partitions, subscribers, Map.of());
 
@@ -58,42 +58,44 @@ class AssignorTest {
   }
 
   @Test
-  void manyMembersComeAndGo() {
+  void convergesAfterManyMembersJoinAndLeave() {
     int members = Effort.of(300, 1_100);
-    World world = new World().topic("liked", 100);
+    HttpGroupTestContext context = new HttpGroupTestContext().withTopic("liked", 100);
     for (int i = 0; i < members; i++) {
-      world.granted(
-          world.coordinator.join(
-              new GroupRequest.Join("g", "m" + i, World.to("liked"), MemberClient.UNKNOWN),
-              world,
-              world.nowMs));
+      context.applyNow(
+          context.coordinator.join(
+              new GroupRequest.Join(
+                  "g", "m" + i, HttpGroupTestContext.subscription("liked"), MemberClient.UNKNOWN),
+              context,
+              context.nowMs));
     }
     for (int i = 0; i < members - 100; i++) {
-      world.granted(world.coordinator.leave(new GroupRequest.Leave("g", "m" + i), world));
+      context.applyNow(context.coordinator.leave(new GroupRequest.Leave("g", "m" + i), context));
     }
     for (int round = 0; round < 3; round++) {
       for (int i = members - 100; i < members; i++) {
-        world.poll(World.polling("g", "m" + i), 0);
+        context.poll(HttpGroupTestContext.pollRequest("g", "m" + i), 0);
       }
     }
 
-    Group group = world.table.group("g").orElseThrow();
+    Group group = context.table.group("g").orElseThrow();
     assertThat(group.members()).hasSize(100);
     assertThat(group.members().values()).allSatisfy(m -> assertThat(m.owned()).hasSize(1));
   }
 
   private static SortedMap<TopicPartition, String> assign(
-      int partitions, int members, Map<TopicPartition, String> before) {
+      int partitions, int members, Map<TopicPartition, String> previousOwners) {
     SortedSet<String> ids = new TreeSet<>();
     for (int i = 0; i < members; i++) {
       ids.add("m" + i);
     }
-    Map<TopicPartition, Assignor.Holder> holders = new HashMap<>();
-    before.forEach((p, id) -> holders.put(p, new Assignor.Holder(id, false)));
-    return Assignor.assign(new TreeMap<>(Map.of(TOPIC, partitions)), Map.of(TOPIC, ids), holders);
+    Map<TopicPartition, Assignor.CurrentOwner> currentOwners = new HashMap<>();
+    previousOwners.forEach((p, id) -> currentOwners.put(p, new Assignor.CurrentOwner(id, false)));
+    return Assignor.assign(
+        new TreeMap<>(Map.of(TOPIC, partitions)), Map.of(TOPIC, ids), currentOwners);
   }
 
-  private static void checkEven(
+  private static void assertBalanced(
       SortedMap<TopicPartition, String> owners, int partitions, int members) {
     assertThat(owners).hasSize(partitions);
     Map<String, Integer> loads = new HashMap<>();

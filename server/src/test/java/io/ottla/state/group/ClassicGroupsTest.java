@@ -1,26 +1,26 @@
 package io.ottla.state.group;
 
-import static io.ottla.state.group.ClassicWorld.GROUP;
-import static io.ottla.state.group.ClassicWorld.caller;
-import static io.ottla.state.group.ClassicWorld.committing;
-import static io.ottla.state.group.ClassicWorld.syncing;
+import static io.ottla.state.group.KafkaGroupTestContext.GROUP;
+import static io.ottla.state.group.KafkaGroupTestContext.commitRequest;
+import static io.ottla.state.group.KafkaGroupTestContext.dynamicMember;
+import static io.ottla.state.group.KafkaGroupTestContext.syncRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Left;
-import io.ottla.state.group.classic.ClassicReply.Ready;
-import io.ottla.state.group.classic.ClassicReply.Refused;
-import io.ottla.state.group.classic.ClassicReply.Synced;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
-import io.ottla.state.group.classic.ClassicReply.Waiting;
 import io.ottla.state.group.classic.ClassicRequest.Heartbeat;
 import io.ottla.state.group.classic.ClassicRequest.Join;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Leave;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
+import io.ottla.state.group.classic.KafkaGroupReply.Rejected;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
+import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.model.GroupHeader;
@@ -29,238 +29,256 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The rules of Kafka's classic protocol, one by one. */
+/** Tests the individual rules of the classic Kafka group protocol. */
 class ClassicGroupsTest {
-  private static final Optional<String> DYNAMIC = Optional.empty();
+  private static final Optional<String> NO_INSTANCE_ID = Optional.empty();
 
-  private final ClassicWorld world = new ClassicWorld();
+  private final KafkaGroupTestContext context = new KafkaGroupTestContext();
 
   @Test
-  void theFirstMemberWaitsForCompanyAndAllJoinTogether() {
-    Ticket first = waiting(join("", Optional.of("a")));
-    world.nowMs += 400;
-    Ticket second = waiting(join("", Optional.of("b")));
+  void initialRebalanceDelayLetsMembersJoinSameGeneration() {
+    Ticket first = assertWaiting(join("", Optional.of("a")));
+    context.nowMs += 400;
+    Ticket second = assertWaiting(join("", Optional.of("b")));
 
-    world.nowMs += 499;
-    assertThat(joined(first)).isInstanceOf(Waiting.class);
-    world.nowMs += 1;
-    Joined leader = ready(joined(first));
-    Joined follower = ready(joined(second));
+    context.nowMs += 499;
+    assertThat(pollJoin(first)).isInstanceOf(Waiting.class);
+    context.nowMs += 1;
+    JoinResult leader = assertReady(pollJoin(first));
+    JoinResult follower = assertReady(pollJoin(second));
 
     assertThat(leader.members()).hasSize(2);
     assertThat(follower.members()).isEmpty();
-    assertThat(follower.leader()).isEqualTo(leader.memberId());
+    assertThat(follower.leaderId()).isEqualTo(leader.memberId());
     assertThat(leader.generation()).isEqualTo(1).isEqualTo(follower.generation());
   }
 
   @Test
-  void aNewClientLearnsItsIdFirstIfItCan() {
-    Join request = world.joining("", DYNAMIC, "range");
+  void firstJoinOfDynamicMemberReturnsMemberIdRequired() {
+    Join request = context.joinRequest("", NO_INSTANCE_ID, "range");
 
-    assertThat(refusal(world.now(classic().join(request, world, world.nowMs))))
-        .isEqualTo(ClassicGroupError.MEMBER_ID_REQUIRED);
-    assertThat(join(request.newMemberId(), DYNAMIC)).isInstanceOf(Waiting.class);
-    assertThat(refusal(join("somebody", DYNAMIC))).isEqualTo(ClassicGroupError.UNKNOWN_MEMBER);
+    assertThat(assertError(context.applyNow(classic().join(request, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.MEMBER_ID_REQUIRED);
+    assertThat(join(request.newMemberId(), NO_INSTANCE_ID)).isInstanceOf(Waiting.class);
+    assertThat(assertError(join("somebody", NO_INSTANCE_ID)))
+        .isEqualTo(KafkaGroupError.UNKNOWN_MEMBER);
   }
 
   @Test
-  void followersWaitForTheLeadersAssignment() {
-    Joined a = alone("a");
-    Ticket ofB = waiting(join("", Optional.of("b")));
-    assertThat(heartbeat(a, "a")).isEqualTo(Optional.of(ClassicGroupError.REBALANCING));
-    Joined leader = ready(join(a.memberId(), Optional.of("a")));
-    Joined b = ready(joined(ofB));
+  void followersWaitForLeaderAssignment() {
+    JoinResult a = joinAsOnlyMember("a");
+    Ticket ticketB = assertWaiting(join("", Optional.of("b")));
+    assertThat(heartbeat(a, "a")).isEqualTo(Optional.of(KafkaGroupError.REBALANCING));
+    JoinResult leader = assertReady(join(a.memberId(), Optional.of("a")));
+    JoinResult b = assertReady(pollJoin(ticketB));
 
-    Ticket waits = waiting(sync(b, "b"));
+    Ticket syncTicket = assertWaiting(sync(b, "b"));
     assertThat(heartbeat(b, "b")).isEmpty();
-    Synced ofLeader = ready(sync(leader, "a"));
+    SyncResult leaderSync = assertReady(sync(leader, "a"));
 
-    Synced ofFollower = ready(world.now(classic().synced(waits, world, world.nowMs)));
-    assertThat(ClassicWorld.partitions(ofLeader.assignment())).hasSize(2);
-    assertThat(ClassicWorld.partitions(ofFollower.assignment())).hasSize(2);
+    SyncResult followerSync =
+        assertReady(context.applyNow(classic().pollSync(syncTicket, context, context.nowMs)));
+    assertThat(KafkaGroupTestContext.decodeAssignment(leaderSync.assignment())).hasSize(2);
+    assertThat(KafkaGroupTestContext.decodeAssignment(followerSync.assignment())).hasSize(2);
   }
 
   @Test
-  void aStaticMemberComesBackWithoutARebalanceAndItsFormerSelfIsFenced() {
-    Joined before = alone("a");
+  void staticMemberRejoinsWithoutRebalanceAndFencesOldMemberId() {
+    JoinResult before = joinAsOnlyMember("a");
 
-    Joined after = ready(join("", Optional.of("a")));
+    JoinResult after = assertReady(join("", Optional.of("a")));
 
     assertThat(after.generation()).isEqualTo(before.generation());
-    assertThat(after.isUnchanged()).isTrue();
-    assertThat(ClassicWorld.partitions(this.<Synced>ready(sync(after, "a")).assignment()))
+    assertThat(after.skipAssignment()).isTrue();
+    assertThat(
+            KafkaGroupTestContext.decodeAssignment(
+                this.<SyncResult>assertReady(sync(after, "a")).assignment()))
         .hasSize(4);
-    assertThat(heartbeat(before, "a")).isEqualTo(Optional.of(ClassicGroupError.FENCED_INSTANCE));
+    assertThat(heartbeat(before, "a")).isEqualTo(Optional.of(KafkaGroupError.FENCED_INSTANCE));
     assertThat(heartbeat(after, "a")).isEmpty();
   }
 
   @Test
-  void aSilentMembersPartitionsGoToTheOthers() {
-    Joined a = alone("a");
-    Ticket ofB = waiting(join("", Optional.of("b")));
-    world.nowMs += 6_001;
+  void rebalanceCompletesWithoutExpiredMember() {
+    JoinResult a = joinAsOnlyMember("a");
+    Ticket ticketB = assertWaiting(join("", Optional.of("b")));
+    context.nowMs += 6_001;
 
-    Joined b = ready(joined(ofB));
+    JoinResult b = assertReady(pollJoin(ticketB));
 
     assertThat(b.members()).hasSize(1);
-    assertThat(heartbeat(a, "a")).isEqualTo(Optional.of(ClassicGroupError.UNKNOWN_MEMBER));
+    assertThat(heartbeat(a, "a")).isEqualTo(Optional.of(KafkaGroupError.UNKNOWN_MEMBER));
   }
 
   @Test
-  void aMemberThatNeverAsksForItsAssignmentIsOut() {
-    alone("a");
-    Ticket ofB = waiting(join("", Optional.of("b")));
-    Joined again = ready(join(world.lastMember(), Optional.of("a")));
-    Joined b = ready(joined(ofB));
-    ready(sync(again, "a"));
+  void removesMemberThatNeverSendsSyncGroup() {
+    joinAsOnlyMember("a");
+    Ticket ticketB = assertWaiting(join("", Optional.of("b")));
+    JoinResult rejoined = assertReady(join(context.firstMemberId(), Optional.of("a")));
+    JoinResult b = assertReady(pollJoin(ticketB));
+    assertReady(sync(rejoined, "a"));
     for (int i = 0; i < 5; i++) {
-      world.nowMs += 2_000;
-      heartbeat(again, "a");
+      context.nowMs += 2_000;
+      heartbeat(rejoined, "a");
       heartbeat(b, "b");
     }
 
-    assertThat(heartbeat(b, "b")).isEqualTo(Optional.of(ClassicGroupError.UNKNOWN_MEMBER));
-    assertThat(heartbeat(again, "a")).isEqualTo(Optional.of(ClassicGroupError.REBALANCING));
+    assertThat(heartbeat(b, "b")).isEqualTo(Optional.of(KafkaGroupError.UNKNOWN_MEMBER));
+    assertThat(heartbeat(rejoined, "a")).isEqualTo(Optional.of(KafkaGroupError.REBALANCING));
   }
 
   @Test
-  void aNewCoordinatorGoesOnWithTheGenerationAndNeverGivesItOutAgain() {
-    Joined a = alone("a");
-    world.failOver();
+  void failoverPreservesGenerationAndNeverReusesIt() {
+    JoinResult a = joinAsOnlyMember("a");
+    context.failOver();
     assertThat(heartbeat(a, "a")).isEmpty();
 
-    Ticket ofB = waiting(join("", Optional.of("b")));
-    Joined second = ready(join(a.memberId(), Optional.of("a")));
-    world.failOver(); // before the leader has shared out the partitions
+    Ticket ticketB = assertWaiting(join("", Optional.of("b")));
+    JoinResult second = assertReady(join(a.memberId(), Optional.of("a")));
+    context.failOver(); // The group leader has not sent the assignment yet.
 
-    assertThat(refusal(sync(second, "a"))).isEqualTo(ClassicGroupError.REBALANCING);
-    Joined third = ready(join(a.memberId(), Optional.of("a")));
+    assertThat(assertError(sync(second, "a"))).isEqualTo(KafkaGroupError.REBALANCING);
+    JoinResult third = assertReady(join(a.memberId(), Optional.of("a")));
     assertThat(third.generation()).isGreaterThan(second.generation());
-    assertThat(refusal(joined(ofB))).isEqualTo(ClassicGroupError.UNKNOWN_MEMBER);
+    assertThat(assertError(pollJoin(ticketB))).isEqualTo(KafkaGroupError.UNKNOWN_MEMBER);
   }
 
   @Test
-  void aGroupThatItsConsumersHaveLeftIsStillOneOfConsumers() {
-    leave(alone("a"), "a");
-    world.failOver();
+  void emptyGroupKeepsConsumerProtocolType() {
+    leave(joinAsOnlyMember("a"), "a");
+    context.failOver();
 
-    assertThat(world.now(classic().describe(GROUP, world.nowMs)).protocolType())
+    assertThat(context.applyNow(classic().describe(GROUP, context.nowMs)).protocolType())
         .isEqualTo("consumer");
   }
 
   @Test
-  void commitsOfFormerGenerationsAndStrangersAreRefused() {
-    Joined a = alone("a");
+  void rejectsCommitFromStaleGenerationOrUnknownMember() {
+    JoinResult a = joinAsOnlyMember("a");
     assertThat(commit(new RequestingMember(a.memberId(), Optional.of("a")), a.generation(), 7))
         .isEmpty();
 
     assertThat(commit(new RequestingMember(a.memberId(), Optional.of("a")), a.generation() - 1, 3))
-        .contains(ClassicGroupError.OTHER_GENERATION);
-    assertThat(commit(caller("b"), a.generation(), 3)).contains(ClassicGroupError.UNKNOWN_MEMBER);
-    assertThat(commit(caller(""), -1, 3)).contains(ClassicGroupError.UNKNOWN_MEMBER);
-    assertThat(world.committed(0)).isEqualTo(7);
+        .contains(KafkaGroupError.ILLEGAL_GENERATION);
+    assertThat(commit(dynamicMember("b"), a.generation(), 3))
+        .contains(KafkaGroupError.UNKNOWN_MEMBER);
+    assertThat(commit(dynamicMember(""), -1, 3)).contains(KafkaGroupError.UNKNOWN_MEMBER);
+    assertThat(context.committedOffset(0)).isEqualTo(7);
 
     leave(a, "a");
-    assertThat(commit(caller(""), -1, 3)).isEmpty();
-    assertThat(world.committed(0)).isEqualTo(3);
+    assertThat(commit(dynamicMember(""), -1, 3)).isEmpty();
+    assertThat(context.committedOffset(0)).isEqualTo(3);
   }
 
   @Test
-  void aGroupFollowsOneProtocolAtATimeAndKeepsItsCommits() {
-    Joined a = alone("a");
+  void groupSwitchesProtocolOnlyWhenEmptyAndKeepsOffsets() {
+    JoinResult a = joinAsOnlyMember("a");
     commit(new RequestingMember(a.memberId(), Optional.of("a")), a.generation(), 7);
-    GroupRequest.Join byHttp =
-        new GroupRequest.Join(GROUP, "7", World.to("t"), MemberClient.UNKNOWN);
+    GroupRequest.Join httpJoin =
+        new GroupRequest.Join(
+            GROUP, "7", HttpGroupTestContext.subscription("t"), MemberClient.UNKNOWN);
 
-    assertThat(world.denied(own().join(byHttp, world, world.nowMs)))
-        .isEqualTo(new GroupError.OtherProtocol("classic"));
-    assertThat(world.denied(own().delete(new GroupRequest.Delete(GROUP))))
+    assertThat(context.errorOf(httpCoordinator().join(httpJoin, context, context.nowMs)))
+        .isEqualTo(new GroupError.ProtocolMismatch("classic"));
+    assertThat(context.errorOf(httpCoordinator().delete(new GroupRequest.Delete(GROUP))))
         .isEqualTo(new GroupError.GroupActive());
     leave(a, "a");
     int generation = generation();
-    world.now(own().join(byHttp, world, world.nowMs));
+    context.applyNow(httpCoordinator().join(httpJoin, context, context.nowMs));
 
     assertThat(generation()).isGreaterThan(generation);
-    assertThat(world.committed(0)).isEqualTo(7);
-    assertThat(refusal(join("", Optional.of("a"))))
-        .isEqualTo(ClassicGroupError.INCONSISTENT_PROTOCOL);
-    world.now(own().leave(new GroupRequest.Leave(GROUP, "7"), world));
+    assertThat(context.committedOffset(0)).isEqualTo(7);
+    assertThat(assertError(join("", Optional.of("a"))))
+        .isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
+    context.applyNow(httpCoordinator().leave(new GroupRequest.Leave(GROUP, "7"), context));
     generation = generation();
-    assertThat(alone("a").generation()).isGreaterThan(generation);
-    assertThat(world.committed(0)).isEqualTo(7);
+    assertThat(joinAsOnlyMember("a").generation()).isGreaterThan(generation);
+    assertThat(context.committedOffset(0)).isEqualTo(7);
   }
 
   @Test
-  void aMemberThatIsAboutToJoinKeepsOtherProtocolsOut() {
-    waiting(join("", Optional.of("a")));
+  void pendingJoinExcludesOtherProtocols() {
+    assertWaiting(join("", Optional.of("a")));
 
     assertThat(
-            world.denied(
-                own()
+            context.errorOf(
+                httpCoordinator()
                     .join(
-                        new GroupRequest.Join(GROUP, "7", World.to("t"), MemberClient.UNKNOWN),
-                        world,
-                        world.nowMs)))
-        .isEqualTo(new GroupError.OtherProtocol("classic"));
+                        new GroupRequest.Join(
+                            GROUP,
+                            "7",
+                            HttpGroupTestContext.subscription("t"),
+                            MemberClient.UNKNOWN),
+                        context,
+                        context.nowMs)))
+        .isEqualTo(new GroupError.ProtocolMismatch("classic"));
   }
 
   @Test
-  void membersNeedAProtocolInCommon() {
-    alone("a");
+  void rejectsMemberWithoutCommonProtocol() {
+    joinAsOnlyMember("a");
 
-    Join other = world.joining("", Optional.of("b"), "sticky");
-    assertThat(refusal(world.now(classic().join(other, world, world.nowMs))))
-        .isEqualTo(ClassicGroupError.INCONSISTENT_PROTOCOL);
+    Join incompatibleJoin = context.joinRequest("", Optional.of("b"), "sticky");
+    assertThat(
+            assertError(context.applyNow(classic().join(incompatibleJoin, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
   }
 
   @Test
-  void sessionsAndGroupsHaveLimits() {
-    Join request = world.joining("", Optional.of("a"), "range");
-    JoiningClient hasty = new JoiningClient("c", "h", 5_999, 10_000);
+  void enforcesMinSessionTimeoutAndMaxGroupSize() {
+    Join request = context.joinRequest("", Optional.of("a"), "range");
+    JoiningClient shortSessionClient = new JoiningClient("c", "h", 5_999, 10_000);
     Join tooShort =
-        new Join(GROUP, request.caller(), "m", false, hasty, "consumer", request.protocols());
-    assertThat(refusal(world.now(classic().join(tooShort, world, world.nowMs))))
-        .isEqualTo(ClassicGroupError.BAD_SESSION_TIMEOUT);
+        new Join(
+            GROUP,
+            request.member(),
+            "m",
+            false,
+            shortSessionClient,
+            "consumer",
+            request.protocols());
+    assertThat(assertError(context.applyNow(classic().join(tooShort, context, context.nowMs))))
+        .isEqualTo(KafkaGroupError.INVALID_SESSION_TIMEOUT);
 
     for (int i = 0; i < 1_000; i++) {
-      waiting(join("", Optional.of("a" + i)));
+      assertWaiting(join("", Optional.of("a" + i)));
     }
-    assertThat(refusal(join("", Optional.of("b")))).isEqualTo(ClassicGroupError.GROUP_FULL);
+    assertThat(assertError(join("", Optional.of("b")))).isEqualTo(KafkaGroupError.GROUP_FULL);
   }
 
   @Test
-  void anEmptyGroupIsForgottenSoonButItsCommitsStayForAWeek() {
-    leave(alone("a"), "a");
-    world.nowMs += 9 * 60_000;
+  void emptyGroupExpiresInMinutesUnlessItHasCommittedOffsets() {
+    leave(joinAsOnlyMember("a"), "a");
+    context.nowMs += 9 * 60_000;
     tick();
-    assertThat(world.table.group(GROUP)).isPresent();
-    world.nowMs += 2 * 60_000;
+    assertThat(context.table.group(GROUP)).isPresent();
+    context.nowMs += 2 * 60_000;
     tick();
-    assertThat(world.table.group(GROUP)).isEmpty();
+    assertThat(context.table.group(GROUP)).isEmpty();
 
-    commit(caller(""), -1, 5);
-    world.nowMs += 6L * 24 * 3600 * 1000;
+    commit(dynamicMember(""), -1, 5);
+    context.nowMs += 6L * 24 * 3600 * 1000;
     tick();
     tick();
-    assertThat(world.committed(0)).isEqualTo(5);
+    assertThat(context.committedOffset(0)).isEqualTo(5);
   }
 
   private void tick() {
-    world.nowMs += 31_000;
-    world.tick();
-    world.apply(world.pending());
+    context.nowMs += 31_000;
+    context.tick();
+    context.apply(context.pendingCount());
   }
 
   private io.ottla.state.group.classic.ClassicCoordinator classic() {
-    return world.coordinators.classic();
+    return context.coordinators.classic();
   }
 
-  private HttpGroupCoordinator own() {
-    return world.coordinators.own();
+  private HttpGroupCoordinator httpCoordinator() {
+    return context.coordinators.http();
   }
 
   private int generation() {
-    return world
+    return context
         .table
         .group(GROUP)
         .flatMap(group -> group.header())
@@ -268,67 +286,70 @@ class ClassicGroupsTest {
         .orElseThrow();
   }
 
-  /** A static member that is the only one, with its partitions. */
-  private Joined alone(String instance) {
-    Ticket ticket = waiting(join("", Optional.of(instance)));
-    world.nowMs += 500;
-    Joined place = ready(joined(ticket));
-    ready(sync(place, instance));
-    return place;
+  /** Joins and syncs a static member as the only member of the group. */
+  private JoinResult joinAsOnlyMember(String instanceId) {
+    Ticket ticket = assertWaiting(join("", Optional.of(instanceId)));
+    context.nowMs += 500;
+    JoinResult joinResult = assertReady(pollJoin(ticket));
+    assertReady(sync(joinResult, instanceId));
+    return joinResult;
   }
 
-  private ClassicReply<Joined> join(String memberId, Optional<String> instance) {
-    Join request = world.joining(memberId, instance, "range");
-    return world.now(classic().join(request, world, world.nowMs));
+  private KafkaGroupReply<JoinResult> join(String memberId, Optional<String> instanceId) {
+    Join request = context.joinRequest(memberId, instanceId, "range");
+    return context.applyNow(classic().join(request, context, context.nowMs));
   }
 
-  private ClassicReply<Joined> joined(Ticket ticket) {
-    return world.now(classic().joined(ticket, world, world.nowMs));
+  private KafkaGroupReply<JoinResult> pollJoin(Ticket ticket) {
+    return context.applyNow(classic().pollJoin(ticket, context, context.nowMs));
   }
 
-  private ClassicReply<Synced> sync(Joined place, String instance) {
-    return world.now(classic().sync(syncing(place, Optional.of(instance)), world, world.nowMs));
+  private KafkaGroupReply<SyncResult> sync(JoinResult joinResult, String instanceId) {
+    return context.applyNow(
+        classic().sync(syncRequest(joinResult, Optional.of(instanceId)), context, context.nowMs));
   }
 
-  private Optional<ClassicGroupError> heartbeat(Joined place, String instance) {
+  private Optional<KafkaGroupError> heartbeat(JoinResult joinResult, String instanceId) {
     Heartbeat request =
         new Heartbeat(
             GROUP,
-            new RequestingMember(place.memberId(), Optional.of(instance)),
-            place.generation());
-    return refused(world.now(classic().heartbeat(request, world, world.nowMs)));
+            new RequestingMember(joinResult.memberId(), Optional.of(instanceId)),
+            joinResult.generation());
+    return errorOf(context.applyNow(classic().heartbeat(request, context, context.nowMs)));
   }
 
-  private Optional<ClassicGroupError> commit(RequestingMember caller, int generation, long offset) {
-    Decision<ClassicReply<Acknowledged>> decision =
-        classic().commit(committing(caller, generation, 0, offset), world, world.nowMs);
-    return refused(world.now(decision));
+  private Optional<KafkaGroupError> commit(RequestingMember member, int generation, long offset) {
+    Decision<KafkaGroupReply<Acknowledged>> decision =
+        classic().commit(commitRequest(member, generation, 0, offset), context, context.nowMs);
+    return errorOf(context.applyNow(decision));
   }
 
-  private void leave(Joined place, String instance) {
+  private void leave(JoinResult joinResult, String instanceId) {
     Leave request =
-        new Leave(GROUP, List.of(new RequestingMember(place.memberId(), Optional.of(instance))));
-    Left left = ready(world.now(classic().leave(request, world, world.nowMs)));
-    assertThat(left.results()).containsExactly(Optional.empty());
+        new Leave(
+            GROUP, List.of(new RequestingMember(joinResult.memberId(), Optional.of(instanceId))));
+    LeaveResult result =
+        assertReady(context.applyNow(classic().leave(request, context, context.nowMs)));
+    assertThat(result.results()).containsExactly(Optional.empty());
   }
 
-  private static <T> Ticket waiting(ClassicReply<T> reply) {
+  private static <T> Ticket assertWaiting(KafkaGroupReply<T> reply) {
     assertThat(reply).isInstanceOf(Waiting.class);
     return ((Waiting<T>) reply).ticket();
   }
 
-  private <T> T ready(ClassicReply<T> reply) {
+  private <T> T assertReady(KafkaGroupReply<T> reply) {
     assertThat(reply).isInstanceOf(Ready.class);
     return ((Ready<T>) reply).value();
   }
 
-  private static <T> ClassicGroupError refusal(ClassicReply<T> reply) {
-    return refused(reply).orElseThrow(() -> new AssertionError(reply));
+  private static <T> KafkaGroupError assertError(KafkaGroupReply<T> reply) {
+    return errorOf(reply).orElseThrow(() -> new AssertionError(reply));
   }
 
-  private static <T> Optional<ClassicGroupError> refused(ClassicReply<T> reply) {
-    return reply instanceof Refused<T>(ClassicGroupError refusal)
-        ? Optional.of(refusal)
+  private static <T> Optional<KafkaGroupError> errorOf(KafkaGroupReply<T> reply) {
+    return reply instanceof Rejected<T>(KafkaGroupError error)
+        ? Optional.of(error)
         : Optional.empty();
   }
 }

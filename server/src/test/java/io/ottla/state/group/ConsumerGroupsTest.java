@@ -2,11 +2,11 @@ package io.ottla.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.group.ConsumerRequest.Matches;
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Ready;
+import io.ottla.state.group.ConsumerRequest.ResolvedPattern;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.TopicPartition;
@@ -16,235 +16,258 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
-/** How partitions change hands in a group of Kafka's consumer protocol. */
+/** Tests partition revocation and reassignment in the Kafka consumer group protocol (KIP-848). */
 class ConsumerGroupsTest {
-  private static final TopicPartition T0 = new TopicPartition(ClassicWorld.TOPIC.id(), 0);
-  private static final TopicPartition U0 = new TopicPartition(ClassicWorld.OTHER.id(), 0);
+  private static final TopicPartition T0 = new TopicPartition(KafkaGroupTestContext.TOPIC.id(), 0);
+  private static final TopicPartition U0 =
+      new TopicPartition(KafkaGroupTestContext.OTHER_TOPIC.id(), 0);
 
-  private final ClassicWorld world = new ClassicWorld();
+  private final KafkaGroupTestContext context = new KafkaGroupTestContext();
 
-  private ConsumerHeartbeatResult beat(
-      String member,
+  private ConsumerHeartbeatResult heartbeat(
+      String memberId,
       int epoch,
       Optional<List<String>> topics,
       Optional<Set<TopicPartition>> owned) {
-    var metadata = new ConsumerMetadata(member, "h", Optional.empty(), 600_000, false);
-    var request = new ConsumerRequest(ClassicWorld.GROUP, member, epoch, metadata, topics, owned);
-    ClassicReply<ConsumerHeartbeatResult> reply =
-        world.now(world.coordinators.consumer().heartbeat(request, world, ++world.nowMs));
+    var metadata = new ConsumerMetadata(memberId, "h", Optional.empty(), 600_000, false);
+    var request =
+        new ConsumerRequest(KafkaGroupTestContext.GROUP, memberId, epoch, metadata, topics, owned);
+    KafkaGroupReply<ConsumerHeartbeatResult> reply =
+        context.applyNow(
+            context.coordinators.consumer().heartbeat(request, context, ++context.nowMs));
     return ((Ready<ConsumerHeartbeatResult>) reply).value();
   }
 
-  private ConsumerHeartbeatResult joins(String member, String... topics) {
-    return beat(member, ConsumerRequest.JOINS, Optional.of(List.of(topics)), Optional.of(Set.of()));
+  private ConsumerHeartbeatResult join(String memberId, String... topics) {
+    return heartbeat(
+        memberId, ConsumerRequest.JOIN_EPOCH, Optional.of(List.of(topics)), Optional.of(Set.of()));
   }
 
-  private ConsumerHeartbeatResult beat(String member, int epoch) {
-    return beat(member, epoch, Optional.empty(), Optional.empty());
+  private ConsumerHeartbeatResult heartbeat(String memberId, int epoch) {
+    return heartbeat(memberId, epoch, Optional.empty(), Optional.empty());
   }
 
-  private ConsumerHeartbeatResult owns(String member, int epoch, Set<TopicPartition> owned) {
-    return beat(member, epoch, Optional.empty(), Optional.of(owned));
+  private ConsumerHeartbeatResult reportOwned(
+      String memberId, int epoch, Set<TopicPartition> owned) {
+    return heartbeat(memberId, epoch, Optional.empty(), Optional.of(owned));
   }
 
-  private ClassicReply<?> commit(String member, int epoch, TopicPartition partition) {
-    return commit(member, epoch, partition, 7);
+  private KafkaGroupReply<?> commit(String memberId, int epoch, TopicPartition partition) {
+    return commit(memberId, epoch, partition, 7);
   }
 
-  private ClassicReply<?> commit(String member, int epoch, TopicPartition partition, long offset) {
+  private KafkaGroupReply<?> commit(
+      String memberId, int epoch, TopicPartition partition, long offset) {
     var offsets = new TreeMap<TopicPartition, CommittedOffset>();
     offsets.put(partition, CommittedOffset.of("x", offset, -1, "", 1_000_000));
     var commit =
-        new ClassicRequest.Commit(ClassicWorld.GROUP, ClassicWorld.caller(member), epoch, offsets);
-    return world.now(world.coordinators.commit(commit, world, world.nowMs));
+        new ClassicRequest.Commit(
+            KafkaGroupTestContext.GROUP,
+            KafkaGroupTestContext.dynamicMember(memberId),
+            epoch,
+            offsets);
+    return context.applyNow(context.coordinators.commit(commit, context, context.nowMs));
   }
 
   @Test
-  void aTopicThatAMemberLeavesGoesToOthersOnlyOnceItHasLetGo() {
-    ConsumerHeartbeatResult first = joins("a", "t", "u");
-    Set<TopicPartition> all = first.assigned().orElseThrow();
-    assertThat(all).contains(U0);
-    owns("a", first.epoch(), all);
+  void reassignsUnsubscribedTopicOnlyAfterMemberReleasesIt() {
+    ConsumerHeartbeatResult first = join("a", "t", "u");
+    Set<TopicPartition> allPartitions = first.assigned().orElseThrow();
+    assertThat(allPartitions).contains(U0);
+    reportOwned("a", first.epoch(), allPartitions);
 
-    ConsumerHeartbeatResult less =
-        beat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
-    assertThat(less.assigned().orElseThrow()).doesNotContain(U0);
-    ConsumerHeartbeatResult second = joins("b", "u");
+    ConsumerHeartbeatResult reduced =
+        heartbeat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
+    assertThat(reduced.assigned().orElseThrow()).doesNotContain(U0);
+    ConsumerHeartbeatResult second = join("b", "u");
     assertThat(second.assigned().orElseThrow()).isEmpty();
-    assertThat(commit("a", less.epoch(), U0)).isInstanceOf(Ready.class);
+    assertThat(commit("a", reduced.epoch(), U0)).isInstanceOf(Ready.class);
 
-    owns("a", less.epoch(), less.assigned().orElseThrow());
-    assertThat(beat("b", second.epoch()).assigned()).contains(Set.of(U0));
-    assertThat(commit("a", less.epoch(), U0))
-        .isEqualTo(ClassicReply.refused(ClassicGroupError.STALE_EPOCH));
+    reportOwned("a", reduced.epoch(), reduced.assigned().orElseThrow());
+    assertThat(heartbeat("b", second.epoch()).assigned()).contains(Set.of(U0));
+    assertThat(commit("a", reduced.epoch(), U0))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.STALE_EPOCH));
   }
 
   @Test
-  void anOldReportDoesNotLetGoOfWhatTheMemberIsStillTaking() {
-    ConsumerHeartbeatResult first = joins("a", "u");
+  void staleOwnedPartitionsDoNotReleaseUnacknowledgedAssignment() {
+    ConsumerHeartbeatResult first = join("a", "u");
     assertThat(first.assigned()).contains(Set.of(U0));
-    // It takes the partition slowly, and leaves the topic meanwhile.
-    ConsumerHeartbeatResult less =
-        beat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
-    ConsumerHeartbeatResult second = joins("b", "u");
+    // The member unsubscribes from the topic before it has acknowledged the assignment.
+    ConsumerHeartbeatResult reduced =
+        heartbeat("a", first.epoch(), Optional.of(List.of("t")), Optional.empty());
+    ConsumerHeartbeatResult second = join("b", "u");
 
-    beat("a", less.epoch());
-    assertThat(beat("b", second.epoch()).assigned()).isEmpty();
+    heartbeat("a", reduced.epoch());
+    assertThat(heartbeat("b", second.epoch()).assigned()).isEmpty();
 
-    owns("a", less.epoch(), Set.of(U0));
-    assertThat(beat("b", second.epoch()).assigned()).isEmpty();
-    owns("a", less.epoch(), less.assigned().orElseThrow());
-    assertThat(beat("b", second.epoch()).assigned()).contains(Set.of(U0));
+    reportOwned("a", reduced.epoch(), Set.of(U0));
+    assertThat(heartbeat("b", second.epoch()).assigned()).isEmpty();
+    reportOwned("a", reduced.epoch(), reduced.assigned().orElseThrow());
+    assertThat(heartbeat("b", second.epoch()).assigned()).contains(Set.of(U0));
   }
 
   @Test
-  void aCommitFromAnEarlierOwnershipIsRefused() {
-    ConsumerHeartbeatResult first = joins("a", "t");
-    Set<TopicPartition> all = first.assigned().orElseThrow();
-    owns("a", first.epoch(), all);
-    ConsumerHeartbeatResult second = joins("b", "t");
-    ConsumerHeartbeatResult less = beat("a", first.epoch());
-    Set<TopicPartition> kept = less.assigned().orElseThrow();
-    owns("a", less.epoch(), kept);
-    Set<TopicPartition> moved = beat("b", second.epoch()).assigned().orElseThrow();
+  void rejectsCommitWithEpochOfEarlierOwnership() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    Set<TopicPartition> allPartitions = first.assigned().orElseThrow();
+    reportOwned("a", first.epoch(), allPartitions);
+    ConsumerHeartbeatResult second = join("b", "t");
+    ConsumerHeartbeatResult reduced = heartbeat("a", first.epoch());
+    Set<TopicPartition> retained = reduced.assigned().orElseThrow();
+    reportOwned("a", reduced.epoch(), retained);
+    Set<TopicPartition> moved = heartbeat("b", second.epoch()).assigned().orElseThrow();
     assertThat(moved).isNotEmpty();
-    beat("b", ConsumerRequest.LEAVES);
+    heartbeat("b", ConsumerRequest.LEAVE_EPOCH);
 
-    ConsumerHeartbeatResult again = beat("a", less.epoch());
-    assertThat(again.assigned()).contains(all);
-    TopicPartition returned = moved.iterator().next();
-    assertThat(commit("a", again.epoch(), returned, 120)).isInstanceOf(Ready.class);
-    assertThat(List.of(first.epoch(), less.epoch()))
-        .map(epoch -> (Object) commit("a", epoch, returned, 50))
-        .containsOnly(ClassicReply.refused(ClassicGroupError.STALE_EPOCH));
-    assertThat(world.committed(returned.partition())).isEqualTo(120);
-    assertThat(commit("a", again.epoch(), kept.contains(T0) ? T0 : returned))
+    ConsumerHeartbeatResult regained = heartbeat("a", reduced.epoch());
+    assertThat(regained.assigned()).contains(allPartitions);
+    TopicPartition regainedPartition = moved.iterator().next();
+    assertThat(commit("a", regained.epoch(), regainedPartition, 120)).isInstanceOf(Ready.class);
+    assertThat(List.of(first.epoch(), reduced.epoch()))
+        .map(epoch -> (Object) commit("a", epoch, regainedPartition, 50))
+        .containsOnly(KafkaGroupReply.rejected(KafkaGroupError.STALE_EPOCH));
+    assertThat(context.committedOffset(regainedPartition.partition())).isEqualTo(120);
+    assertThat(commit("a", regained.epoch(), retained.contains(T0) ? T0 : regainedPartition))
         .isInstanceOf(Ready.class);
   }
 
   @Test
-  void aNewCoordinatorWaitsForWhatTheMemberMayStillBeTaking() {
-    ConsumerHeartbeatResult first = joins("a", "t");
-    Set<TopicPartition> all = first.assigned().orElseThrow();
-    // It takes the partitions slowly, while another member joins and the coordinator changes.
-    ConsumerHeartbeatResult second = joins("b", "t");
-    world.failOver();
-    ConsumerHeartbeatResult less = owns("a", first.epoch(), Set.of());
+  void newCoordinatorWaitsForReleaseOfUnacknowledgedAssignment() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    Set<TopicPartition> allPartitions = first.assigned().orElseThrow();
+    // Before the member acknowledges the assignment, another one joins and the coordinator fails
+    // over.
+    ConsumerHeartbeatResult second = join("b", "t");
+    context.failOver();
+    ConsumerHeartbeatResult reduced = reportOwned("a", first.epoch(), Set.of());
 
-    beat("a", less.epoch());
-    assertThat(owns("b", second.epoch(), Set.of()).assigned()).contains(Set.of());
+    heartbeat("a", reduced.epoch());
+    assertThat(reportOwned("b", second.epoch(), Set.of()).assigned()).contains(Set.of());
 
-    owns("a", less.epoch(), all);
-    owns("a", less.epoch(), less.assigned().orElseThrow());
-    assertThat(beat("b", second.epoch()).assigned().orElseThrow()).hasSize(2);
+    reportOwned("a", reduced.epoch(), allPartitions);
+    reportOwned("a", reduced.epoch(), reduced.assigned().orElseThrow());
+    assertThat(heartbeat("b", second.epoch()).assigned().orElseThrow()).hasSize(2);
   }
 
   @Test
-  void aNewCoordinatorBelievesAMemberThatHasLetGoAlready() {
-    ConsumerHeartbeatResult first = joins("a", "t");
-    owns("a", first.epoch(), first.assigned().orElseThrow());
-    ConsumerHeartbeatResult second = joins("b", "t");
-    ConsumerHeartbeatResult less = beat("a", first.epoch());
-    world.failOver();
+  void newCoordinatorAcceptsAlreadyCompletedRevocation() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    reportOwned("a", first.epoch(), first.assigned().orElseThrow());
+    ConsumerHeartbeatResult second = join("b", "t");
+    ConsumerHeartbeatResult reduced = heartbeat("a", first.epoch());
+    context.failOver();
 
-    owns("a", less.epoch(), less.assigned().orElseThrow());
-    beat("a", less.epoch());
+    reportOwned("a", reduced.epoch(), reduced.assigned().orElseThrow());
+    heartbeat("a", reduced.epoch());
 
-    assertThat(owns("b", second.epoch(), Set.of()).assigned().orElseThrow()).hasSize(2);
+    assertThat(reportOwned("b", second.epoch(), Set.of()).assigned().orElseThrow()).hasSize(2);
   }
 
-  /** The heartbeat that follows an error or a missing answer. */
-  private ConsumerHeartbeatResult saysAllAgain(
-      String member, int epoch, Set<TopicPartition> owned) {
-    return beat(member, epoch, Optional.of(List.of("t")), Optional.of(owned));
-  }
-
-  @Test
-  void aRepeatedReportDoesNotLetGoOfWhatTheMemberIsStillTaking() {
-    ConsumerHeartbeatResult first = joins("a", "t");
-    ConsumerHeartbeatResult second = joins("b", "t");
-    beat("a", first.epoch()); // the answer is lost
-
-    ConsumerHeartbeatResult less = saysAllAgain("a", first.epoch(), Set.of());
-    beat("a", less.epoch());
-    assertThat(beat("b", second.epoch()).assigned()).isEmpty();
-
-    owns("a", less.epoch(), less.assigned().orElseThrow());
-    assertThat(beat("b", second.epoch()).assigned().orElseThrow()).hasSize(2);
+  /** Sends a heartbeat with all fields set, as a client does after an error or a lost response. */
+  private ConsumerHeartbeatResult fullHeartbeat(
+      String memberId, int epoch, Set<TopicPartition> owned) {
+    return heartbeat(memberId, epoch, Optional.of(List.of("t")), Optional.of(owned));
   }
 
   @Test
-  void partitionsOfWhichAMemberNeverHeardGoToOthers() {
-    ConsumerHeartbeatResult first = joins("a", "t");
-    joins("b", "t");
-    ConsumerHeartbeatResult half = beat("a", first.epoch());
-    Set<TopicPartition> kept = half.assigned().orElseThrow();
-    owns("a", half.epoch(), kept);
-    beat("b", ConsumerRequest.LEAVES);
-    beat("a", half.epoch()); // the answer with all partitions is lost
-    ConsumerHeartbeatResult third = joins("c", "t");
+  void fullHeartbeatDoesNotReleaseUnacknowledgedAssignment() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    ConsumerHeartbeatResult second = join("b", "t");
+    heartbeat("a", first.epoch()); // The response is lost.
 
-    // The member is told what it has, so it will not report again.
-    ConsumerHeartbeatResult same = saysAllAgain("a", half.epoch(), kept);
-    assertThat(same.assigned()).contains(kept);
-    beat("a", same.epoch());
+    ConsumerHeartbeatResult reduced = fullHeartbeat("a", first.epoch(), Set.of());
+    heartbeat("a", reduced.epoch());
+    assertThat(heartbeat("b", second.epoch()).assigned()).isEmpty();
 
-    assertThat(beat("c", third.epoch()).assigned().orElse(Set.of())).hasSize(2);
+    reportOwned("a", reduced.epoch(), reduced.assigned().orElseThrow());
+    assertThat(heartbeat("b", second.epoch()).assigned().orElseThrow()).hasSize(2);
   }
 
-  private ClassicReply<ConsumerHeartbeatResult> beat(
-      int epoch, Optional<String> pattern, Matches matches) {
+  @Test
+  void reassignsPartitionsWhoseAssignmentResponseWasLost() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    join("b", "t");
+    ConsumerHeartbeatResult reduced = heartbeat("a", first.epoch());
+    Set<TopicPartition> retained = reduced.assigned().orElseThrow();
+    reportOwned("a", reduced.epoch(), retained);
+    heartbeat("b", ConsumerRequest.LEAVE_EPOCH);
+    heartbeat("a", reduced.epoch()); // The response that assigns all partitions is lost.
+    ConsumerHeartbeatResult third = join("c", "t");
+
+    // The assignment equals what the member already owns, so it will not acknowledge it again.
+    ConsumerHeartbeatResult unchanged = fullHeartbeat("a", reduced.epoch(), retained);
+    assertThat(unchanged.assigned()).contains(retained);
+    heartbeat("a", unchanged.epoch());
+
+    assertThat(heartbeat("c", third.epoch()).assigned().orElse(Set.of())).hasSize(2);
+  }
+
+  private KafkaGroupReply<ConsumerHeartbeatResult> heartbeat(
+      int epoch, Optional<String> pattern, ResolvedPattern resolvedPattern) {
     var metadata = new ConsumerMetadata("a", "h", Optional.empty(), 600_000, false);
-    Optional<List<String>> names = Optional.of(List.of("t")).filter(_ -> epoch == 0);
+    Optional<List<String>> topicNames = Optional.of(List.of("t")).filter(_ -> epoch == 0);
     var request =
         new ConsumerRequest(
-            ClassicWorld.GROUP,
+            KafkaGroupTestContext.GROUP,
             "a",
             epoch,
             metadata,
-            names,
+            topicNames,
             pattern,
-            matches,
+            resolvedPattern,
             Optional.of(Set.of()));
-    return world.now(world.coordinators.consumer().heartbeat(request, world, ++world.nowMs));
+    return context.applyNow(
+        context.coordinators.consumer().heartbeat(request, context, ++context.nowMs));
   }
 
-  private List<String> subscribed() {
-    Group group = world.table.group(ClassicWorld.GROUP).orElseThrow();
+  private List<String> subscribedTopics() {
+    Group group = context.table.group(KafkaGroupTestContext.GROUP).orElseThrow();
     return group.member("a").orElseThrow().subscription().topics();
   }
 
   @Test
-  void namesStayWhileTheMatchesOfAPatternChange() {
-    beat(ConsumerRequest.JOINS, Optional.of(".*"), new Matches(".*", List.of("t", "u")));
-    assertThat(subscribed()).containsExactly("t", "u");
-    world.failOver();
+  void keepsExplicitTopicsWhenPatternMatchesChange() {
+    heartbeat(
+        ConsumerRequest.JOIN_EPOCH,
+        Optional.of(".*"),
+        new ResolvedPattern(".*", List.of("t", "u")));
+    assertThat(subscribedTopics()).containsExactly("t", "u");
+    context.failOver();
 
-    assertThat(beat(1, Optional.empty(), Matches.NONE))
-        .isEqualTo(ClassicReply.refused(ClassicGroupError.STATE_UNKNOWN));
-    beat(1, Optional.empty(), new Matches(".*", List.of("v")));
-    assertThat(subscribed()).containsExactly("t", "v");
+    assertThat(heartbeat(1, Optional.empty(), ResolvedPattern.NONE))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.FULL_HEARTBEAT_REQUIRED));
+    heartbeat(1, Optional.empty(), new ResolvedPattern(".*", List.of("v")));
+    assertThat(subscribedTopics()).containsExactly("t", "v");
 
-    beat(1, Optional.of(""), Matches.NONE);
-    assertThat(subscribed()).containsExactly("t");
+    heartbeat(1, Optional.of(""), ResolvedPattern.NONE);
+    assertThat(subscribedTopics()).containsExactly("t");
   }
 
   @Test
-  void aHeartbeatThatHasToBeRepeatedIsASignOfLife() {
-    ConsumerHeartbeatResult first = joins("a", "t");
-    world.refuse();
-    world.nowMs += ConsumerCoordinator.SESSION_MS - 1_000;
+  void heartbeatRejectedWithStateUnknownStillExtendsSession() {
+    ConsumerHeartbeatResult first = join("a", "t");
+    context.rejectPending();
+    context.nowMs += ConsumerCoordinator.SESSION_TIMEOUT_MS - 1_000;
     var metadata = new ConsumerMetadata("a", "h", Optional.empty(), 600_000, false);
     var request =
         new ConsumerRequest(
-            ClassicWorld.GROUP, "a", first.epoch(), metadata, Optional.empty(), Optional.empty());
-    assertThat(world.now(world.coordinators.consumer().heartbeat(request, world, world.nowMs)))
-        .isEqualTo(ClassicReply.refused(ClassicGroupError.STATE_UNKNOWN));
+            KafkaGroupTestContext.GROUP,
+            "a",
+            first.epoch(),
+            metadata,
+            Optional.empty(),
+            Optional.empty());
+    assertThat(
+            context.applyNow(
+                context.coordinators.consumer().heartbeat(request, context, context.nowMs)))
+        .isEqualTo(KafkaGroupReply.rejected(KafkaGroupError.FULL_HEARTBEAT_REQUIRED));
 
-    world.nowMs += 2_000;
-    world.tick();
-    world.apply(world.pending());
+    context.nowMs += 2_000;
+    context.tick();
+    context.apply(context.pendingCount());
 
-    assertThat(world.table.group(ClassicWorld.GROUP).orElseThrow().members()).containsKey("a");
+    assertThat(context.table.group(KafkaGroupTestContext.GROUP).orElseThrow().members())
+        .containsKey("a");
   }
 }

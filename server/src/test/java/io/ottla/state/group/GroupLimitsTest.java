@@ -1,9 +1,9 @@
 package io.ottla.state.group;
 
-import static io.ottla.state.group.World.polling;
+import static io.ottla.state.group.HttpGroupTestContext.pollRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.GroupError;
 import io.ottla.state.group.decision.GroupMemoryLimit;
@@ -16,169 +16,186 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Groups that would take more than there is room for, on the heap or in a record. */
+/** Tests groups that would exceed the memory limit or the maximum record size. */
 class GroupLimitsTest {
-  private static final int MOST_PARTITIONS = 1_000;
+  private static final int MAX_PARTITIONS = 1_000;
 
-  private final World world = new World();
+  private final HttpGroupTestContext context = new HttpGroupTestContext();
 
-  /** So many topics with the longest names and the most partitions. */
-  private String[] giants(int count) {
+  /**
+   * Creates {@code count} topics with very long names and the maximum number of partitions, and
+   * returns their names.
+   */
+  private String[] createHugeTopics(int count) {
     String[] names =
         IntStream.range(0, count).mapToObj(i -> "t".repeat(245) + i).toArray(String[]::new);
     for (String name : names) {
-      world.topic(name, MOST_PARTITIONS);
+      context.withTopic(name, MAX_PARTITIONS);
     }
     return names;
   }
 
   @Test
-  void anAssignmentThatNoRecordCanTellOfIsRefusedAndTakesNothingElseDown() {
-    String[] giants = giants(10);
-    world.topic("small", 3);
-    var other = world.coordinator.poll(polling("g1", "1", "small"), world, world, world.nowMs);
-    world.decided(other);
+  void rejectsOversizedAssignmentWithoutAffectingOtherGroups() {
+    String[] hugeTopics = createHugeTopics(10);
+    context.withTopic("small", 3);
+    var smallGroupPoll =
+        context.coordinator.poll(pollRequest("g1", "1", "small"), context, context, context.nowMs);
+    context.propose(smallGroupPoll);
 
-    var join = new GroupRequest.Join("g2", "2", World.to(giants), MemberClient.UNKNOWN);
-    assertThat(world.denied(world.coordinator.join(join, world, world.nowMs)))
+    var join =
+        new GroupRequest.Join(
+            "g2", "2", HttpGroupTestContext.subscription(hugeTopics), MemberClient.UNKNOWN);
+    assertThat(context.assertDenied(context.coordinator.join(join, context, context.nowMs)))
         .isEqualTo(new GroupError.AssignmentTooLarge());
     assertThat(
-            world.denied(
-                world.coordinator.poll(polling("g3", "3", giants), world, world, world.nowMs)))
+            context.assertDenied(
+                context.coordinator.poll(
+                    pollRequest("g3", "3", hugeTopics), context, context, context.nowMs)))
         .isEqualTo(new GroupError.AssignmentTooLarge());
 
-    world.apply();
-    assertThat(world.table.groups()).extracting(Group::name).containsExactly("g1");
-    assertThat(world.coordinator.decided().groups()).hasSize(1);
+    context.apply();
+    assertThat(context.table.groups()).extracting(Group::name).containsExactly("g1");
+    assertThat(context.coordinator.latestView().groups()).hasSize(1);
   }
 
   @Test
-  void aGroupThatOutgrowsARecordKeepsWhatItHasAndIsNotBalancedAgainAndAgain() {
-    world.topic("small", 3);
+  void groupThatOutgrowsRecordSizeKeepsAssignmentWithoutRebalancing() {
+    context.withTopic("small", 3);
     String[] topics = new String[11];
     topics[10] = "small";
     for (int i = 0; i < 10; i++) {
       topics[i] = "t".repeat(245) + i;
     }
-    world.granted(world.coordinator.poll(polling("g", "1", topics), world, world, world.nowMs));
+    context.applyNow(
+        context.coordinator.poll(pollRequest("g", "1", topics), context, context, context.nowMs));
 
-    giants(10);
+    createHugeTopics(10);
 
     for (int i = 0; i < 3; i++) {
-      world.nowMs += 40_000;
-      world.granted(world.coordinator.heartbeat(heartbeat(), world, world.nowMs));
-      var tick = world.decided(world.tick());
+      context.nowMs += 40_000;
+      context.applyNow(context.coordinator.heartbeat(heartbeat(), context, context.nowMs));
+      var tick = context.propose(context.tick());
       assertThat(tick.records()).isEmpty();
     }
-    assertThat(world.table.group("g").orElseThrow().member("1").orElseThrow().owned()).hasSize(3);
-    world.granted(world.coordinator.poll(polling("g", "1"), world, world, world.nowMs));
+    assertThat(context.table.group("g").orElseThrow().member("1").orElseThrow().owned()).hasSize(3);
+    context.applyNow(
+        context.coordinator.poll(pollRequest("g", "1"), context, context, context.nowMs));
   }
 
   private static GroupRequest.Heartbeat heartbeat() {
     return new GroupRequest.Heartbeat("g", "1");
   }
 
-  /** A bound for what is applied and decided together. */
-  private final class Bounded implements GroupMemoryLimit {
-    private final AtomicLong decided = new AtomicLong();
+  /** Limits the combined size of the applied state and the pending decisions. */
+  private final class FixedMemoryLimit implements GroupMemoryLimit {
+    private final AtomicLong pendingBytes = new AtomicLong();
     private final long limitBytes;
 
-    private Bounded(long limitBytes) {
+    private FixedMemoryLimit(long limitBytes) {
       this.limitBytes = limitBytes;
     }
 
     @Override
-    public boolean hasRoomFor(long bytes) {
-      return world.table.heapBytes() + decided.get() + bytes <= limitBytes;
+    public boolean hasCapacityFor(long bytes) {
+      return context.table.heapBytes() + pendingBytes.get() + bytes <= limitBytes;
     }
 
     @Override
-    public void decided(long bytes) {
-      decided.addAndGet(bytes);
+    public void addPendingBytes(long bytes) {
+      pendingBytes.addAndGet(bytes);
     }
 
     @Override
-    public boolean isCrowded() {
+    public boolean isUnderPressure() {
       return false;
     }
   }
 
   @Test
-  void whoComesWhenThereIsNoRoomIsRefusedAndTheOthersGoOn() {
-    world.topic("t", 100);
-    Bounded room = new Bounded(200_000);
-    world.coordinator = new HttpGroupCoordinator(world.table, room);
+  void memoryLimitRejectsNewMembersButNotExistingOnes() {
+    context.withTopic("t", 100);
+    FixedMemoryLimit memoryLimit = new FixedMemoryLimit(200_000);
+    context.coordinator = new HttpGroupCoordinator(context.table, memoryLimit);
 
     int members = 0;
-    Decision<?> decision = world.decided(poll(members));
+    Decision<?> decision = context.propose(poll(members));
     while (decision.outcome() instanceof Decision.Granted && members < 100) {
       members++;
-      decision = world.decided(poll(members));
+      decision = context.propose(poll(members));
     }
 
-    assertThat(members).as("none of them is applied yet").isBetween(3, 7);
-    assertThat(decision.outcome()).isEqualTo(new Decision.Denied<>(new GroupError.NoRoom()));
-    world.apply();
-    assertThat(room.decided).as("it is applied, and counts there").hasValue(0);
-    assertThat(world.table.heapBytes()).isBetween(100_000L, 200_000L);
+    assertThat(members).as("members admitted while all decisions are pending").isBetween(3, 7);
+    assertThat(decision.outcome())
+        .isEqualTo(new Decision.Denied<>(new GroupError.MemoryLimitExceeded()));
+    context.apply();
+    assertThat(memoryLimit.pendingBytes)
+        .as("pending bytes after all decisions are applied")
+        .hasValue(0);
+    assertThat(context.table.heapBytes()).isBetween(100_000L, 200_000L);
 
-    var all = new TreeMap<TopicPartition, Target>();
+    var offsets = new TreeMap<TopicPartition, OffsetToCommit>();
     for (int i = 0; i < 100; i++) {
-      all.put(world.partition("t", i), new Target("t", 1, ""));
+      offsets.put(context.partition("t", i), new OffsetToCommit("t", 1, ""));
     }
-    long before = world.table.heapBytes();
-    world.granted(
-        world.coordinator.commit(
-            new GroupRequest.CommitOffsets("consumer-0", "0", all), world, world.nowMs));
-    assertThat(world.table.heapBytes()).as("commits have their room").isEqualTo(before);
-    world.granted(world.coordinator.leave(new GroupRequest.Leave("consumer-1", "1"), world));
-    world.granted(poll(members));
+    long bytesBefore = context.table.heapBytes();
+    context.applyNow(
+        context.coordinator.commit(
+            new GroupRequest.CommitOffsets("consumer-0", "0", offsets), context, context.nowMs));
+    assertThat(context.table.heapBytes())
+        .as("memory for committed offsets is reserved in advance")
+        .isEqualTo(bytesBefore);
+    context.applyNow(context.coordinator.leave(new GroupRequest.Leave("consumer-1", "1"), context));
+    context.applyNow(poll(members));
   }
 
   private Decision<GroupReply.PollPlan> poll(int member) {
-    var poll = polling("consumer-" + member, Integer.toString(member), "t");
-    return world.coordinator.poll(poll, world, world, world.nowMs);
+    var poll = pollRequest("consumer-" + member, Integer.toString(member), "t");
+    return context.coordinator.poll(poll, context, context, context.nowMs);
   }
 
   @Test
-  void wordsBesideCommitsNeedRoomToo() {
-    world.topic("t", 100);
-    world.coordinator = new HttpGroupCoordinator(world.table, new Bounded(100_000));
-    var wordy = new TreeMap<TopicPartition, Target>();
+  void offsetMetadataCountsTowardMemoryLimit() {
+    context.withTopic("t", 100);
+    context.coordinator = new HttpGroupCoordinator(context.table, new FixedMemoryLimit(100_000));
+    var offsetsWithMetadata = new TreeMap<TopicPartition, OffsetToCommit>();
     for (int i = 0; i < 100; i++) {
-      wordy.put(world.partition("t", i), new Target("t", 1, "w".repeat(4_000)));
+      offsetsWithMetadata.put(
+          context.partition("t", i), new OffsetToCommit("t", 1, "w".repeat(4_000)));
     }
 
-    var reset = new GroupRequest.Reset("g", wordy);
+    var reset = new GroupRequest.Reset("g", offsetsWithMetadata);
 
-    assertThat(world.denied(world.coordinator.reset(reset, world, world.nowMs)))
-        .isEqualTo(new GroupError.NoRoom());
-    assertThat(world.coordinator.decided().groups()).isEmpty();
+    assertThat(context.assertDenied(context.coordinator.reset(reset, context, context.nowMs)))
+        .isEqualTo(new GroupError.MemoryLimitExceeded());
+    assertThat(context.coordinator.latestView().groups()).isEmpty();
   }
 
   @Test
-  void aGroupThatNobodyComesBackToIsForgottenAfterAWeek() {
-    world.topic("t", 1);
+  void unusedGroupExpiresAfterOneWeek() {
+    context.withTopic("t", 1);
     for (String group : List.of("left", "used")) {
-      world.granted(world.coordinator.poll(polling(group, "1", "t"), world, world, world.nowMs));
-      world.granted(world.coordinator.leave(new GroupRequest.Leave(group, "1"), world));
+      context.applyNow(
+          context.coordinator.poll(pollRequest(group, "1", "t"), context, context, context.nowMs));
+      context.applyNow(context.coordinator.leave(new GroupRequest.Leave(group, "1"), context));
     }
-    pass(40_000);
-    pass(HttpGroupCoordinator.FORGET_AFTER_MS - 1_000);
-    assertThat(world.table.groups()).hasSize(2);
-    world.granted(world.coordinator.poll(polling("used", "2", "t"), world, world, world.nowMs));
-    world.granted(world.coordinator.leave(new GroupRequest.Leave("used", "2"), world));
+    advanceAndTick(40_000);
+    advanceAndTick(HttpGroupCoordinator.RETENTION_MS - 1_000);
+    assertThat(context.table.groups()).hasSize(2);
+    context.applyNow(
+        context.coordinator.poll(pollRequest("used", "2", "t"), context, context, context.nowMs));
+    context.applyNow(context.coordinator.leave(new GroupRequest.Leave("used", "2"), context));
 
-    pass(40_000);
+    advanceAndTick(40_000);
 
-    assertThat(world.table.groups()).extracting(Group::name).containsExactly("used");
-    world.failOver();
-    pass(HttpGroupCoordinator.FORGET_AFTER_MS + 40_000);
-    assertThat(world.table.groups()).isEmpty();
+    assertThat(context.table.groups()).extracting(Group::name).containsExactly("used");
+    context.failOver();
+    advanceAndTick(HttpGroupCoordinator.RETENTION_MS + 40_000);
+    assertThat(context.table.groups()).isEmpty();
   }
 
-  private void pass(long ms) {
-    world.nowMs += ms;
-    world.granted(world.tick());
+  private void advanceAndTick(long ms) {
+    context.nowMs += ms;
+    context.applyNow(context.tick());
   }
 }

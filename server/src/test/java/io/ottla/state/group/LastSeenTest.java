@@ -1,16 +1,16 @@
 package io.ottla.state.group;
 
-import static io.ottla.state.group.ClassicWorld.GROUP;
-import static io.ottla.state.group.ClassicWorld.syncing;
+import static io.ottla.state.group.KafkaGroupTestContext.GROUP;
+import static io.ottla.state.group.KafkaGroupTestContext.syncRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.classic.ClassicCoordinator;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Ready;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
-import io.ottla.state.group.classic.ClassicReply.Waiting;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
+import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Member.Subscription;
 import io.ottla.state.group.model.MemberClient;
@@ -20,32 +20,33 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** The times of members' last requests, in each protocol. */
+/** Tests the last-seen timestamp of group members in each group protocol. */
 class LastSeenTest {
   private static final LogBounds EMPTY_LOGS = _ -> Optional.of(new LogBounds.Bounds(0, 0));
 
-  private final ClassicWorld world = new ClassicWorld();
+  private final KafkaGroupTestContext context = new KafkaGroupTestContext();
 
-  private Map<MemberName, Long> seen(MemberName... members) {
-    return world.now(world.coordinators.lastSeenMs(List.of(members), world.nowMs));
+  private Map<MemberKey, Long> lastSeen(MemberKey... members) {
+    return context.applyNow(context.coordinators.lastSeenMs(List.of(members), context.nowMs));
   }
 
   @Test
-  void aPollCountsUntilItIsAnswered() {
-    MemberName member = new MemberName("http", "7");
-    assertThat(seen(member)).isEmpty();
+  void pendingPollUpdatesLastSeenUntilItCompletes() {
+    MemberKey member = new MemberKey("http", "7");
+    assertThat(lastSeen(member)).isEmpty();
     PollPlan plan = poll(member, 30_000);
-    world.nowMs += 20_000;
-    assertThat(seen(member)).containsOnly(Map.entry(member, world.nowMs));
-    long answeredMs = world.nowMs;
-    world.now(world.coordinators.own().delivered(plan, Map.of(), EMPTY_LOGS, answeredMs));
+    context.nowMs += 20_000;
+    assertThat(lastSeen(member)).containsOnly(Map.entry(member, context.nowMs));
+    long respondedMs = context.nowMs;
+    context.applyNow(
+        context.coordinators.http().completePoll(plan, Map.of(), EMPTY_LOGS, respondedMs));
 
-    world.nowMs += 5_000;
+    context.nowMs += 5_000;
 
-    assertThat(seen(member)).containsOnly(Map.entry(member, answeredMs));
+    assertThat(lastSeen(member)).containsOnly(Map.entry(member, respondedMs));
   }
 
-  private PollPlan poll(MemberName member, long waitMs) {
+  private PollPlan poll(MemberKey member, long waitMs) {
     List<String> topics = List.of("t");
     var request =
         new GroupRequest.Poll(
@@ -58,47 +59,51 @@ class LastSeenTest {
             Optional.empty(),
             waitMs,
             MemberClient.UNKNOWN);
-    return world.now(world.coordinators.own().poll(request, world, EMPTY_LOGS, world.nowMs));
+    return context.applyNow(
+        context.coordinators.http().poll(request, context, EMPTY_LOGS, context.nowMs));
   }
 
   @Test
-  void aHeartbeatCountsInKafkasConsumerProtocol() {
-    MemberName member = new MemberName(GROUP, "m");
+  void consumerProtocolHeartbeatUpdatesLastSeen() {
+    MemberKey member = new MemberKey(GROUP, "m");
     var metadata = new ConsumerMetadata("app", "/127.0.0.1", Optional.empty(), 60_000, false);
     var request =
         new ConsumerRequest(
             GROUP,
             member.memberId(),
-            ConsumerRequest.JOINS,
+            ConsumerRequest.JOIN_EPOCH,
             metadata,
             Optional.of(List.of("t")),
             Optional.empty());
-    long seenMs = world.nowMs;
-    world.now(world.coordinators.consumer().heartbeat(request, world, seenMs));
+    long heartbeatMs = context.nowMs;
+    context.applyNow(context.coordinators.consumer().heartbeat(request, context, heartbeatMs));
 
-    world.nowMs += 5_000;
+    context.nowMs += 5_000;
 
-    assertThat(seen(member)).containsOnly(Map.entry(member, seenMs));
+    assertThat(lastSeen(member)).containsOnly(Map.entry(member, heartbeatMs));
   }
 
   @Test
-  void aClassicMemberIsSeenWhileItWaitsAndWhenItAsks() {
-    var join = world.joining("", Optional.of("a"), "range");
-    var waiting = (Waiting<Joined>) world.now(classic().join(join, world, world.nowMs));
-    MemberName member = new MemberName(GROUP, join.newMemberId());
-    world.nowMs += 3_000;
-    assertThat(seen(member)).containsOnly(Map.entry(member, world.nowMs));
+  void classicPendingJoinAndSyncUpdateLastSeen() {
+    var join = context.joinRequest("", Optional.of("a"), "range");
+    var waiting =
+        (Waiting<JoinResult>) context.applyNow(classic().join(join, context, context.nowMs));
+    MemberKey member = new MemberKey(GROUP, join.newMemberId());
+    context.nowMs += 3_000;
+    assertThat(lastSeen(member)).containsOnly(Map.entry(member, context.nowMs));
     Ticket ticket = waiting.ticket();
-    var place = (Ready<Joined>) world.now(classic().joined(ticket, world, world.nowMs));
-    long askedMs = world.nowMs;
-    world.now(classic().sync(syncing(place.value(), Optional.of("a")), world, askedMs));
+    var joinReply =
+        (Ready<JoinResult>) context.applyNow(classic().pollJoin(ticket, context, context.nowMs));
+    long syncMs = context.nowMs;
+    context.applyNow(
+        classic().sync(syncRequest(joinReply.value(), Optional.of("a")), context, syncMs));
 
-    world.nowMs += 5_000;
+    context.nowMs += 5_000;
 
-    assertThat(seen(member)).containsOnly(Map.entry(member, askedMs));
+    assertThat(lastSeen(member)).containsOnly(Map.entry(member, syncMs));
   }
 
   private ClassicCoordinator classic() {
-    return world.coordinators.classic();
+    return context.coordinators.classic();
   }
 }

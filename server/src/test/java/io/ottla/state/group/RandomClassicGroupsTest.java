@@ -2,15 +2,15 @@ package io.ottla.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Synced;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Heartbeat;
 import io.ottla.state.group.classic.ClassicRequest.Leave;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.testkit.Seeds;
 import java.util.ArrayList;
@@ -23,223 +23,234 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * Members of one classic group that join, commit, fall silent, leave, restart and repeat old
- * requests, while the log refuses decisions and coordinators change. A client learns an answer only
- * when it is applied.
+ * Randomized test of a classic group. Members join, commit, time out, leave, restart and replay old
+ * requests, while proposals are rejected and the coordinator fails over. A client receives a
+ * response only after the records it depends on are applied.
  */
 class RandomClassicGroupsTest {
   private static final int STEPS = 250;
   private static final int MEMBERS = 5;
 
   @Test
-  void noPartitionHasTwoOwnersNoCommitIsLostAndTheGroupSettles() {
+  void groupConvergesWithoutDoubleOwnershipOrLostCommits() {
     Seeds.tryEach(
         seed -> {
-          Run run = new Run(seed);
+          Simulation simulation = new Simulation(seed);
           try {
-            run.chaos();
-            run.settle();
+            simulation.runWithFaults();
+            simulation.assertConverges();
           } catch (RuntimeException | AssertionError e) {
-            throw new AssertionError(String.join("\n", run.history), e);
+            throw new AssertionError(String.join("\n", simulation.history), e);
           }
         });
   }
 
-  private static final class Run {
-    private final ClassicWorld world = new ClassicWorld();
+  private static final class Simulation {
+    private final KafkaGroupTestContext context = new KafkaGroupTestContext();
     private final Random random;
-    private final List<Actor> actors = new ArrayList<>();
+    private final List<Client> clients = new ArrayList<>();
     private final List<String> history = new ArrayList<>();
 
-    /** Who was told that a partition is its own, by generation and partition. */
+    /** The member that was assigned each partition, keyed by {@code generation:partition}. */
     private final Map<String, String> owners = new HashMap<>();
 
-    /** Who leads, by generation. */
+    /** The group leader of each generation. */
     private final Map<Integer, String> leaders = new HashMap<>();
 
-    private final Map<Integer, Long> committed = new TreeMap<>();
-    private final List<ClassicRequest> sent = new ArrayList<>();
-    private int newestTold;
+    private final Map<Integer, Long> expectedOffsets = new TreeMap<>();
+    private final List<ClassicRequest> sentRequests = new ArrayList<>();
+    private int latestGeneration;
     private long nextOffset;
 
-    Run(long seed) {
+    Simulation(long seed) {
       random = new Random(seed);
       for (int i = 0; i < MEMBERS; i++) {
-        actors.add(new Actor(this, "a" + i, random.nextInt(3) == 0));
+        clients.add(new Client(this, "a" + i, random.nextInt(3) == 0));
       }
     }
 
-    void chaos() {
+    void runWithFaults() {
       for (int i = 0; i < STEPS; i++) {
-        Actor actor = actors.get(random.nextInt(actors.size()));
+        Client client = clients.get(random.nextInt(clients.size()));
         switch (random.nextInt(24)) {
-          case 0 -> actor.restart();
-          case 1 -> actor.leave();
-          case 2 -> world.nowMs += random.nextInt(8_000);
-          case 3 -> repeatOld();
+          case 0 -> client.restart();
+          case 1 -> client.leave();
+          case 2 -> context.nowMs += random.nextInt(8_000);
+          case 3 -> replayOldRequest();
           case 4 -> {
             if (random.nextInt(3) == 0) {
-              note("refuse");
-              world.refuse();
+              trace("reject pending decisions");
+              context.rejectPending();
             }
           }
           case 5 -> {
             if (random.nextInt(3) == 0) {
-              note("fail over");
-              world.failOver();
+              trace("fail over");
+              context.failOver();
             }
           }
-          case 6, 7, 8 -> world.tick();
-          case 9, 10, 11, 12 -> world.apply(random.nextInt(world.pending() + 1));
-          default -> actor.step();
+          case 6, 7, 8 -> context.tick();
+          case 9, 10, 11, 12 -> context.apply(random.nextInt(context.pendingCount() + 1));
+          default -> client.step();
         }
-        world.nowMs += random.nextInt(300);
-        checkCommits();
+        context.nowMs += random.nextInt(300);
+        assertCommittedOffsets();
       }
     }
 
-    /** Without faults, all members get their partitions soon, and keep them. */
-    void settle() {
-      note("settle");
+    /** Asserts that, once faults stop, the group reaches a complete and stable assignment. */
+    void assertConverges() {
+      trace("settle");
       for (int i = 0; i < 200; i++) {
-        turn();
+        stepAllClients();
       }
-      int generation = actors.getFirst().generation;
+      int generation = clients.getFirst().generation;
       for (int i = 0; i < 50; i++) {
-        turn();
+        stepAllClients();
       }
-      List<Integer> all = new ArrayList<>();
-      for (Actor actor : actors) {
-        assertThat(actor.generation).as("generation of %s", actor.name).isEqualTo(generation);
-        assertThat(actor.isStable()).as("%s is stable", actor.name).isTrue();
-        all.addAll(actor.partitions);
+      List<Integer> assigned = new ArrayList<>();
+      for (Client client : clients) {
+        assertThat(client.generation).as("generation of %s", client.name).isEqualTo(generation);
+        assertThat(client.isStable()).as("%s is stable", client.name).isTrue();
+        assigned.addAll(client.partitions);
       }
-      assertThat(all).containsExactlyInAnyOrder(0, 1, 2, 3);
-      checkCommits();
+      assertThat(assigned).containsExactlyInAnyOrder(0, 1, 2, 3);
+      assertCommittedOffsets();
     }
 
-    private void turn() {
-      world.nowMs += 250;
-      world.tick();
-      for (Actor actor : actors) {
-        actor.step();
-        world.apply(world.pending());
+    private void stepAllClients() {
+      context.nowMs += 250;
+      context.tick();
+      for (Client client : clients) {
+        client.step();
+        context.apply(context.pendingCount());
       }
     }
 
-    /** An old request arrives again; nobody waits for its answer. */
-    private void repeatOld() {
-      if (sent.isEmpty()) {
+    /** Sends a duplicate of an earlier request and discards the response. */
+    private void replayOldRequest() {
+      if (sentRequests.isEmpty()) {
         return;
       }
-      ClassicRequest old = sent.get(random.nextInt(sent.size()));
-      note("repeat " + old);
-      send(old instanceof ClassicRequest.Join join ? withNewId(join) : old);
+      ClassicRequest original = sentRequests.get(random.nextInt(sentRequests.size()));
+      trace("replay " + original);
+      send(original instanceof ClassicRequest.Join join ? withNewId(join) : original);
     }
 
-    /** The server makes an id for each request to join, so no id is given twice. */
-    private ClassicRequest.Join withNewId(ClassicRequest.Join old) {
+    /**
+     * Copies a join request with a fresh member id, because the server generates a unique one for
+     * each request.
+     */
+    private ClassicRequest.Join withNewId(ClassicRequest.Join original) {
       return new ClassicRequest.Join(
-          old.group(),
-          old.caller(),
-          world.newId("m"),
-          old.idFirst(),
-          old.client(),
-          old.protocolType(),
-          old.protocols());
+          original.group(),
+          original.member(),
+          context.newId("m"),
+          original.requireKnownMemberId(),
+          original.client(),
+          original.protocolType(),
+          original.protocols());
     }
 
     Object send(ClassicRequest request) {
-      if (sent.size() < 1_000) {
-        sent.add(request);
+      if (sentRequests.size() < 1_000) {
+        sentRequests.add(request);
       }
-      var classic = world.coordinators.classic();
+      var classic = context.coordinators.classic();
       return switch (request) {
-        case ClassicRequest.Join join -> told(classic.join(join, world, world.nowMs));
-        case ClassicRequest.Sync sync -> told(classic.sync(sync, world, world.nowMs));
-        case Heartbeat heartbeat -> told(classic.heartbeat(heartbeat, world, world.nowMs));
-        case Leave leave -> told(classic.leave(leave, world, world.nowMs));
+        case ClassicRequest.Join join -> awaitResponse(classic.join(join, context, context.nowMs));
+        case ClassicRequest.Sync sync -> awaitResponse(classic.sync(sync, context, context.nowMs));
+        case Heartbeat heartbeat ->
+            awaitResponse(classic.heartbeat(heartbeat, context, context.nowMs));
+        case Leave leave -> awaitResponse(classic.leave(leave, context, context.nowMs));
         case ClassicRequest.Commit commit -> commit(commit);
       };
     }
 
     private Object commit(ClassicRequest.Commit commit) {
-      Decision<?> decision = world.coordinators.classic().commit(commit, world, world.nowMs);
+      Decision<?> decision = context.coordinators.classic().commit(commit, context, context.nowMs);
       boolean isAccepted =
-          ((Decision.Granted<?>) decision.outcome()).value() instanceof ClassicReply.Ready<?>;
+          ((Decision.Granted<?>) decision.outcome()).value() instanceof KafkaGroupReply.Ready<?>;
       if (isAccepted && commit.generation() >= 0) {
-        assertThat(commit.generation()).as("a commit of the past").isEqualTo(newestTold);
+        assertThat(commit.generation())
+            .as("generation of an accepted commit")
+            .isEqualTo(latestGeneration);
       }
-      world.decided(
+      context.propose(
           decision,
           () -> {
             if (isAccepted) {
-              commit.offsets().forEach((p, o) -> committed.put(p.partition(), o.offset()));
+              commit.offsets().forEach((p, o) -> expectedOffsets.put(p.partition(), o.offset()));
             }
           });
       return ((Decision.Granted<?>) decision.outcome()).value();
     }
 
-    /** Returns an answer, with everything that it rests on in the log, or empty if that fails. */
-    Object told(Decision<?> decision) {
-      int term = world.term;
-      Object value = world.decided(decision, () -> {});
-      if (decision.sequence() > world.appliedUpTo) {
+    /**
+     * Applies the records that a decision depends on and returns its response. Occasionally rejects
+     * the records instead, and returns an empty {@code Optional}.
+     */
+    Object awaitResponse(Decision<?> decision) {
+      int term = context.term;
+      Object value = context.propose(decision, () -> {});
+      if (decision.sequence() > context.appliedUpTo) {
         if (random.nextInt(20) == 0) {
-          world.refuse();
+          context.rejectPending();
         } else {
-          world.apply(world.pending());
+          context.apply(context.pendingCount());
         }
       }
-      return term == world.term ? value : Optional.empty();
+      return term == context.term ? value : Optional.empty();
     }
 
-    void tellOwner(String who, int generation, int partition) {
-      newestTold = Math.max(newestTold, generation);
-      String before = owners.putIfAbsent(generation + ":" + partition, who);
-      assertThat(before == null || before.equals(who))
-          .as("partition %d of generation %d: %s and %s", partition, generation, before, who)
+    void recordOwner(String member, int generation, int partition) {
+      latestGeneration = Math.max(latestGeneration, generation);
+      String previous = owners.putIfAbsent(generation + ":" + partition, member);
+      assertThat(previous == null || previous.equals(member))
+          .as(
+              "owners of partition %d in generation %d: %s and %s",
+              partition, generation, previous, member)
           .isTrue();
     }
 
-    void tellLeader(String who, int generation) {
-      newestTold = Math.max(newestTold, generation);
-      String before = leaders.putIfAbsent(generation, who);
-      assertThat(before == null || before.equals(who))
-          .as("leaders of generation %d: %s and %s", generation, before, who)
+    void recordLeader(String member, int generation) {
+      latestGeneration = Math.max(latestGeneration, generation);
+      String previous = leaders.putIfAbsent(generation, member);
+      assertThat(previous == null || previous.equals(member))
+          .as("leaders of generation %d: %s and %s", generation, previous, member)
           .isTrue();
     }
 
-    private void checkCommits() {
-      committed.forEach(
-          (partition, offset) -> assertThat(world.committed(partition)).isEqualTo(offset));
+    private void assertCommittedOffsets() {
+      expectedOffsets.forEach(
+          (partition, offset) -> assertThat(context.committedOffset(partition)).isEqualTo(offset));
     }
 
-    void note(String what) {
-      history.add(world.nowMs + " " + what);
+    void trace(String message) {
+      history.add(context.nowMs + " " + message);
       if (history.size() > 60) {
         history.removeFirst();
       }
     }
   }
 
-  /** A client that follows the protocol, as Kafka's clients do. */
-  private static final class Actor {
-    private final Run run;
+  /** A simulated Kafka client that follows the classic protocol. */
+  private static final class Client {
+    private final Simulation simulation;
     private final String name;
-    private final Optional<String> instance;
+    private final Optional<String> instanceId;
     private String memberId = "";
     private Optional<Ticket> ticket = Optional.empty();
     private int ticketTerm;
-    private Optional<Joined> place = Optional.empty();
+    private Optional<JoinResult> joinResult = Optional.empty();
     private boolean isStable;
     private int generation = -1;
     private List<Integer> partitions = List.of();
 
-    Actor(Run run, String name, boolean isStatic) {
-      this.run = run;
+    Client(Simulation simulation, String name, boolean isStatic) {
+      this.simulation = simulation;
       this.name = name;
-      this.instance = isStatic ? Optional.of(name) : Optional.empty();
+      this.instanceId = isStatic ? Optional.of(name) : Optional.empty();
     }
 
     boolean isStable() {
@@ -247,96 +258,105 @@ class RandomClassicGroupsTest {
     }
 
     void restart() {
-      run.note(name + " restarts");
+      simulation.trace(name + " restarts");
       memberId = "";
       reset();
     }
 
     private void reset() {
       ticket = Optional.empty();
-      place = Optional.empty();
+      joinResult = Optional.empty();
       isStable = false;
       generation = -1;
       partitions = List.of();
     }
 
     void leave() {
-      run.note(name + " leaves");
-      run.send(new Leave(ClassicWorld.GROUP, List.of(new RequestingMember(memberId, instance))));
+      simulation.trace(name + " leaves");
+      simulation.send(
+          new Leave(
+              KafkaGroupTestContext.GROUP, List.of(new RequestingMember(memberId, instanceId))));
       memberId = "";
       reset();
     }
 
     void step() {
-      if (ticket.isPresent() && ticketTerm != run.world.term) {
+      if (ticket.isPresent() && ticketTerm != simulation.context.term) {
         reset();
       }
-      long nowMs = run.world.nowMs;
-      var classic = run.world.coordinators.classic();
+      long nowMs = simulation.context.nowMs;
+      var classic = simulation.context.coordinators.classic();
       if (isStable) {
-        work();
-      } else if (place.isPresent()) {
-        take(
+        heartbeatOrCommit();
+      } else if (joinResult.isPresent()) {
+        handleResponse(
             ticket.isPresent()
-                ? run.told(classic.synced(ticket.get(), run.world, nowMs))
-                : run.send(ClassicWorld.syncing(place.get(), instance)));
+                ? simulation.awaitResponse(
+                    classic.pollSync(ticket.get(), simulation.context, nowMs))
+                : simulation.send(KafkaGroupTestContext.syncRequest(joinResult.get(), instanceId)));
       } else if (ticket.isPresent()) {
-        take(run.told(classic.joined(ticket.get(), run.world, nowMs)));
+        handleResponse(
+            simulation.awaitResponse(classic.pollJoin(ticket.get(), simulation.context, nowMs)));
       } else {
         String[] protocols =
-            run.random.nextBoolean() ? new String[] {"sticky", "range"} : new String[] {"range"};
-        take(run.send(run.world.joining(memberId, instance, protocols)));
+            simulation.random.nextBoolean()
+                ? new String[] {"sticky", "range"}
+                : new String[] {"range"};
+        handleResponse(
+            simulation.send(simulation.context.joinRequest(memberId, instanceId, protocols)));
       }
     }
 
-    private void work() {
-      RequestingMember caller = new RequestingMember(memberId, instance);
-      Object answer =
-          partitions.isEmpty() || run.random.nextBoolean()
-              ? run.send(new Heartbeat(ClassicWorld.GROUP, caller, generation))
-              : run.send(
-                  ClassicWorld.committing(
-                      caller, generation, partitions.getFirst(), ++run.nextOffset));
-      if (answer instanceof ClassicReply.Refused<?>(ClassicGroupError refusal)) {
-        refused(refusal);
+    private void heartbeatOrCommit() {
+      RequestingMember member = new RequestingMember(memberId, instanceId);
+      Object response =
+          partitions.isEmpty() || simulation.random.nextBoolean()
+              ? simulation.send(new Heartbeat(KafkaGroupTestContext.GROUP, member, generation))
+              : simulation.send(
+                  KafkaGroupTestContext.commitRequest(
+                      member, generation, partitions.getFirst(), ++simulation.nextOffset));
+      if (response instanceof KafkaGroupReply.Rejected<?>(KafkaGroupError error)) {
+        handleError(error);
       }
     }
 
-    private void take(Object answer) {
-      run.note(name + " " + memberId + " is told " + answer);
-      switch (answer) {
-        case ClassicReply.Waiting<?> waiting -> {
+    private void handleResponse(Object response) {
+      simulation.trace(name + " " + memberId + " receives " + response);
+      switch (response) {
+        case KafkaGroupReply.Waiting<?> waiting -> {
           ticket = Optional.of(waiting.ticket());
-          ticketTerm = run.world.term;
+          ticketTerm = simulation.context.term;
           memberId = waiting.ticket().member().memberId();
         }
-        case ClassicReply.Ready<?>(Joined joined) -> {
+        case KafkaGroupReply.Ready<?>(JoinResult joined) -> {
           reset();
           memberId = joined.memberId();
           generation = joined.generation();
-          place = Optional.of(joined);
-          if (joined.leader().equals(memberId)) {
-            run.tellLeader(instance.orElse(memberId), generation);
+          joinResult = Optional.of(joined);
+          if (joined.leaderId().equals(memberId)) {
+            simulation.recordLeader(instanceId.orElse(memberId), generation);
           }
         }
-        case ClassicReply.Ready<?>(Synced synced) -> {
+        case KafkaGroupReply.Ready<?>(SyncResult synced) -> {
           ticket = Optional.empty();
           isStable = true;
-          partitions = ClassicWorld.partitions(synced.assignment());
-          partitions.forEach(one -> run.tellOwner(instance.orElse(memberId), generation, one));
+          partitions = KafkaGroupTestContext.decodeAssignment(synced.assignment());
+          partitions.forEach(
+              partition ->
+                  simulation.recordOwner(instanceId.orElse(memberId), generation, partition));
         }
-        case ClassicReply.Refused<?>(ClassicGroupError refusal) -> refused(refusal);
+        case KafkaGroupReply.Rejected<?>(KafkaGroupError error) -> handleError(error);
         default -> reset();
       }
     }
 
-    private void refused(ClassicGroupError refusal) {
+    private void handleError(KafkaGroupError error) {
       reset();
-      switch (refusal) {
-        case MEMBER_ID_REQUIRED -> memberId = "m-" + run.world.lastId();
-        case UNKNOWN_MEMBER, OTHER_GENERATION, FENCED_INSTANCE -> memberId = "";
+      switch (error) {
+        case MEMBER_ID_REQUIRED -> memberId = "m-" + simulation.context.lastId();
+        case UNKNOWN_MEMBER, ILLEGAL_GENERATION, FENCED_INSTANCE -> memberId = "";
         case REBALANCING -> {}
-        default -> throw new AssertionError(name + ": " + refusal);
+        default -> throw new AssertionError(name + ": " + error);
       }
     }
   }

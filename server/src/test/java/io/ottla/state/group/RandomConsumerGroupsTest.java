@@ -2,9 +2,9 @@ package io.ottla.state.group;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.testkit.Seeds;
@@ -17,78 +17,80 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * Members of Kafka's consumer protocol that join, fall silent, leave, restart and lose answers,
- * while the log refuses decisions and coordinators change.
+ * Randomized test of the Kafka consumer group protocol (KIP-848). Members join, time out, leave,
+ * restart and lose responses, while proposals are rejected and the coordinator fails over.
  */
 class RandomConsumerGroupsTest {
   private static final int STEPS = 300;
   private static final int MEMBERS = 5;
 
   @Test
-  void noPartitionHasTwoReadersAndTheGroupSettles() {
+  void groupConvergesWithoutDoubleOwnership() {
     Seeds.tryEach(
         seed -> {
-          Run run = new Run(seed);
+          Simulation simulation = new Simulation(seed);
           try {
-            run.chaos();
-            run.settle();
+            simulation.runWithFaults();
+            simulation.assertConverges();
           } catch (RuntimeException | AssertionError e) {
-            throw new AssertionError(String.join("\n", run.history), e);
+            throw new AssertionError(String.join("\n", simulation.history), e);
           }
         });
   }
 
-  private static final class Run {
-    private final ClassicWorld world = new ClassicWorld();
+  private static final class Simulation {
+    private final KafkaGroupTestContext context = new KafkaGroupTestContext();
     private final Random random;
-    private final List<Actor> actors = new ArrayList<>();
+    private final List<Client> clients = new ArrayList<>();
     private final List<String> history = new ArrayList<>();
-    private boolean isCalm;
+    private boolean faultsDisabled;
 
-    Run(long seed) {
+    Simulation(long seed) {
       random = new Random(seed);
       for (int i = 0; i < MEMBERS; i++) {
-        actors.add(new Actor(this, "a" + i, random.nextInt(3) == 0));
+        clients.add(new Client(this, "a" + i, random.nextInt(3) == 0));
       }
     }
 
-    void chaos() {
+    void runWithFaults() {
       for (int i = 0; i < STEPS; i++) {
-        Actor actor = actors.get(random.nextInt(actors.size()));
+        Client client = clients.get(random.nextInt(clients.size()));
         switch (random.nextInt(24)) {
-          case 0 -> actor.crash();
-          case 1 -> actor.leave(ConsumerRequest.LEAVES);
-          case 2 -> actor.leave(ConsumerRequest.GOES_AWAY);
-          case 3 -> world.nowMs += random.nextInt(60_000);
-          case 4 -> world.refuse();
-          case 5 -> world.failOver();
-          case 6, 7, 8 -> world.tick();
-          default -> actor.step();
+          case 0 -> client.crash();
+          case 1 -> client.leave(ConsumerRequest.LEAVE_EPOCH);
+          case 2 -> client.leave(ConsumerRequest.STATIC_LEAVE_EPOCH);
+          case 3 -> context.nowMs += random.nextInt(60_000);
+          case 4 -> context.rejectPending();
+          case 5 -> context.failOver();
+          case 6, 7, 8 -> context.tick();
+          default -> client.step();
         }
-        world.nowMs += random.nextInt(300);
+        context.nowMs += random.nextInt(300);
       }
     }
 
-    void settle() {
-      isCalm = true;
-      note("settle");
+    void assertConverges() {
+      faultsDisabled = true;
+      trace("settle");
       for (int i = 0; i < 300; i++) {
-        world.nowMs += 500;
-        world.tick();
-        world.apply(world.pending());
-        actors.forEach(Actor::step);
+        context.nowMs += 500;
+        context.tick();
+        context.apply(context.pendingCount());
+        clients.forEach(Client::step);
       }
-      List<Integer> all = new ArrayList<>();
-      for (Actor actor : actors) {
-        assertThat(actor.target).as("%s has nothing to do", actor.name).isEmpty();
-        actor.owned.forEach(one -> all.add(one.partition()));
-        assertThat(actor.owned.size()).as("share of %s", actor.name).isLessThanOrEqualTo(1);
+      List<Integer> assigned = new ArrayList<>();
+      for (Client client : clients) {
+        assertThat(client.target).as("pending assignment of %s", client.name).isEmpty();
+        client.owned.forEach(partition -> assigned.add(partition.partition()));
+        assertThat(client.owned.size())
+            .as("partitions owned by %s", client.name)
+            .isLessThanOrEqualTo(1);
       }
-      assertThat(all).containsExactlyInAnyOrder(0, 1, 2, 3);
+      assertThat(assigned).containsExactlyInAnyOrder(0, 1, 2, 3);
     }
 
-    void note(String what) {
-      history.add(world.nowMs + " " + what);
+    void trace(String message) {
+      history.add(context.nowMs + " " + message);
       if (history.size() > 60) {
         history.removeFirst();
       }
@@ -96,126 +98,138 @@ class RandomConsumerGroupsTest {
   }
 
   /**
-   * A client that lets go of what it may not keep, and only then takes what is new. It sends
-   * heartbeats meanwhile, and says what it owns when it has finished.
+   * A simulated client that releases revoked partitions before it acquires new ones. It keeps
+   * sending heartbeats while it reconciles, and reports its owned partitions when it has finished.
    */
-  private static final class Actor {
-    private final Run run;
+  private static final class Client {
+    private final Simulation simulation;
     private final String name;
-    private final Optional<String> instance;
-    private String id;
+    private final Optional<String> instanceId;
+    private String memberId;
     private int epoch;
     private Set<TopicPartition> owned = new TreeSet<>();
-    private Optional<Set<TopicPartition>> sent = Optional.empty();
+    private Optional<Set<TopicPartition>> lastReported = Optional.empty();
     private Optional<Set<TopicPartition>> target = Optional.empty();
 
-    /** The newest assignment. The member does nothing if it is told the same again. */
+    /** The latest assignment received. Receiving the same assignment again has no effect. */
     private Set<TopicPartition> lastTarget = Set.of();
 
-    /** What the member takes at the moment, which may last for many heartbeats. */
-    private Optional<Set<TopicPartition>> taking = Optional.empty();
+    /** The assignment being reconciled, which may take many heartbeats. */
+    private Optional<Set<TopicPartition>> reconciling = Optional.empty();
 
-    /** Whether the member has taken something since it last said what it owns. */
-    private boolean hasNews;
+    /**
+     * Whether a reconciliation has finished since the member last reported its owned partitions.
+     */
+    private boolean needsAck;
 
-    /** The assignment in the coordinator's last answer, even if this answer was lost. */
-    private Set<TopicPartition> told = Set.of();
+    /** The last assignment that the coordinator sent, even if the response was lost. */
+    private Set<TopicPartition> lastAssignment = Set.of();
 
-    /** The coordinator that has given this answer. */
-    private int toldTerm;
+    /** The term of the coordinator that sent that response. */
+    private int lastAssignmentTerm;
 
-    /** The partitions of which no coordinator can know that the member takes them. */
-    private final Set<TopicPartition> hidden = new TreeSet<>();
+    /**
+     * Partitions that the member is acquiring without any coordinator being able to detect it. They
+     * are exempt from the single-owner check.
+     */
+    private final Set<TopicPartition> untracked = new TreeSet<>();
 
-    private long seenMs;
+    private long lastHeartbeatMs;
 
-    /** Whether the member was silent for so long that its partitions may be others'. */
-    private boolean isLost;
+    /** Whether the session has timed out, so that the partitions may have been reassigned. */
+    private boolean sessionExpired;
 
-    Actor(Run run, String name, boolean isStatic) {
-      this.run = run;
+    Client(Simulation simulation, String name, boolean isStatic) {
+      this.simulation = simulation;
       this.name = name;
-      this.instance = isStatic ? Optional.of(name) : Optional.empty();
-      this.id = run.world.newId(name);
+      this.instanceId = isStatic ? Optional.of(name) : Optional.empty();
+      this.memberId = simulation.context.newId(name);
     }
 
     void crash() {
-      run.note(name + " crashes");
-      id = run.world.newId(name);
+      simulation.trace(name + " crashes");
+      memberId = simulation.context.newId(name);
       reset();
     }
 
     private void reset() {
-      epoch = ConsumerRequest.JOINS;
+      epoch = ConsumerRequest.JOIN_EPOCH;
       owned = new TreeSet<>();
-      sent = Optional.empty();
+      lastReported = Optional.empty();
       target = Optional.empty();
-      taking = Optional.empty();
+      reconciling = Optional.empty();
       lastTarget = Set.of();
-      hidden.clear();
-      hasNews = false;
-      isLost = false;
+      untracked.clear();
+      needsAck = false;
+      sessionExpired = false;
     }
 
     private boolean isAlive() {
-      return !isLost && run.world.nowMs - seenMs < ConsumerCoordinator.SESSION_MS;
+      return !sessionExpired
+          && simulation.context.nowMs - lastHeartbeatMs < ConsumerCoordinator.SESSION_TIMEOUT_MS;
     }
 
-    void leave(int how) {
-      run.note(name + " leaves " + how);
+    void leave(int leaveEpoch) {
+      simulation.trace(name + " leaves with epoch " + leaveEpoch);
       if (epoch > 0) {
-        request(how, Optional.empty());
+        heartbeat(leaveEpoch, Optional.empty());
       }
-      id = run.world.newId(name);
+      memberId = simulation.context.newId(name);
       reset();
     }
 
-    private ClassicReply<ConsumerHeartbeatResult> request(
-        int asked, Optional<Set<TopicPartition>> reported) {
-      var metadata = new ConsumerMetadata(name, "h", instance, 600_000, false);
-      boolean isFull = asked == ConsumerRequest.JOINS || sent.isEmpty();
+    private KafkaGroupReply<ConsumerHeartbeatResult> heartbeat(
+        int memberEpoch, Optional<Set<TopicPartition>> reported) {
+      var metadata = new ConsumerMetadata(name, "h", instanceId, 600_000, false);
+      boolean isFull = memberEpoch == ConsumerRequest.JOIN_EPOCH || lastReported.isEmpty();
       var request =
           new ConsumerRequest(
-              ClassicWorld.GROUP,
-              id,
-              asked,
+              KafkaGroupTestContext.GROUP,
+              memberId,
+              memberEpoch,
               metadata,
               isFull ? Optional.of(List.of("t")) : Optional.empty(),
               reported);
-      Decision<ClassicReply<ConsumerHeartbeatResult>> decision =
-          run.world.coordinators.consumer().heartbeat(request, run.world, run.world.nowMs);
-      isLost = asked > 0 && !isAlive();
-      seenMs = run.world.nowMs;
-      return run.world.now(decision);
+      Decision<KafkaGroupReply<ConsumerHeartbeatResult>> decision =
+          simulation
+              .context
+              .coordinators
+              .consumer()
+              .heartbeat(request, simulation.context, simulation.context.nowMs);
+      sessionExpired = memberEpoch > 0 && !isAlive();
+      lastHeartbeatMs = simulation.context.nowMs;
+      return simulation.context.applyNow(decision);
     }
 
     void step() {
-      if (taking.isPresent() && (run.isCalm || run.random.nextInt(4) == 0)) {
-        take(taking.get());
+      if (reconciling.isPresent()
+          && (simulation.faultsDisabled || simulation.random.nextInt(4) == 0)) {
+        finishReconciliation(reconciling.get());
         return;
       }
-      if (taking.isEmpty() && target.isPresent() && run.random.nextInt(3) > 0) {
-        taking = target;
+      if (reconciling.isEmpty() && target.isPresent() && simulation.random.nextInt(3) > 0) {
+        reconciling = target;
         target = Optional.empty();
         return;
       }
-      boolean isNews = hasNews || sent.isEmpty();
+      boolean reportOwned = needsAck || lastReported.isEmpty();
       Set<TopicPartition> reported = new TreeSet<>(owned);
-      ClassicReply<ConsumerHeartbeatResult> reply =
-          request(epoch, isNews ? Optional.of(reported) : Optional.empty());
-      noteWhatIsHidden(reply);
-      if (!run.isCalm && run.random.nextInt(10) == 0) {
-        run.note(name + " gets no answer");
-        sent = Optional.empty();
+      KafkaGroupReply<ConsumerHeartbeatResult> reply =
+          heartbeat(epoch, reportOwned ? Optional.of(reported) : Optional.empty());
+      updateUntracked(reply);
+      if (!simulation.faultsDisabled && simulation.random.nextInt(10) == 0) {
+        simulation.trace(name + " loses the response");
+        lastReported = Optional.empty();
         return;
       }
-      run.note(name + " " + id + " with " + text(reported) + " is told " + reply);
+      simulation.trace(
+          name + " " + memberId + " owning " + format(reported) + " receives " + reply);
       switch (reply) {
-        case ClassicReply.Ready<ConsumerHeartbeatResult>(ConsumerHeartbeatResult place) -> {
-          sent = Optional.of(reported);
-          hasNews = false;
-          epoch = place.epoch();
-          place
+        case KafkaGroupReply.Ready<ConsumerHeartbeatResult>(ConsumerHeartbeatResult result) -> {
+          lastReported = Optional.of(reported);
+          needsAck = false;
+          epoch = result.epoch();
+          result
               .assigned()
               .filter(assigned -> !assigned.equals(lastTarget))
               .ifPresent(
@@ -224,70 +238,86 @@ class RandomConsumerGroupsTest {
                     target = Optional.of(assigned);
                   });
         }
-        case ClassicReply.Refused<ConsumerHeartbeatResult>(ClassicGroupError refusal) -> {
-          if (refusal == ClassicGroupError.STATE_UNKNOWN) {
-            sent = Optional.empty();
+        case KafkaGroupReply.Rejected<ConsumerHeartbeatResult>(KafkaGroupError error) -> {
+          if (error == KafkaGroupError.FULL_HEARTBEAT_REQUIRED) {
+            lastReported = Optional.empty();
             return;
           }
-          assertThat(refusal)
+          assertThat(error)
               .isIn(
-                  ClassicGroupError.UNKNOWN_MEMBER,
-                  ClassicGroupError.FENCED_EPOCH,
-                  ClassicGroupError.FENCED_INSTANCE,
-                  ClassicGroupError.UNRELEASED_INSTANCE);
+                  KafkaGroupError.UNKNOWN_MEMBER,
+                  KafkaGroupError.FENCED_EPOCH,
+                  KafkaGroupError.FENCED_INSTANCE,
+                  KafkaGroupError.UNRELEASED_INSTANCE);
           reset();
         }
-        case ClassicReply.Waiting<ConsumerHeartbeatResult> _ -> throw new AssertionError(reply);
+        case KafkaGroupReply.Waiting<ConsumerHeartbeatResult> _ -> throw new AssertionError(reply);
       }
     }
 
     /**
-     * A member that repeats exactly its assignment looks as if it had finished. The protocol has no
-     * way to say that it is still taking an older one.
+     * Records the partitions that the coordinator cannot track. A member that re-reports exactly
+     * its current assignment appears reconciled, because the protocol cannot express that it is
+     * still reconciling an older one.
      */
-    private void noteWhatIsHidden(ClassicReply<ConsumerHeartbeatResult> reply) {
-      boolean looksFinished = owned.equals(told);
-      boolean isRepeated = sent.isEmpty() || toldTerm != run.world.term;
+    private void updateUntracked(KafkaGroupReply<ConsumerHeartbeatResult> reply) {
+      boolean appearsReconciled = owned.equals(lastAssignment);
+      boolean isRepeated = lastReported.isEmpty() || lastAssignmentTerm != simulation.context.term;
       if (reply
-          instanceof ClassicReply.Ready<ConsumerHeartbeatResult>(ConsumerHeartbeatResult place)) {
-        told = place.assigned().orElse(told);
-        toldTerm = run.world.term;
+          instanceof
+          KafkaGroupReply.Ready<ConsumerHeartbeatResult>(ConsumerHeartbeatResult result)) {
+        lastAssignment = result.assigned().orElse(lastAssignment);
+        lastAssignmentTerm = simulation.context.term;
       }
-      if (isRepeated && (looksFinished || owned.equals(told))) {
-        taking.ifPresent(hidden::addAll);
-        target.ifPresent(hidden::addAll);
+      if (isRepeated && (appearsReconciled || owned.equals(lastAssignment))) {
+        reconciling.ifPresent(untracked::addAll);
+        target.ifPresent(untracked::addAll);
       }
     }
 
-    private void take(Set<TopicPartition> next) {
-      taking = Optional.empty();
-      hasNews = true;
-      for (TopicPartition partition : next) {
-        for (Actor other : run.actors) {
-          boolean areAlive = isAlive() && other.isAlive();
-          boolean isKnown = !hidden.contains(partition) && !other.hidden.contains(partition);
-          assertThat(!other.equals(this) && areAlive && isKnown && other.owned.contains(partition))
-              .as("%s takes %d, which %s has", name, partition.partition(), other.name)
+    private void finishReconciliation(Set<TopicPartition> assignment) {
+      reconciling = Optional.empty();
+      needsAck = true;
+      for (TopicPartition partition : assignment) {
+        for (Client other : simulation.clients) {
+          boolean bothAlive = isAlive() && other.isAlive();
+          boolean isTracked =
+              !untracked.contains(partition) && !other.untracked.contains(partition);
+          assertThat(
+                  !other.equals(this) && bothAlive && isTracked && other.owned.contains(partition))
+              .as(
+                  "%s acquires partition %d, which %s still owns",
+                  name, partition.partition(), other.name)
               .isFalse();
         }
       }
-      owned = new TreeSet<>(next);
-      hidden.removeIf(one -> !next.contains(one) && !target.orElse(next).contains(one));
-      run.note(name + " has " + text(owned));
+      owned = new TreeSet<>(assignment);
+      untracked.removeIf(
+          partition ->
+              !assignment.contains(partition) && !target.orElse(assignment).contains(partition));
+      simulation.trace(name + " owns " + format(owned));
       if (!owned.isEmpty()) {
         commit();
       }
     }
 
-    /** A commit of an owner is taken, unless it has been silent for too long. */
+    /**
+     * Commits an offset for an owned partition. The coordinator accepts it unless the session has
+     * expired.
+     */
     private void commit() {
       var commit =
-          ClassicWorld.committing(
-              new RequestingMember(id, instance), epoch, owned.iterator().next().partition(), 7);
-      run.world.now(run.world.coordinators.commit(commit, run.world, run.world.nowMs));
+          KafkaGroupTestContext.commitRequest(
+              new RequestingMember(memberId, instanceId),
+              epoch,
+              owned.iterator().next().partition(),
+              7);
+      simulation.context.applyNow(
+          simulation.context.coordinators.commit(
+              commit, simulation.context, simulation.context.nowMs));
     }
 
-    private static String text(Set<TopicPartition> partitions) {
+    private static String format(Set<TopicPartition> partitions) {
       return partitions.stream().map(TopicPartition::partition).toList().toString();
     }
   }

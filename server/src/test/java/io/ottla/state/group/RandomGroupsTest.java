@@ -30,41 +30,41 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random joins, polls, silences, commits, topic changes, refused rounds and fail-overs against what
- * must always be true.
+ * Checks the invariants of HTTP consumer groups under random joins, polls, session timeouts,
+ * commits, topic changes, rejected proposals and failovers.
  */
 class RandomGroupsTest {
   private static final int STEPS = 600;
   private static final List<String> TOPICS = List.of("a", "b", "c");
 
   @Test
-  void nothingIsOwnedTwiceAndNoCommitGoesBack() {
-    Seeds.tryEach(seed -> new Run(seed).go());
+  void partitionsHaveSingleOwnerAndCommittedOffsetsNeverRegress() {
+    Seeds.tryEach(seed -> new Simulation(seed).run());
   }
 
-  private static final class Run {
+  private static final class Simulation {
     private final Random random;
-    private final World world = new World();
+    private final HttpGroupTestContext context = new HttpGroupTestContext();
 
-    private final Whereabouts whereabouts = new Whereabouts();
+    private final PositionModel positionModel = new PositionModel();
     private final Map<String, List<Cursor>> cursors = new HashMap<>();
     private final Map<String, Integer> generations = new HashMap<>();
 
-    Run(long seed) {
+    Simulation(long seed) {
       random = new Random(seed);
-      world.topic("a", 6).topic("b", 1);
+      context.withTopic("a", 6).withTopic("b", 1);
     }
 
-    void go() throws Exception {
+    void run() throws Exception {
       for (int i = 0; i < STEPS; i++) {
         step();
-        check();
+        checkInvariants();
         if (random.nextInt(3) == 0) {
-          whereabouts.applied(world.apply(world.pending()));
+          positionModel.onApplied(context.apply(context.pendingCount()));
           checkApplied();
         }
       }
-      settle();
+      assertConverges();
     }
 
     private void step() {
@@ -75,31 +75,31 @@ class RandomGroupsTest {
         case 6, 7, 8, 9 -> deliver(group, member);
         case 10 -> commitPosition(group, member);
         case 11 -> commitCursor(group, member);
-        case 12 -> commitExactly(group, member);
+        case 12 -> commitOffset(group, member);
         case 13 ->
-            keepsCommits(
-                () -> world.coordinator.leave(new GroupRequest.Leave(group, member), world));
+            proposeAndVerify(
+                () -> context.coordinator.leave(new GroupRequest.Leave(group, member), context));
         case 14 -> {
-          world.nowMs += random.nextInt(30_000);
-          keepsCommits(() -> world.tick());
+          context.nowMs += random.nextInt(30_000);
+          proposeAndVerify(() -> context.tick());
         }
         case 15 ->
-            keepsCommits(
+            proposeAndVerify(
                 () ->
-                    world.coordinator.heartbeat(
-                        new GroupRequest.Heartbeat(group, member), world, world.nowMs));
+                    context.coordinator.heartbeat(
+                        new GroupRequest.Heartbeat(group, member), context, context.nowMs));
         case 16 -> changeTopics();
         case 17 -> {
-          whereabouts.applied(world.apply(random.nextInt(world.pending() + 1)));
+          positionModel.onApplied(context.apply(random.nextInt(context.pendingCount() + 1)));
           if (random.nextInt(3) == 0) {
-            world.applyPartly(random);
+            context.applyPartially(random);
           }
           if (random.nextBoolean()) {
-            world.refuse();
-            whereabouts.refused();
+            context.rejectPending();
+            positionModel.onRejected();
           } else {
-            world.failOver();
-            whereabouts.forget();
+            context.failOver();
+            positionModel.onFailover();
           }
           generations.clear();
         }
@@ -115,11 +115,11 @@ class RandomGroupsTest {
     }
 
     private void poll(String group, String member) {
-      List<Cursor> known = cursors.getOrDefault(group + member, List.of());
+      List<Cursor> receivedCursors = cursors.getOrDefault(group + member, List.of());
       Optional<Cursor> cursor =
-          known.isEmpty() || random.nextInt(4) > 0
+          receivedCursors.isEmpty() || random.nextInt(4) > 0
               ? Optional.empty()
-              : Optional.of(known.get(random.nextInt(known.size())));
+              : Optional.of(receivedCursors.get(random.nextInt(receivedCursors.size())));
       List<String> topics =
           random.nextInt(4) > 0 ? List.of() : List.of(TOPICS.get(random.nextInt(3)), "a");
       Subscription subscription =
@@ -139,151 +139,160 @@ class RandomGroupsTest {
               cursor,
               0,
               MemberClient.UNKNOWN);
-      Map<TopicPartition, Session.Position> from =
+      Map<TopicPartition, Session.Position> positions =
           cursor.isPresent()
-              ? Whereabouts.places(cursor.get(), group(group).member(member))
-              : whereabouts.of(group + member);
-      var decision = keepsCommits(() -> world.coordinator.poll(request, world, world, world.nowMs));
+              ? PositionModel.toPositions(cursor.get(), group(group).member(member))
+              : positionModel.positionsOf(group + member);
+      var decision =
+          proposeAndVerify(
+              () -> context.coordinator.poll(request, context, context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted<PollPlan>(PollPlan plan)) {
-        checkGoesOn(from, plan);
-        from.putAll(Whereabouts.positions(plan));
-        whereabouts.moved(group + member, from, decision, Optional.of(plan));
+        assertContinuesFrom(positions, plan);
+        positions.putAll(PositionModel.positions(plan));
+        positionModel.onDecision(group + member, positions, decision, Optional.of(plan));
       }
     }
 
-    /** No event is passed over and none comes twice while the ownership is the same. */
-    private void checkGoesOn(Map<TopicPartition, Session.Position> from, PollPlan plan) {
-      Whereabouts.positions(plan)
+    /**
+     * Asserts that no event is skipped or repeated within an ownership epoch, and that a new epoch
+     * starts at the committed offset.
+     */
+    private void assertContinuesFrom(
+        Map<TopicPartition, Session.Position> positions, PollPlan plan) {
+      PositionModel.positions(plan)
           .forEach(
-              (partition, now) -> {
-                Session.Position last = from.get(partition);
+              (partition, actual) -> {
+                Session.Position previous = positions.get(partition);
                 long expected =
-                    last != null && last.epoch() == now.epoch()
-                        ? last.nextOffset()
+                    previous != null && previous.epoch() == actual.epoch()
+                        ? previous.nextOffset()
                         : group(plan.group()).offset(partition).orElseThrow().offset();
-                assertThat(now.nextOffset()).as("position of %s", partition).isEqualTo(expected);
+                assertThat(actual.nextOffset()).as("position of %s", partition).isEqualTo(expected);
               });
     }
 
-    private void start(String name, PollPlan plan) {
+    private void resolveStartOffsets(String memberKey, PollPlan plan) {
       Map<TopicPartition, Long> starts = new HashMap<>();
-      plan.starts().keySet().forEach(p -> starts.put(p, (long) random.nextInt(50)));
+      plan.unresolvedStarts().keySet().forEach(p -> starts.put(p, (long) random.nextInt(50)));
       Group before = group(plan.group());
       var decision =
-          keepsCommits(() -> world.coordinator.started(plan, starts, world, world.nowMs));
+          proposeAndVerify(
+              () -> context.coordinator.initializePositions(plan, starts, context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted<PollPlan>(PollPlan started)) {
-        var now = whereabouts.of(name);
+        var positions = positionModel.positionsOf(memberKey);
         starts.forEach(
             (p, offset) -> {
               int epoch = plan.membership().assigned().get(p).epoch();
               if (before.offset(p).isEmpty()
                   && before.member(plan.memberId()).orElseThrow().owns(p, epoch)) {
-                now.put(
-                    p, new Session.Position(epoch, offset, -1)); // also of what is to move by now
+                positions.put(
+                    // This includes partitions that are now being revoked.
+                    p, new Session.Position(epoch, offset, -1));
               }
             });
-        checkGoesOn(now, started);
-        now.putAll(Whereabouts.positions(started));
-        whereabouts.moved(name, now, decision, Optional.of(started));
+        assertContinuesFrom(positions, started);
+        positions.putAll(PositionModel.positions(started));
+        positionModel.onDecision(memberKey, positions, decision, Optional.of(started));
       }
     }
 
     private void deliver(String group, String member) {
-      Optional<PollPlan> begun = whereabouts.plan(group + member);
-      if (begun.isPresent() && !begun.get().starts().isEmpty()) {
-        start(group + member, begun.get());
-        begun = whereabouts.plan(group + member);
+      Optional<PollPlan> currentPlan = positionModel.plan(group + member);
+      if (currentPlan.isPresent() && !currentPlan.get().unresolvedStarts().isEmpty()) {
+        resolveStartOffsets(group + member, currentPlan.get());
+        currentPlan = positionModel.plan(group + member);
       }
-      if (begun.isEmpty()) {
+      if (currentPlan.isEmpty()) {
         return;
       }
-      PollPlan plan = begun.get();
-      Map<TopicPartition, Long> next = new HashMap<>();
-      plan.positions().forEach((p, offset) -> next.put(p, Math.min(1_000, offset + 7)));
+      PollPlan plan = currentPlan.get();
+      Map<TopicPartition, Long> nextOffsets = new HashMap<>();
+      plan.positions().forEach((p, offset) -> nextOffsets.put(p, Math.min(1_000, offset + 7)));
       var decision =
-          keepsCommits(() -> world.coordinator.delivered(plan, next, world, world.nowMs));
+          proposeAndVerify(
+              () -> context.coordinator.completePoll(plan, nextOffsets, context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted<Delivered>(Delivered delivered)) {
         assertThat(delivered.membership().generation())
-            .as("told is what is applied")
-            .isLessThanOrEqualTo(world.table.group(group).orElseThrow().generation());
+            .as("responses expose only applied generations")
+            .isLessThanOrEqualTo(context.table.group(group).orElseThrow().generation());
         cursors.computeIfAbsent(group + member, _ -> new ArrayList<>()).add(delivered.cursor());
-        var now = whereabouts.of(group + member);
-        var given = Whereabouts.places(plan.membership(), next);
-        given.keySet().retainAll(delivered.accepted());
-        now.putAll(given);
-        assertThat(now)
-            .as("what was given, and where it was")
+        var positions = positionModel.positionsOf(group + member);
+        var deliveredPositions = PositionModel.toPositions(plan.membership(), nextOffsets);
+        deliveredPositions.keySet().retainAll(delivered.accepted());
+        positions.putAll(deliveredPositions);
+        assertThat(positions)
+            .as("cursor matches the expected positions")
             .containsAllEntriesOf(
-                Whereabouts.places(
-                    delivered.cursor(), world.table.group(group).orElseThrow().member(member)));
-        whereabouts.given(group + member, now);
+                PositionModel.toPositions(
+                    delivered.cursor(), context.table.group(group).orElseThrow().member(member)));
+        positionModel.onDelivered(group + member, positions);
         assertThat(Cursor.decode(delivered.cursor().encode())).contains(delivered.cursor());
       }
     }
 
     private void commitPosition(String group, String member) {
-      keepsCommits(
+      proposeAndVerify(
           () ->
-              world.coordinator.commit(
-                  new GroupRequest.CommitPosition(group, member), world, world, world.nowMs));
+              context.coordinator.commit(
+                  new GroupRequest.CommitPosition(group, member), context, context, context.nowMs));
     }
 
     private void commitCursor(String group, String member) {
-      List<Cursor> known = cursors.getOrDefault(group + member, List.of());
-      if (known.isEmpty()) {
+      List<Cursor> receivedCursors = cursors.getOrDefault(group + member, List.of());
+      if (receivedCursors.isEmpty()) {
         return;
       }
-      Cursor cursor = known.get(random.nextInt(known.size()));
+      Cursor cursor = receivedCursors.get(random.nextInt(receivedCursors.size()));
       Group before = group(group);
       var decision =
-          keepsCommits(
+          proposeAndVerify(
               () ->
-                  world.coordinator.commit(
+                  context.coordinator.commit(
                       new GroupRequest.CommitCursor(group, member, cursor),
-                      world,
-                      world,
-                      world.nowMs));
+                      context,
+                      context,
+                      context.nowMs));
       if (decision.outcome() instanceof Decision.Granted) {
         cursor
-            .places()
+            .positions()
             .forEach(
-                (p, place) ->
+                (p, position) ->
                     assertThat(
-                            world.withId(p.topicId()).isEmpty()
-                                || before.member(member).orElseThrow().owns(p, place.epoch()))
-                        .as("%s of %s commits what it owns", member, p)
+                            context.findById(p.topicId()).isEmpty()
+                                || before.member(member).orElseThrow().owns(p, position.epoch()))
+                        .as("%s owns committed partition %s", member, p)
                         .isTrue());
       }
     }
 
-    private void commitExactly(String group, String member) {
-      TopicPartition partition = world.partition("a", random.nextInt(6));
+    private void commitOffset(String group, String member) {
+      TopicPartition partition = context.partition("a", random.nextInt(6));
       boolean owns =
           group(group).member(member).map(m -> m.owned().containsKey(partition)).orElse(false);
       var offsets =
           new TreeMap<>(
-              Map.of(partition, new GroupRequest.Target("a", random.nextInt(100), "note")));
+              Map.of(partition, new GroupRequest.OffsetToCommit("a", random.nextInt(100), "note")));
       var decision =
-          world.decided(
-              world.coordinator.commit(
-                  new GroupRequest.CommitOffsets(group, member, offsets), world, world.nowMs));
+          context.propose(
+              context.coordinator.commit(
+                  new GroupRequest.CommitOffsets(group, member, offsets), context, context.nowMs));
       assertThat(decision.outcome() instanceof Decision.Granted).isEqualTo(owns);
     }
 
     private void seek(String group, String member) {
-      var offsets = new TreeMap<>(Map.of(world.partition("a", 0), (long) random.nextInt(500)));
+      var offsets = new TreeMap<>(Map.of(context.partition("a", 0), (long) random.nextInt(500)));
       var decision =
-          keepsCommits(
+          proposeAndVerify(
               () ->
-                  world.coordinator.seek(
-                      new GroupRequest.Seek(group, member, offsets), world, world.nowMs));
+                  context.coordinator.seek(
+                      new GroupRequest.Seek(group, member, offsets), context, context.nowMs));
       if (decision.outcome() instanceof Decision.Granted) {
-        var now = whereabouts.of(group + member);
+        var positions = positionModel.positionsOf(group + member);
         Member seeker = group(group).member(member).orElseThrow();
         offsets.forEach(
             (p, offset) ->
-                now.put(p, new Session.Position(seeker.owned().get(p).epoch(), offset, -1)));
-        whereabouts.moved(group + member, now, decision, Optional.empty());
+                positions.put(p, new Session.Position(seeker.owned().get(p).epoch(), offset, -1)));
+        positionModel.onDecision(group + member, positions, decision, Optional.empty());
       }
     }
 
@@ -291,16 +300,19 @@ class RandomGroupsTest {
       boolean active = group(group).hasActiveMembers();
       var offsets =
           new TreeMap<>(
-              Map.of(world.partition("a", 1), new GroupRequest.Target("a", random.nextInt(9), "")));
+              Map.of(
+                  context.partition("a", 1),
+                  new GroupRequest.OffsetToCommit("a", random.nextInt(9), "")));
       var decision =
-          world.decided(
-              world.coordinator.reset(new GroupRequest.Reset(group, offsets), world, world.nowMs));
+          context.propose(
+              context.coordinator.reset(
+                  new GroupRequest.Reset(group, offsets), context, context.nowMs));
       assertThat(decision.outcome() instanceof Decision.Denied).isEqualTo(active);
     }
 
     private void delete(String group) {
       Group before = group(group);
-      var decision = world.decided(world.coordinator.delete(new GroupRequest.Delete(group)));
+      var decision = context.propose(context.coordinator.delete(new GroupRequest.Delete(group)));
       assertThat(decision.outcome() instanceof Decision.Granted)
           .isEqualTo(!before.isEmpty() && !before.hasActiveMembers());
       if (decision.outcome() instanceof Decision.Granted) {
@@ -310,28 +322,32 @@ class RandomGroupsTest {
             .members()
             .keySet()
             .forEach(
-                member -> whereabouts.moved(group + member, Map.of(), decision, Optional.empty()));
+                member ->
+                    positionModel.onDecision(group + member, Map.of(), decision, Optional.empty()));
       }
     }
 
     private void changeTopics() {
       switch (random.nextInt(4)) {
-        case 0 -> world.topic("c", 1 + random.nextInt(4));
-        case 1 -> world.deleteTopic("c");
-        case 2 -> world.topic("a", world.named("a").orElseThrow().partitions() + 1);
-        default -> world.lag(random.nextBoolean());
+        case 0 -> context.withTopic("c", 1 + random.nextInt(4));
+        case 1 -> context.deleteTopic("c");
+        case 2 -> context.withTopic("a", context.findByName("a").orElseThrow().partitions() + 1);
+        default -> context.setMetadataStale(random.nextBoolean());
       }
     }
 
-    /** Runs a decision that may raise commits and drop those of deleted topics, nothing else. */
-    private <T> Decision<T> keepsCommits(Supplier<Decision<T>> decide) {
+    /**
+     * Proposes a decision, and asserts that it does not lower or remove a committed offset, except
+     * for deleted topics.
+     */
+    private <T> Decision<T> proposeAndVerify(Supplier<Decision<T>> decide) {
       Map<String, Group> before = groups();
-      Decision<T> decision = world.decided(decide.get());
-      Map<String, Group> partly = new TreeMap<>(before);
+      Decision<T> decision = context.propose(decide.get());
+      Map<String, Group> intermediate = new TreeMap<>(before);
       for (GroupRecord record : decision.records()) {
-        Group group = partly.getOrDefault(record.group(), Group.empty(record.group()));
-        partly.put(record.group(), group.with(record));
-        checkOwners(partly.get(record.group()));
+        Group group = intermediate.getOrDefault(record.group(), Group.empty(record.group()));
+        intermediate.put(record.group(), group.with(record));
+        checkOwners(intermediate.get(record.group()));
       }
       Map<String, Group> after = groups();
       before.forEach(
@@ -340,25 +356,28 @@ class RandomGroupsTest {
                   .offsets()
                   .forEach(
                       (partition, old) -> {
-                        if (world.withId(partition.topicId()).isPresent()) {
+                        if (context.findById(partition.topicId()).isPresent()) {
                           assertThat(after.get(name).offset(partition).orElseThrow().offset())
-                              .as("commit of %s in %s", name, partition)
+                              .as("committed offset of %s in %s", name, partition)
                               .isGreaterThanOrEqualTo(old.offset());
                         }
                       }));
       return decision;
     }
 
-    private void check() {
+    private void checkInvariants() {
       for (Group group : groups().values()) {
         checkOwners(group);
-        int last = generations.getOrDefault(group.name(), 0);
-        assertThat(group.generation()).isGreaterThanOrEqualTo(last);
+        int lastGeneration = generations.getOrDefault(group.name(), 0);
+        assertThat(group.generation()).isGreaterThanOrEqualTo(lastGeneration);
         generations.put(group.name(), group.generation());
       }
     }
 
-    /** True also between the records of one decision: a round may end there. */
+    /**
+     * Asserts that no partition has two owners. This must also hold between the records of one
+     * decision, because they may be split across proposals.
+     */
     private static void checkOwners(Group group) {
       Set<TopicPartition> owned = new HashSet<>();
       for (Member member : group.members().values()) {
@@ -366,7 +385,7 @@ class RandomGroupsTest {
             .owned()
             .forEach(
                 (partition, ownership) -> {
-                  assertThat(owned.add(partition)).as("one owner of %s", partition).isTrue();
+                  assertThat(owned.add(partition)).as("%s has a single owner", partition).isTrue();
                   assertThat(ownership.epoch()).isLessThanOrEqualTo(group.generation());
                 });
       }
@@ -374,39 +393,43 @@ class RandomGroupsTest {
 
     private void checkApplied() throws Exception {
       Map<String, Group> applied = new TreeMap<>();
-      world.table.groups().forEach(group -> applied.put(group.name(), group));
+      context.table.groups().forEach(group -> applied.put(group.name(), group));
       assertThat(applied).isEqualTo(groups());
       if (random.nextInt(10) > 0) {
         return;
       }
-      byte[] dump = world.table.capture().toBytes();
+      byte[] checkpoint = context.table.capture().toBytes();
       GroupTable loaded = new GroupTable();
-      loaded.load(dump);
-      assertThat(loaded.capture().toBytes()).isEqualTo(dump);
+      loaded.load(checkpoint);
+      assertThat(loaded.capture().toBytes()).isEqualTo(checkpoint);
       loaded.groups().forEach(group -> assertThat(group).isEqualTo(applied.get(group.name())));
     }
 
-    /** When nothing changes any more, every partition gets an owner and the loads are even. */
-    private void settle() {
-      world.lag(false);
-      world.apply();
+    /**
+     * Asserts that, once faults stop, every partition of topic "a" gets an owner and all
+     * revocations complete.
+     */
+    private void assertConverges() {
+      context.setMetadataStale(false);
+      context.apply();
       for (int round = 0; round < 6; round++) {
         for (String group : List.of("g0", "g1")) {
           for (int i = 0; i < 3; i++) {
-            world.poll(World.polling(group, "m" + i, "a"), 1);
+            context.poll(HttpGroupTestContext.pollRequest(group, "m" + i, "a"), 1);
           }
         }
-        world.nowMs += 10_000;
-        world.granted(world.tick());
-        check();
+        context.nowMs += 10_000;
+        context.applyNow(context.tick());
+        checkInvariants();
       }
       for (Group group : groups().values()) {
         Set<TopicPartition> owned = new TreeSet<>();
         group.members().values().stream()
             .filter(Member::active)
             .forEach(member -> owned.addAll(member.owned().keySet()));
-        int partitions = world.named("a").orElseThrow().partitions();
-        assertThat(owned.stream().filter(p -> p.topicId().equals(world.named("a").get().id())))
+        int partitions = context.findByName("a").orElseThrow().partitions();
+        assertThat(
+                owned.stream().filter(p -> p.topicId().equals(context.findByName("a").get().id())))
             .hasSize(partitions);
         assertThat(
                 group.members().values().stream()
@@ -417,13 +440,17 @@ class RandomGroupsTest {
     }
 
     private Group group(String name) {
-      return world.coordinator.decided().group(name).orElse(Group.empty(name));
+      return context.coordinator.latestView().group(name).orElse(Group.empty(name));
     }
 
     private Map<String, Group> groups() {
-      Map<String, Group> all = new TreeMap<>();
-      world.coordinator.decided().groups().forEach(group -> all.put(group.name(), group));
-      return all;
+      Map<String, Group> groupsByName = new TreeMap<>();
+      context
+          .coordinator
+          .latestView()
+          .groups()
+          .forEach(group -> groupsByName.put(group.name(), group));
+      return groupsByName;
     }
   }
 }

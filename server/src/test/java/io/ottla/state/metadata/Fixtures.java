@@ -5,7 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 
-/** Values that several tests start from. */
+/** Test data shared by the metadata tests. */
 final class Fixtures {
   private Fixtures() {}
 

@@ -33,7 +33,7 @@ class MetadataCodecTest {
         new MetadataCommand.DeleteTopic(ID),
         new MetadataCommand.RegisterConsumer(Optional.empty()),
         new MetadataCommand.RegisterConsumer(Optional.of("g1 \"ü\" \uD83D\uDE00")),
-        new MetadataCommand.ForgetConsumer(1L << 40),
+        new MetadataCommand.UnregisterConsumer(1L << 40),
         new MetadataCommand.RegisterProducer("web-1"),
         new MetadataCommand.ExpireProducers(List.of(12L, 1L << 40)),
         new MetadataCommand.PutTopics(List.of(TOPIC)),
@@ -48,22 +48,22 @@ class MetadataCodecTest {
 
   @ParameterizedTest
   @MethodSource("commands")
-  void commandComesBackAsItWas(MetadataCommand command) throws IOException {
+  void commandRoundTrips(MetadataCommand command) throws IOException {
     ByteBuffer bytes = MetadataCodec.encode(command).asReadOnlyBuffer();
 
     assertThat(MetadataCodec.decodeCommand(bytes)).isEqualTo(command);
-    assertThat(bytes.remaining()).as("the caller's buffer is left alone").isPositive();
+    assertThat(bytes.remaining()).as("decoding does not consume the buffer").isPositive();
   }
 
   @Test
-  void everyCaseIsTriedAbove() {
+  void samplesCoverEveryCommandType() {
     assertThat(classes(commands()))
         .isEqualTo(Set.copyOf(Arrays.asList(MetadataCommand.class.getPermittedSubclasses())));
   }
 
-  /** What is in a journal today must be understood by every later version. */
+  /** Every later version must be able to read the entries in existing journals. */
   @Test
-  void bytesAreThoseOfVersionOne() throws IOException {
+  void encodingMatchesVersionOneFormat() throws IOException {
     Golden golden = Golden.named("split-metadata");
     golden.add("the entry", json(commands().getLast()));
     golden.verify();
@@ -108,24 +108,28 @@ class MetadataCodecTest {
             "{\"kind\":\"replace_queue\",\"name\":\"q\",\"before\":null,\"after\":null}");
   }
 
-  /** The texts of settings are on disk, whatever their constants are called. */
+  /** These strings are persisted, so they must not depend on the names of the enum constants. */
   @Test
-  void settingsAreWrittenAsKafkaWritesThem() {
-    assertThat(Arrays.stream(Compression.values()).map(one -> settings(one, CleanupPolicy.DELETE)))
+  void encodesSettingsWithKafkaNames() {
+    assertThat(
+            Arrays.stream(Compression.values())
+                .map(value -> encodedSettings(value, CleanupPolicy.DELETE)))
         .containsExactly(
             "\"none\",\"cleanup_policy\":\"delete\"",
             "\"gzip\",\"cleanup_policy\":\"delete\"",
             "\"snappy\",\"cleanup_policy\":\"delete\"",
             "\"lz4\",\"cleanup_policy\":\"delete\"",
             "\"zstd\",\"cleanup_policy\":\"delete\"");
-    assertThat(Arrays.stream(CleanupPolicy.values()).map(one -> settings(Compression.NONE, one)))
+    assertThat(
+            Arrays.stream(CleanupPolicy.values())
+                .map(value -> encodedSettings(Compression.NONE, value)))
         .containsExactly(
             "\"none\",\"cleanup_policy\":\"delete\"",
             "\"none\",\"cleanup_policy\":\"compact\"",
             "\"none\",\"cleanup_policy\":\"compact,delete\"");
   }
 
-  private static String settings(Compression compression, CleanupPolicy policy) {
+  private static String encodedSettings(Compression compression, CleanupPolicy policy) {
     TopicConfig config = new TopicConfig(1, -1, 4096, compression, policy, 1);
     MetadataCommand command = new MetadataCommand.AlterTopic(ID, config, 1);
     try {
@@ -134,14 +138,14 @@ class MetadataCodecTest {
       throw new AssertionError(e);
     }
     String json = json(command);
-    String before = "\"compression\":";
+    String prefix = "\"compression\":";
     return json.substring(
-        json.indexOf(before) + before.length(), json.indexOf(",\"max_record_bytes\""));
+        json.indexOf(prefix) + prefix.length(), json.indexOf(",\"max_record_bytes\""));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"\"LZ4\"", "\"ZSTD\"", "\"lz5\"", "\"\"", "3", "\"3\"", "null"})
-  void aCompressionThatIsNotKnownIsAnIoException(String compression) {
+  void unknownCompressionThrowsIoException(String compression) {
     MetadataCommand command = new MetadataCommand.AlterTopic(ID, CONFIG, 1);
     String json = json(command).replace("\"zstd\"", compression);
 
@@ -171,14 +175,14 @@ class MetadataCodecTest {
         "{\"kind\":\"register_producer\",\"name\":null}",
         "{\"kind\":\"delete_topic\",\"id\":\"x\"}"
       })
-  void whatIsNotUnderstoodIsAnIoException(String json) {
+  void malformedCommandThrowsIoException(String json) {
     assertThatThrownBy(() -> MetadataCodec.decodeCommand(bytes(1, json)))
         .isInstanceOf(IOException.class);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {-1, 0, 2, 123})
-  void anotherVersionIsAnIoException(int version) {
+  void unsupportedVersionThrowsIoException(int version) {
     ByteBuffer bytes = bytes(version, "{\"kind\":\"forget_consumer\",\"id\":1}");
 
     assertThatThrownBy(() -> MetadataCodec.decodeCommand(bytes))
@@ -189,12 +193,13 @@ class MetadataCodecTest {
   }
 
   @Test
-  void everyTruncationIsAnIoException() {
-    byte[] whole = MetadataCodec.encode(commands().getFirst()).array();
+  void truncatedCommandThrowsIoException() {
+    byte[] encoded = MetadataCodec.encode(commands().getFirst()).array();
 
-    for (int length = 0; length < whole.length; length++) {
-      ByteBuffer cut = ByteBuffer.wrap(whole, 0, length);
-      assertThatThrownBy(() -> MetadataCodec.decodeCommand(cut)).isInstanceOf(IOException.class);
+    for (int length = 0; length < encoded.length; length++) {
+      ByteBuffer truncated = ByteBuffer.wrap(encoded, 0, length);
+      assertThatThrownBy(() -> MetadataCodec.decodeCommand(truncated))
+          .isInstanceOf(IOException.class);
     }
   }
 

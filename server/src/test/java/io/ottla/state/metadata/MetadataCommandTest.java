@@ -12,18 +12,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class MetadataCommandTest {
-  private static final TopicConfig CONFIG = TopicConfig.withRetention(168);
+  private static final TopicConfig CONFIG = TopicConfig.defaults(168);
 
   @ParameterizedTest
   @ValueSource(strings = {"", ".", "..", "a/b", "ä", "a b", "__consumer_offsets", "__x"})
-  void topicOfABadNameCannotBeAskedFor(String name) {
+  void rejectsInvalidTopicName(String name) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new MetadataCommand.CreateTopic(new UUID(0, 1), name, 1, CONFIG));
   }
 
   @ParameterizedTest
   @ValueSource(ints = {Integer.MIN_VALUE, -1, 0, 1001})
-  void partitionsOutOfRangeCannotBeAskedFor(int partitions) {
+  void rejectsPartitionCountOutOfRange(int partitions) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new MetadataCommand.CreateTopic(new UUID(0, 1), "t", partitions, CONFIG));
     assertThatIllegalArgumentException()
@@ -32,7 +32,7 @@ class MetadataCommandTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "a\nb", "\u0000", "\u0085", "\uD83D", "\uDE00\uD83D"})
-  void labelThatCannotBeStoredIsRefused(String label) {
+  void rejectsInvalidGroupOrProducerName(String label) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new MetadataCommand.RegisterConsumer(Optional.of(label)));
     assertThatIllegalArgumentException()
@@ -40,7 +40,7 @@ class MetadataCommandTest {
   }
 
   @Test
-  void labelsMayBeLongAndOfAnyScript() {
+  void labelsAllowUnicodeAndUpTo249Characters() {
     assertThat(Names.isLabel("x".repeat(249))).isTrue();
     assertThat(Names.isLabel("x".repeat(250))).isFalse();
     assertThat(Names.isLabel("Gruppe ü \uD83D\uDE00/..")).isTrue();
@@ -48,40 +48,40 @@ class MetadataCommandTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {-2, -0.5, Double.NaN, Double.POSITIVE_INFINITY, 1e10})
-  void impossibleRetentionCannotBeAskedFor(double hours) {
-    assertRefused(TopicConfig.withRetention(hours));
+  void rejectsInvalidRetention(double hours) {
+    assertRejected(TopicConfig.defaults(hours));
   }
 
   @Test
-  void retentionCountsFractionsOfHours() {
-    assertThat(TopicConfig.withRetention(-1).retentionMs()).isEqualTo(-1);
-    assertThat(TopicConfig.withRetention(0.001).retentionMs()).isEqualTo(3600);
-    assertThat(TopicConfig.withRetention(1e9).retentionMs()).isEqualTo(3_600_000_000_000_000L);
+  void retentionSupportsFractionalHours() {
+    assertThat(TopicConfig.defaults(-1).retentionMs()).isEqualTo(-1);
+    assertThat(TopicConfig.defaults(0.001).retentionMs()).isEqualTo(3600);
+    assertThat(TopicConfig.defaults(1e9).retentionMs()).isEqualTo(3_600_000_000_000_000L);
   }
 
   @Test
-  void impossibleConfigurationCannotBeAskedFor() {
-    assertRefused(config(1, -2, 4096, 1));
-    assertRefused(config(1, -1, 1, 1));
-    assertRefused(config(1, -1, 4096, (3 << 20) + 1));
+  void rejectsInvalidTopicConfig() {
+    assertRejected(config(1, -2, 4096, 1));
+    assertRejected(config(1, -1, 1, 1));
+    assertRejected(config(1, -1, 4096, (3 << 20) + 1));
   }
 
   @Test
-  void theFirstSettingThatAnOwnerMayNotChooseIsNamed() {
-    assertThat(config(1 / 3_600_000.0, 1, 1024, 1).violation()).isEmpty();
-    assertThat(config(-1, -1, 1 << 30, 3 << 20).violation()).isEmpty();
-    assertThat(config(1_000_000, -1, 4096, 1).violation()).isEmpty();
+  void validationReportsFirstInvalidSetting() {
+    assertThat(config(1 / 3_600_000.0, 1, 1024, 1).findViolation()).isEmpty();
+    assertThat(config(-1, -1, 1 << 30, 3 << 20).findViolation()).isEmpty();
+    assertThat(config(1_000_000, -1, 4096, 1).findViolation()).isEmpty();
 
-    assertThat(settingAtFault(config(0, 0, 4096, 1))).isEqualTo("retention_hours");
-    assertThat(settingAtFault(config(1_000_001, -1, 4096, 1))).isEqualTo("retention_hours");
-    assertThat(settingAtFault(config(Double.NaN, -1, 4096, 1))).isEqualTo("retention_hours");
-    assertThat(settingAtFault(config(1, 0, 4096, 1))).isEqualTo("retention_bytes");
-    assertThat(settingAtFault(config(1, -1, 1023, 1))).isEqualTo("segment_bytes");
-    assertThat(settingAtFault(config(1, -1, 4096, 0))).isEqualTo("max_record_bytes");
+    assertThat(invalidSetting(config(0, 0, 4096, 1))).isEqualTo("retention_hours");
+    assertThat(invalidSetting(config(1_000_001, -1, 4096, 1))).isEqualTo("retention_hours");
+    assertThat(invalidSetting(config(Double.NaN, -1, 4096, 1))).isEqualTo("retention_hours");
+    assertThat(invalidSetting(config(1, 0, 4096, 1))).isEqualTo("retention_bytes");
+    assertThat(invalidSetting(config(1, -1, 1023, 1))).isEqualTo("segment_bytes");
+    assertThat(invalidSetting(config(1, -1, 4096, 0))).isEqualTo("max_record_bytes");
   }
 
-  private static String settingAtFault(TopicConfig config) {
-    return config.violation().orElseThrow().setting();
+  private static String invalidSetting(TopicConfig config) {
+    return config.findViolation().orElseThrow().setting();
   }
 
   private static TopicConfig config(
@@ -95,7 +95,7 @@ class MetadataCommandTest {
         maxRecordBytes);
   }
 
-  private static void assertRefused(TopicConfig config) {
+  private static void assertRejected(TopicConfig config) {
     UUID id = new UUID(0, 1);
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new MetadataCommand.CreateTopic(id, "t", 1, config));
@@ -106,8 +106,8 @@ class MetadataCommandTest {
   }
 
   @Test
-  void brokersAreNumberedFromOne() {
-    ClusterIdentity good = Fixtures.identity(0, 2);
+  void rejectsClusterIdentityWithInvalidNumberOrBrokers() {
+    ClusterIdentity valid = Fixtures.identity(0, 2);
 
     assertThatIllegalArgumentException().isThrownBy(() -> Fixtures.identity(0, 0));
     assertThatIllegalArgumentException().isThrownBy(() -> Fixtures.identity(0, 10));
@@ -116,14 +116,14 @@ class MetadataCommandTest {
         .isThrownBy(
             () ->
                 new ClusterIdentity(
-                    good.clusterId(),
+                    valid.clusterId(),
                     0,
                     "c",
                     "c",
                     1,
                     1,
-                    good.offsetsTopicId(),
-                    List.of(good.brokers().get(1)),
+                    valid.offsetsTopicId(),
+                    List.of(valid.brokers().get(1)),
                     0,
                     false,
                     List.of()));

@@ -14,14 +14,15 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of a metadata group's checkpoint. {@link MetadataCodecTest} has those of its entries.
+ * Compares the checkpoint format of the metadata group with golden files. {@link MetadataCodecTest}
+ * covers the entry format.
  */
 class MetadataFormatsTest {
   private static final TopicConfig CONFIG =
       new TopicConfig(0.25, 1 << 20, 4096, Compression.ZSTD, CleanupPolicy.COMPACT, 1000);
 
   @Test
-  void aCheckpointKeepsItsBytes() throws IOException {
+  void checkpointMatchesGoldenFile() throws IOException {
     Topic restored = new Topic(new UUID(0, 3), "restored", List.of(1), CONFIG, 17);
     List<MetadataCommand> commands =
         List.of(
@@ -47,10 +48,10 @@ class MetadataFormatsTest {
   }
 
   @Test
-  void aQueueKeepsItsBytesAndChangesOnlyFromWhatItWas() throws IOException {
+  void queueMatchesGoldenFileAndIgnoresStaleReplacement() throws IOException {
     var sources = List.of(new QueueSource(9, "liked", new UUID(0, 1), List.of(3L, 4L)));
     var webhook = Optional.of(new Webhook("https://shop.example", List.of("whsec_AA=="), 5));
-    var queue = new Queue(new UUID(0, 2), "q", sources, QueueSettings.usual(7), webhook);
+    var queue = new Queue(new UUID(0, 2), "q", sources, QueueSettings.defaults(7), webhook);
     var create = new MetadataCommand.ReplaceQueue("q", Optional.empty(), Optional.of(queue));
     var stale =
         new MetadataCommand.ReplaceQueue("q", Optional.of(queue.with(List.of())), Optional.empty());

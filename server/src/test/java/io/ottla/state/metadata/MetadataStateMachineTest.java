@@ -18,10 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class MetadataStateMachineTest {
-  private static final TopicConfig CONFIG = TopicConfig.withRetention(168);
+  private static final TopicConfig CONFIG = TopicConfig.defaults(168);
 
-  private final List<ClusterView> published = new ArrayList<>();
-  private final MetadataStateMachine metadata = new MetadataStateMachine(published::add);
+  private final List<ClusterView> publishedViews = new ArrayList<>();
+  private final MetadataStateMachine metadata = new MetadataStateMachine(publishedViews::add);
   private long index;
 
   @BeforeEach
@@ -30,8 +30,8 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void nothingIsDoneBeforeTheClusterIsInitialized() throws IOException {
-    assertThat(apply(create("t", 1))).isEqualTo(new MetadataResult.NotInitialized());
+  void rejectsCommandsBeforeInitialization() throws IOException {
+    assertThat(apply(createCommand("t", 1))).isEqualTo(new MetadataResult.NotInitialized());
     assertThat(apply(new MetadataCommand.RegisterConsumer(Optional.empty())))
         .isEqualTo(new MetadataResult.NotInitialized());
     assertThat(metadata.view().topics()).isEmpty();
@@ -39,41 +39,41 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void initializingMakesTheOffsetsTopicWithOnePartitionPerDataGroup() throws IOException {
+  void initializationCreatesOffsetsTopicWithOnePartitionPerDataGroup() throws IOException {
     ClusterIdentity identity = Fixtures.identity(0, 3);
 
     MetadataResult result = apply(new MetadataCommand.InitializeCluster(identity));
 
     assertThat(result).isEqualTo(new MetadataResult.Initialized(identity));
     assertThat(metadata.view().identity()).contains(identity);
-    Topic offsets = metadata.view().topic("__consumer_offsets").orElseThrow();
-    assertThat(offsets.id()).isEqualTo(identity.offsetsTopicId());
-    assertThat(offsets.groupOfPartition()).containsExactly(1, 2, 3);
-    assertThat(offsets.internal()).isTrue();
-    assertThat(offsets.config().compacted()).isTrue();
-    assertThat(offsets.config().retentionMs()).isEqualTo(-1);
+    Topic offsetsTopic = metadata.view().topic("__consumer_offsets").orElseThrow();
+    assertThat(offsetsTopic.id()).isEqualTo(identity.offsetsTopicId());
+    assertThat(offsetsTopic.groupOfPartition()).containsExactly(1, 2, 3);
+    assertThat(offsetsTopic.internal()).isTrue();
+    assertThat(offsetsTopic.config().compacted()).isTrue();
+    assertThat(offsetsTopic.config().retentionMs()).isEqualTo(-1);
   }
 
   @Test
-  void theFirstIdentityStays() throws IOException {
+  void secondInitializationKeepsFirstIdentity() throws IOException {
     initialize(0, 3);
-    apply(create("t", 1));
+    apply(createCommand("t", 1));
     ClusterView before = metadata.view();
 
     MetadataResult result = apply(new MetadataCommand.InitializeCluster(Fixtures.identity(1, 1)));
 
     assertThat(result).isEqualTo(new MetadataResult.Initialized(Fixtures.identity(0, 3)));
-    assertThat(metadata.view()).isEqualTo(before.at(index));
+    assertThat(metadata.view()).isEqualTo(before.withAppliedIndex(index));
   }
 
   @Test
-  void idsStartAtOneInTheFirstClusterAndAreNeverReused() throws IOException {
+  void idsStartAtOneInFirstClusterAndAreNeverReused() throws IOException {
     initialize(0, 1);
 
-    assertThat(consumer(Optional.empty())).isEqualTo(new Consumer(1, "consumer-1", 1002));
-    assertThat(consumer(Optional.of("g"))).isEqualTo(new Consumer(2, "g", 1003));
-    apply(new MetadataCommand.ForgetConsumer(2));
-    assertThat(consumer(Optional.empty()).id()).isEqualTo(3);
+    assertThat(registerConsumer(Optional.empty())).isEqualTo(new Consumer(1, "consumer-1", 1002));
+    assertThat(registerConsumer(Optional.of("g"))).isEqualTo(new Consumer(2, "g", 1003));
+    apply(new MetadataCommand.UnregisterConsumer(2));
+    assertThat(registerConsumer(Optional.empty()).id()).isEqualTo(3);
     assertThat(metadata.view().consumer(2)).isEmpty();
     assertThat(metadata.view().consumers()).extracting(Consumer::id).containsExactly(1L, 3L);
     assertThat(apply(new MetadataCommand.RegisterProducer("web-1")))
@@ -81,7 +81,7 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void idsOfKafkaProducersComeFromTheSameCounter() throws IOException {
+  void kafkaAndHttpProducerIdsUseSameCounter() throws IOException {
     initialize(0, 1);
 
     apply(new MetadataCommand.RegisterProducer("web-1"));
@@ -95,7 +95,7 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void idsEndBeforeThoseOfTheNextCluster() throws IOException {
+  void producerIdsAreExhaustedBeforeRangeOfNextCluster() throws IOException {
     initialize(0, 1);
     apply(new MetadataCommand.SkipIds(0, Integer.MAX_VALUE - 100));
 
@@ -106,48 +106,50 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void idsOfClustersDoNotMeet() throws IOException {
+  void idRangesOfClustersDoNotOverlap() throws IOException {
     initialize(5, 1);
 
-    assertThat(consumer(Optional.empty()))
+    assertThat(registerConsumer(Optional.empty()))
         .isEqualTo(new Consumer(5 * (1L << 32) + 1, "consumer-21474836481", 1002));
   }
 
   @Test
-  void partitionsGoToTheDataGroupsInTurnOverAllTopics() throws IOException {
+  void assignsPartitionsToDataGroupsRoundRobinAcrossTopics() throws IOException {
     initialize(0, 3);
 
-    assertThat(created(create("a", 2)).groupOfPartition()).containsExactly(1, 2);
-    assertThat(created(create("b", 4)).groupOfPartition()).containsExactly(3, 1, 2, 3);
-    apply(new MetadataCommand.DeleteTopic(id("b")));
-    assertThat(created(create("c", 1)).groupOfPartition()).containsExactly(1);
-    assertThat(apply(new MetadataCommand.AlterTopic(id("a"), CONFIG, 4)))
+    assertThat(applyCreate(createCommand("a", 2)).groupOfPartition()).containsExactly(1, 2);
+    assertThat(applyCreate(createCommand("b", 4)).groupOfPartition()).containsExactly(3, 1, 2, 3);
+    apply(new MetadataCommand.DeleteTopic(topicId("b")));
+    assertThat(applyCreate(createCommand("c", 1)).groupOfPartition()).containsExactly(1);
+    assertThat(apply(new MetadataCommand.AlterTopic(topicId("a"), CONFIG, 4)))
         .isInstanceOfSatisfying(
             MetadataResult.TopicAltered.class,
             altered -> assertThat(altered.topic().groupOfPartition()).containsExactly(1, 2, 2, 3));
   }
 
   @Test
-  void theNewestDeletedNamesKeepTheirFirstGroupsThroughACheckpoint() throws IOException {
+  void checkpointKeepsFirstDataGroupOfRecentlyDeletedTopics() throws IOException {
     initialize(0, 3);
-    for (int i = DeletedTopic.MOST; i >= 0; i--) {
-      apply(new MetadataCommand.CreateTopic(id("t" + i), "t" + i, 1, CONFIG, 2));
-      apply(new MetadataCommand.DeleteTopic(id("t" + i)));
+    for (int i = DeletedTopic.MAX_TRACKED_NAMES; i >= 0; i--) {
+      apply(new MetadataCommand.CreateTopic(topicId("t" + i), "t" + i, 1, CONFIG, 2));
+      apply(new MetadataCommand.DeleteTopic(topicId("t" + i)));
     }
 
     metadata.restore(Optional.of(metadata.capture().state()));
 
     assertThat(metadata.view().firstGroupOf("t0")).isEqualTo(2);
-    assertThat(metadata.view().firstGroupOf("t" + (DeletedTopic.MOST - 1))).isEqualTo(2);
-    assertThat(metadata.view().firstGroupOf("t" + DeletedTopic.MOST)).isEqualTo(Topic.ANY_GROUP);
+    assertThat(metadata.view().firstGroupOf("t" + (DeletedTopic.MAX_TRACKED_NAMES - 1)))
+        .isEqualTo(2);
+    assertThat(metadata.view().firstGroupOf("t" + DeletedTopic.MAX_TRACKED_NAMES))
+        .isEqualTo(Topic.ANY_GROUP);
   }
 
   @Test
-  void theSameCreationTwiceIsOne() throws IOException {
+  void topicCreationIsIdempotent() throws IOException {
     initialize(0, 3);
-    Topic first = created(create("a", 2));
+    Topic first = applyCreate(createCommand("a", 2));
 
-    assertThat(created(create("a", 2))).isEqualTo(first);
+    assertThat(applyCreate(createCommand("a", 2))).isEqualTo(first);
     assertThat(apply(new MetadataCommand.CreateTopic(new UUID(9, 9), "a", 1, CONFIG)))
         .isEqualTo(new MetadataResult.TopicExists(first));
     assertThat(apply(new MetadataCommand.CreateTopic(first.id(), "b", 1, CONFIG)))
@@ -155,62 +157,64 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void topicsGrowAndNeverShrink() throws IOException {
+  void partitionCountCannotDecrease() throws IOException {
     initialize(0, 3);
-    Topic before = created(create("a", 3));
-    TopicConfig other = new TopicConfig(1, 2, 4096, Compression.NONE, CleanupPolicy.COMPACT, 5);
+    Topic before = applyCreate(createCommand("a", 3));
+    TopicConfig newConfig = new TopicConfig(1, 2, 4096, Compression.NONE, CleanupPolicy.COMPACT, 5);
 
-    assertThat(apply(new MetadataCommand.AlterTopic(before.id(), other, 2)))
-        .isEqualTo(new MetadataResult.PartitionsShrink(3));
+    assertThat(apply(new MetadataCommand.AlterTopic(before.id(), newConfig, 2)))
+        .isEqualTo(new MetadataResult.CannotReducePartitions(3));
     assertThat(metadata.view().topic("a")).contains(before);
-    apply(new MetadataCommand.AlterTopic(before.id(), other, 3));
+    apply(new MetadataCommand.AlterTopic(before.id(), newConfig, 3));
     assertThat(metadata.view().topic("a"))
-        .contains(new Topic(before.id(), "a", List.of(1, 2, 3), other, before.createdAtMs()));
+        .contains(new Topic(before.id(), "a", List.of(1, 2, 3), newConfig, before.createdAtMs()));
     assertThat(metadata.view().topic(before.id())).isEqualTo(metadata.view().topic("a"));
-    assertThat(apply(new MetadataCommand.AlterTopic(new UUID(9, 9), other, 9)))
+    assertThat(apply(new MetadataCommand.AlterTopic(new UUID(9, 9), newConfig, 9)))
         .isEqualTo(new MetadataResult.TopicUnknown());
   }
 
   @Test
-  void deletedTopicIsGoneAndItsNameFree() throws IOException {
+  void deletingTopicFreesItsName() throws IOException {
     initialize(0, 3);
-    Topic first = created(create("a", 3));
+    Topic first = applyCreate(createCommand("a", 3));
 
     assertThat(apply(new MetadataCommand.DeleteTopic(first.id())))
         .isEqualTo(new MetadataResult.TopicDeleted(first));
     assertThat(apply(new MetadataCommand.DeleteTopic(first.id())))
         .isEqualTo(new MetadataResult.TopicUnknown());
     assertThat(metadata.view().topic(first.id())).isEmpty();
-    assertThat(created(new MetadataCommand.CreateTopic(new UUID(9, 9), "a", 1, CONFIG)).id())
+    assertThat(applyCreate(new MetadataCommand.CreateTopic(new UUID(9, 9), "a", 1, CONFIG)).id())
         .isEqualTo(new UUID(9, 9));
   }
 
   @Test
-  void internalTopicIsNeitherAlteredNorDeleted() throws IOException {
+  void internalTopicCannotBeAlteredOrDeleted() throws IOException {
     initialize(0, 3);
-    Topic offsets = metadata.view().topic("__consumer_offsets").orElseThrow();
+    Topic offsetsTopic = metadata.view().topic("__consumer_offsets").orElseThrow();
 
-    assertThat(apply(new MetadataCommand.AlterTopic(offsets.id(), CONFIG, 9)))
-        .isEqualTo(new MetadataResult.TopicInternal(offsets));
-    assertThat(apply(new MetadataCommand.DeleteTopic(offsets.id())))
-        .isEqualTo(new MetadataResult.TopicInternal(offsets));
-    assertThat(metadata.view().topics()).containsExactly(offsets);
+    assertThat(apply(new MetadataCommand.AlterTopic(offsetsTopic.id(), CONFIG, 9)))
+        .isEqualTo(new MetadataResult.TopicInternal(offsetsTopic));
+    assertThat(apply(new MetadataCommand.DeleteTopic(offsetsTopic.id())))
+        .isEqualTo(new MetadataResult.TopicInternal(offsetsTopic));
+    assertThat(metadata.view().topics()).containsExactly(offsetsTopic);
   }
 
   @Test
-  void everyEntryPublishesAViewThatOlderReadersKeep() throws IOException {
+  void everyEntryPublishesImmutableView() throws IOException {
     initialize(0, 3);
     ClusterView before = metadata.view();
-    created(create("a", 3));
-    apply(create("a", 3));
+    applyCreate(createCommand("a", 3));
+    apply(createCommand("a", 3));
 
     assertThat(before.topic("a")).isEmpty();
-    assertThat(published).extracting(ClusterView::appliedIndex).containsExactly(0L, 1L, 2L, 3L);
-    assertThat(published.getLast()).isSameAs(metadata.view());
+    assertThat(publishedViews)
+        .extracting(ClusterView::appliedIndex)
+        .containsExactly(0L, 1L, 2L, 3L);
+    assertThat(publishedViews.getLast()).isSameAs(metadata.view());
   }
 
   @Test
-  void entryThatIsNotUnderstoodIsNotSkipped() throws IOException {
+  void undecodableEntryFailsInsteadOfBeingSkipped() throws IOException {
     initialize(0, 3);
     ClusterView before = metadata.view();
     ByteBuffer payload = ByteBuffer.wrap(new byte[] {2, '{', '}'});
@@ -219,49 +223,50 @@ class MetadataStateMachineTest {
         .isInstanceOf(IOException.class);
     assertThat(metadata.view()).isSameAs(before);
     assertThatIllegalStateException()
-        .isThrownBy(() -> metadata.apply(new Entry(1, 1, 0, MetadataCodec.encode(create("a", 3)))));
+        .isThrownBy(
+            () -> metadata.apply(new Entry(1, 1, 0, MetadataCodec.encode(createCommand("a", 3)))));
   }
 
   @Test
-  void damagedCheckpointIsAnIoException() {
+  void corruptCheckpointThrowsIoException() {
     assertThatThrownBy(() -> metadata.restore(Optional.of(new byte[] {1, '{', '}'})))
         .isInstanceOf(IOException.class);
   }
 
   @Test
-  void manyConsumersAreAllThereAfterARestore() throws IOException {
+  void restoresCheckpointWithManyConsumers() throws IOException {
     initialize(0, 3);
     int count = Effort.of(10_000, 150_000);
 
     for (int i = 0; i < count; i++) {
       apply(new MetadataCommand.RegisterConsumer(Optional.empty()));
     }
-    MetadataStateMachine other = new MetadataStateMachine(view -> {});
-    other.restore(Optional.of(metadata.capture().state()));
+    MetadataStateMachine restored = new MetadataStateMachine(view -> {});
+    restored.restore(Optional.of(metadata.capture().state()));
 
-    assertThat(other.view()).isEqualTo(metadata.view());
-    assertThat(other.view().consumers()).hasSize(count);
+    assertThat(restored.view()).isEqualTo(metadata.view());
+    assertThat(restored.view().consumers()).hasSize(count);
   }
 
-  private void initialize(int number, int brokers) throws IOException {
-    apply(new MetadataCommand.InitializeCluster(Fixtures.identity(number, brokers)));
+  private void initialize(int clusterNumber, int brokers) throws IOException {
+    apply(new MetadataCommand.InitializeCluster(Fixtures.identity(clusterNumber, brokers)));
   }
 
-  private Topic created(MetadataCommand command) throws IOException {
+  private Topic applyCreate(MetadataCommand command) throws IOException {
     return ((MetadataResult.TopicCreated) apply(command)).topic();
   }
 
-  private Consumer consumer(Optional<String> group) throws IOException {
+  private Consumer registerConsumer(Optional<String> group) throws IOException {
     MetadataResult result = apply(new MetadataCommand.RegisterConsumer(group));
     return ((MetadataResult.ConsumerRegistered) result).consumer();
   }
 
-  private static UUID id(String topic) {
+  private static UUID topicId(String topic) {
     return new UUID(topic.hashCode(), 0);
   }
 
-  private static MetadataCommand create(String name, int partitions) {
-    return new MetadataCommand.CreateTopic(id(name), name, partitions, CONFIG);
+  private static MetadataCommand createCommand(String name, int partitions) {
+    return new MetadataCommand.CreateTopic(topicId(name), name, partitions, CONFIG);
   }
 
   private MetadataResult apply(MetadataCommand command) throws IOException {
@@ -271,26 +276,26 @@ class MetadataStateMachineTest {
   }
 
   @Test
-  void aSplitDealsEachGroupsPartitionsAmongItsChildren() throws IOException {
+  void splitDistributesPartitionsAmongChildGroups() throws IOException {
     initialize(0, 3);
     for (int i = 0; i < 9; i++) {
-      apply(create("a" + i, 1));
+      apply(createCommand("a" + i, 1));
     }
-    apply(create("b", 2));
-    apply(create("wide", 10));
-    ClusterIdentity larger = metadata.view().identity().orElseThrow().split(3, 5);
-    apply(new MetadataCommand.SplitCells(larger));
+    apply(createCommand("b", 2));
+    apply(createCommand("wide", 10));
+    ClusterIdentity splitIdentity = metadata.view().identity().orElseThrow().split(3, 5);
+    apply(new MetadataCommand.SplitCells(splitIdentity));
     ClusterView view = metadata.view();
     assertThat(IntStream.range(0, 9).map(i -> view.firstGroupOf("a" + i)))
         .containsExactly(1, 2, 3, 4, 5, 6, 7, 8, 9);
     assertThat(view.topic("wide").orElseThrow().groupOfPartition())
-        .as("as a topic that is created again")
-        .isEqualTo(Topic.groupsFrom(3, 10, 9));
+        .as("same placement as a recreated topic")
+        .isEqualTo(Topic.assignRoundRobin(3, 10, 9));
     assertThat(view.topic("__consumer_offsets").orElseThrow().groupOfPartition())
         .containsExactly(1, 2, 3);
-    assertThat(larger.split(2, 6).coordinators()).isEqualTo(3);
+    assertThat(splitIdentity.split(2, 6).coordinatorCount()).isEqualTo(3);
     assertThat(MetadataCodec.decodeView(MetadataCodec.encodeView(view))).isEqualTo(view);
-    apply(new MetadataCommand.SplitCells(larger));
-    assertThat(metadata.view()).isEqualTo(view.at(index));
+    apply(new MetadataCommand.SplitCells(splitIdentity));
+    assertThat(metadata.view()).isEqualTo(view.withAppliedIndex(index));
   }
 }

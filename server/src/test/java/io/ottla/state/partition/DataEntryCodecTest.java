@@ -9,10 +9,10 @@ import io.ottla.state.partition.DataCommand.AppendAt;
 import io.ottla.state.partition.DataCommand.Compact;
 import io.ottla.state.partition.DataCommand.CreatePartition;
 import io.ottla.state.partition.DataCommand.DropPartition;
+import io.ottla.state.partition.DataCommand.EvictSequences;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.DataCommand.ExpireProducers;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
 import io.ottla.state.partition.DataCommand.RestorePartition;
-import io.ottla.state.partition.DataCommand.ShortenProducers;
 import io.ottla.state.partition.DataCommand.TrimFront;
 import io.ottla.state.producer.CorruptEntryException;
 import io.ottla.state.producer.DedupToken;
@@ -36,7 +36,7 @@ class DataEntryCodecTest {
   private final Random random = new Random(seed);
 
   @Test
-  void commandsComeBackAsTheyWere() throws CorruptEntryException {
+  void commandsRoundTrip() throws CorruptEntryException {
     for (int i = 0; i < 500; i++) {
       List<DataCommand> commands = randomCommands();
 
@@ -53,30 +53,31 @@ class DataEntryCodecTest {
     }
   }
 
-  /** The format is final: these bytes stand in journals. */
+  /** The format must not change, because existing journals contain these bytes. */
   @Test
-  void theFirstVersionStaysReadable() throws CorruptEntryException {
+  void encodingMatchesVersionOneFormat() throws CorruptEntryException {
     UUID topic = UUID.fromString("00112233-4455-6677-8899-aabbccddeeff");
-    SequenceDedupToken claim =
+    SequenceDedupToken token =
         new SequenceDedupToken(
             new ProducerKey(12, (short) 3), 1000, new Mark(7, 0x55aa), new Mark(9, 0x66bb), 1234);
     ByteBuffer batch = ByteBuffer.wrap(new byte[] {1, 2, 3});
     PartitionConfig config = new PartitionConfig(4096, 1000, -1, 8192, true);
     List<DataCommand> commands =
         List.of(
-            new Append(topic, 2, batch, Optional.of(claim)),
+            new Append(topic, 2, batch, Optional.of(token)),
             new Append(topic, 2, batch, Optional.empty()),
             new CreatePartition(topic, "liked", 1, config),
             new AlterPartition(topic, 1, config),
             new DropPartition(topic, 1),
             new TrimFront(topic, 0, 99),
-            new Compact(topic, 0, new Compaction(16, 80, Compression.LZ4, kept(16, 20, 21))),
+            new Compact(
+                topic, 0, new Compaction(16, 80, Compression.LZ4, retainAllExcept(16, 20, 21))),
             new ExpireProducers(List.of(12L, 13L)),
-            new ShortenProducers(1000, 16),
+            new EvictSequences(1000, 16),
             new RestorePartition(topic, "liked", 1, config, 99),
             new AppendAt(topic, 2, 99, batch),
             new Append(topic, 2, batch, Optional.of(new DedupToken.OfBatch())),
-            new ForgetKafkaProducers(1000));
+            new ExpireKafkaProducers(1000));
     String id = "00112233445566778899aabbccddeeff";
     String configHex =
         "0000000000001000" + "00000000000003e8" + "ffffffffffffffff" + "0000000000002000" + "01";
@@ -107,7 +108,7 @@ class DataEntryCodecTest {
   }
 
   @Test
-  void hostileBytesAreRefusedAndNeverMore() {
+  void corruptInputThrowsOnlyCorruptEntryException() {
     for (int i = 0; i < 3_000; i++) {
       ByteBuffer payload = DataEntryCodec.encode(randomCommands());
       byte[] bytes = bytesOf(payload);
@@ -126,14 +127,14 @@ class DataEntryCodecTest {
   }
 
   @Test
-  void anotherVersionATailAndACutAreRefused() {
+  void rejectsUnknownVersionTrailingBytesAndTruncation() {
     ByteBuffer entry = DataEntryCodec.encode(List.of(new DropPartition(new UUID(1, 1), 1)));
     ByteBuffer newer = ByteBuffer.wrap(bytesOf(entry)).put(0, (byte) 2);
     ByteBuffer longer = ByteBuffer.allocate(entry.limit() + 1).put(entry.duplicate()).rewind();
     ByteBuffer shorter = entry.duplicate().limit(entry.limit() - 1);
 
-    for (ByteBuffer bad : List.of(newer, longer, shorter, ByteBuffer.allocate(0))) {
-      assertThatThrownBy(() -> DataEntryCodec.decode(bad))
+    for (ByteBuffer invalid : List.of(newer, longer, shorter, ByteBuffer.allocate(0))) {
+      assertThatThrownBy(() -> DataEntryCodec.decode(invalid))
           .isInstanceOf(CorruptEntryException.class);
     }
   }
@@ -157,14 +158,14 @@ class DataEntryCodecTest {
     UUID topic = new UUID(random.nextLong(), random.nextLong());
     int partition = random.nextInt(1000);
     return switch (random.nextInt(11)) {
-      case 9 -> new ForgetKafkaProducers(random.nextLong());
+      case 9 -> new ExpireKafkaProducers(random.nextLong());
       case 7 ->
           new RestorePartition(
               topic, "t" + random.nextInt(), partition, randomConfig(), random.nextLong(1L << 60));
       case 8 -> new AppendAt(topic, partition, random.nextLong(), randomBatch());
-      case 6 -> new ShortenProducers(random.nextLong(), random.nextInt(2000));
+      case 6 -> new EvictSequences(random.nextLong(), random.nextInt(2000));
       case 5 -> new ExpireProducers(random.longs(random.nextInt(4)).boxed().toList());
-      case 0 -> new Append(topic, partition, randomBatch(), randomClaim());
+      case 0 -> new Append(topic, partition, randomBatch(), randomDedupToken());
       case 1 -> new CreatePartition(topic, "t" + random.nextInt(), partition, randomConfig());
       case 2 -> new AlterPartition(topic, partition, randomConfig());
       case 3 -> new DropPartition(topic, partition);
@@ -174,15 +175,17 @@ class DataEntryCodecTest {
   }
 
   private Compaction randomCompaction() {
-    long[] going = random.longs(random.nextInt(50), 0, 1L << 30).sorted().distinct().toArray();
+    long[] removedOffsets =
+        random.longs(random.nextInt(50), 0, 1L << 30).sorted().distinct().toArray();
     Compression compression = random.nextBoolean() ? Compression.ZSTD : Compression.NONE;
-    return new Compaction(random.nextLong(), random.nextLong(), compression, kept(0, going));
+    return new Compaction(
+        random.nextLong(), random.nextLong(), compression, retainAllExcept(0, removedOffsets));
   }
 
-  private static RetainedOffsets kept(long firstOffset, long... going) {
+  private static RetainedOffsets retainAllExcept(long firstOffset, long... removedOffsets) {
     RetainedOffsets.Builder builder = new RetainedOffsets.Builder(firstOffset);
     long previous = -2;
-    for (long offset : going) {
+    for (long offset : removedOffsets) {
       if (previous >= 0 && offset > previous + 1) {
         builder.retain(previous + 1);
       }
@@ -198,7 +201,7 @@ class DataEntryCodecTest {
     return ByteBuffer.wrap(bytes);
   }
 
-  private Optional<DedupToken> randomClaim() {
+  private Optional<DedupToken> randomDedupToken() {
     return switch (random.nextInt(3)) {
       case 0 -> Optional.empty();
       case 1 -> Optional.of(new DedupToken.OfBatch(random.nextBoolean()));

@@ -41,46 +41,46 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DataGroupStateMachineTest {
-  private static final UUID LIKED = new UUID(1, 1);
-  private static final UUID OFFSETS = new UUID(2, 2);
+  private static final UUID TOPIC_ID = new UUID(1, 1);
+  private static final UUID OFFSETS_TOPIC_ID = new UUID(2, 2);
   private static final PartitionConfig CONFIG = new PartitionConfig(4096, 60_000, -1, -1, false);
 
-  @TempDir Path broker;
+  @TempDir Path brokerDir;
   private final SystemDisk disk = new SystemDisk();
-  private final List<String> heard = new ArrayList<>();
-  private DataGroupStateMachine store;
+  private final List<String> notifications = new ArrayList<>();
+  private DataGroupStateMachine stateMachine;
   private long index;
 
   @BeforeEach
-  void openStore() throws IOException {
-    store = open(Optional.empty());
+  void openStateMachine() throws IOException {
+    stateMachine = open(Optional.empty());
   }
 
   private DataGroupStateMachine open(Optional<byte[]> checkpoint) throws IOException {
     PartitionListener listener =
         new PartitionListener() {
           @Override
-          public void appended(UUID topicId, int partition, long endOffset) {
-            heard.add(partition + " to " + endOffset);
+          public void onAppend(UUID topicId, int partition, long endOffset) {
+            notifications.add(partition + " to " + endOffset);
           }
 
           @Override
-          public void dropped(UUID topicId, int partition) {
-            heard.add(partition + " dropped");
+          public void onDrop(UUID topicId, int partition) {
+            notifications.add(partition + " dropped");
           }
         };
     DataGroupStateMachine opened =
         new DataGroupStateMachine(
-            1, disk, PartitionDirectories.open(disk, broker), new OpenFileCache(10), listener);
+            1, disk, PartitionDirectories.open(disk, brokerDir), new OpenFileCache(10), listener);
     opened.restore(checkpoint);
     return opened;
   }
 
   @Test
-  void aPartitionIsADirectoryWithKafkasMetadataFile() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
+  void createsPartitionDirectoryWithKafkaMetadataFile() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
 
-    Path directory = broker.resolve("topics/liked-0");
+    Path directory = brokerDir.resolve("topics/liked-0");
     assertThat(directory.resolve("00000000000000000000.log")).exists();
     assertThat(directory.resolve("partition.metadata"))
         .hasContent(
@@ -93,35 +93,35 @@ class DataGroupStateMachineTest {
             incarnation: 65536
             crc32c: 874c5304
             """);
-    assertThat(store.ownedDirectories()).containsExactly(Path.of("topics/liked-0"));
+    assertThat(stateMachine.ownedDirectories()).containsExactly(Path.of("topics/liked-0"));
     assertThat(Uuid.fromString("AAAAAAAAAAEAAAAAAAAAAQ")).isEqualTo(new Uuid(1, 1));
   }
 
   @Test
-  void aMissingPartitionFailsItsOwnBatchOnly() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
+  void missingPartitionFailsOnlyItsOwnBatch() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
 
     List<CommandResult> results =
-        apply(append(LIKED, 1, "x"), append(LIKED, 0, "a", "b"), append(LIKED, 0, "c"));
+        apply(append(TOPIC_ID, 1, "x"), append(TOPIC_ID, 0, "a", "b"), append(TOPIC_ID, 0, "c"));
 
     assertThat(results)
         .containsExactly(
             CommandResult.NO_SUCH_PARTITION,
             new CommandResult.Appended(0),
             new CommandResult.Appended(2));
-    assertThat(heard).containsExactly("0 to 0", "0 to 2", "0 to 3");
+    assertThat(notifications).containsExactly("0 to 0", "0 to 2", "0 to 3");
   }
 
   @Test
-  void whatIsNotABatchIsAnsweredSoAndHarmsNothing() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
-    ByteBuffer cut = batch("a").slice(0, 60);
+  void rejectsInvalidBatchWithoutAffectingOthers() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
+    ByteBuffer truncated = batch("a").slice(0, 60);
 
     List<CommandResult> results =
         apply(
-            new Append(LIKED, 0, ByteBuffer.allocate(0), Optional.empty()),
-            new Append(LIKED, 0, cut, Optional.empty()),
-            append(LIKED, 0, "a"));
+            new Append(TOPIC_ID, 0, ByteBuffer.allocate(0), Optional.empty()),
+            new Append(TOPIC_ID, 0, truncated, Optional.empty()),
+            append(TOPIC_ID, 0, "a"));
 
     assertThat(results)
         .containsExactly(
@@ -131,150 +131,156 @@ class DataGroupStateMachineTest {
   }
 
   @Test
-  void creatingAgainChangesNothing() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
-    apply(append(LIKED, 0, "a"));
+  void createPartitionIsIdempotent() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
+    apply(append(TOPIC_ID, 0, "a"));
 
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
 
-    assertThat(extent(LIKED).endOffset()).isEqualTo(1);
+    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
   }
 
   @Test
-  void aDroppedPartitionsFilesStayUntilACheckpointWithoutIt() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG), append(LIKED, 0, "old"));
-    Capture before = store.capture();
-    UUID again = new UUID(3, 3);
+  void keepsFilesOfDroppedPartitionUntilDropIsCheckpointed() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG), append(TOPIC_ID, 0, "old"));
+    Capture captureBeforeDrop = stateMachine.capture();
+    UUID recreatedId = new UUID(3, 3);
 
-    apply(new DropPartition(LIKED, 0));
-    apply(new CreatePartition(again, "liked", 0, CONFIG));
+    apply(new DropPartition(TOPIC_ID, 0));
+    apply(new CreatePartition(recreatedId, "liked", 0, CONFIG));
 
-    Path aside = broker.resolve("topics/liked-0." + LIKED + ".deleted");
-    assertThat(aside.resolve("00000000000000000000.log")).exists();
-    assertThat(broker.resolve("topics/liked-0")).exists();
-    before.force();
-    before.releaseObsoleteFiles();
-    assertThat(aside).exists();
+    Path deletedDir = brokerDir.resolve("topics/liked-0." + TOPIC_ID + ".deleted");
+    assertThat(deletedDir.resolve("00000000000000000000.log")).exists();
+    assertThat(brokerDir.resolve("topics/liked-0")).exists();
+    captureBeforeDrop.force();
+    captureBeforeDrop.releaseObsoleteFiles();
+    assertThat(deletedDir).exists();
     checkpoint();
-    assertThat(aside).doesNotExist();
-    assertThat(store.reader().read(LIKED, 0, 0, 100))
+    assertThat(deletedDir).doesNotExist();
+    assertThat(stateMachine.reader().read(TOPIC_ID, 0, 0, 100))
         .isEqualTo(new PartitionRead.NoSuchPartition());
-    assertThat(extent(again).endOffset()).isZero();
-    assertThat(heard).endsWith("0 dropped", "0 to 0");
+    assertThat(extent(recreatedId).endOffset()).isZero();
+    assertThat(notifications).endsWith("0 dropped", "0 to 0");
   }
 
   @Test
-  void aRestoreTakesADropBack() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG), append(LIKED, 0, "old"));
+  void restoringOlderCheckpointUndoesDrop() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG), append(TOPIC_ID, 0, "old"));
     byte[] checkpoint = checkpoint();
-    apply(append(LIKED, 0, "later"), new DropPartition(LIKED, 0));
+    apply(append(TOPIC_ID, 0, "later"), new DropPartition(TOPIC_ID, 0));
     apply(new CreatePartition(new UUID(3, 3), "liked", 0, CONFIG));
-    store.close();
+    stateMachine.close();
 
-    store = open(Optional.of(checkpoint));
+    stateMachine = open(Optional.of(checkpoint));
 
-    assertThat(store.partitions()).hasSize(1);
-    assertThat(extent(LIKED).endOffset()).isEqualTo(1);
-    assertThat(store.capture().state()).isEqualTo(checkpoint);
-    assertThat(store.ownedDirectories()).containsExactly(extent(LIKED).directory());
+    assertThat(stateMachine.partitions()).hasSize(1);
+    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(stateMachine.capture().state()).isEqualTo(checkpoint);
+    assertThat(stateMachine.ownedDirectories()).containsExactly(extent(TOPIC_ID).directory());
   }
 
   @Test
-  void damagedMetadataIsWrittenAnewAndAMissingDirectoryIsALostReplica() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG), append(LIKED, 0, "a"));
+  void restoreRewritesCorruptMetadataButFailsOnMissingDirectory() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG), append(TOPIC_ID, 0, "a"));
     byte[] checkpoint = checkpoint();
-    store.close();
-    Path metadata = broker.resolve("topics/liked-0/partition.metadata");
-    byte[] whole = Files.readAllBytes(metadata);
+    stateMachine.close();
+    Path metadata = brokerDir.resolve("topics/liked-0/partition.metadata");
+    byte[] original = Files.readAllBytes(metadata);
     Files.write(metadata, new byte[] {1, 2, 3});
 
-    store = open(Optional.of(checkpoint));
+    stateMachine = open(Optional.of(checkpoint));
 
-    assertThat(extent(LIKED).endOffset()).isEqualTo(1);
-    assertThat(metadata).hasBinaryContent(whole);
-    store.close();
-    disk.deleteTree(broker.resolve("topics/liked-0"));
+    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    assertThat(metadata).hasBinaryContent(original);
+    stateMachine.close();
+    disk.deleteTree(brokerDir.resolve("topics/liked-0"));
     assertThatThrownBy(() -> open(Optional.of(checkpoint)))
         .isInstanceOf(LostReplicaException.class)
         .hasMessageContaining("liked-0");
   }
 
   @Test
-  void theLongestTopicNameFitsTheFileSystem() throws IOException {
+  void maxLengthTopicNameFitsFileNameLimit() throws IOException {
     String name = "t".repeat(249);
-    apply(new CreatePartition(LIKED, name, 999, CONFIG));
+    apply(new CreatePartition(TOPIC_ID, name, 999, CONFIG));
     apply(new CreatePartition(new UUID(5, 5), name, 999, CONFIG));
-    apply(new DropPartition(LIKED, 999), new DropPartition(new UUID(5, 5), 999));
+    apply(new DropPartition(TOPIC_ID, 999), new DropPartition(new UUID(5, 5), 999));
 
-    assertThat(store.ownedDirectories()).hasSize(2);
+    assertThat(stateMachine.ownedDirectories()).hasSize(2);
     checkpoint();
-    assertThat(store.ownedDirectories()).isEmpty();
+    assertThat(stateMachine.ownedDirectories()).isEmpty();
   }
 
   @Test
-  void alteringAndTrimmingFollowTheCommands() throws IOException {
+  void appliesAlterAndTrimCommands() throws IOException {
     PartitionConfig small = new PartitionConfig(100, 60_000, 1000, -1, false);
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG));
-    apply(new AlterPartition(LIKED, 0, small));
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG));
+    apply(new AlterPartition(TOPIC_ID, 0, small));
     for (int i = 0; i < 5; i++) {
-      apply(append(LIKED, 0, "v" + i));
+      apply(append(TOPIC_ID, 0, "v" + i));
     }
 
-    apply(new TrimFront(LIKED, 0, 3));
-    assertThat(extent(LIKED).startOffset()).isEqualTo(3);
-    apply(new TrimFront(LIKED, 0, 1), new TrimFront(LIKED, 0, 99));
+    apply(new TrimFront(TOPIC_ID, 0, 3));
+    assertThat(extent(TOPIC_ID).startOffset()).isEqualTo(3);
+    apply(new TrimFront(TOPIC_ID, 0, 1), new TrimFront(TOPIC_ID, 0, 99));
 
-    PartitionReplica replica = store.partition(LIKED, 0).orElseThrow();
+    PartitionReplica replica = stateMachine.partition(TOPIC_ID, 0).orElseThrow();
     assertThat(replica.config()).isEqualTo(small);
     assertThat(replica.startOffset()).isEqualTo(5);
-    assertThat(store.reader().read(LIKED, 0, 4, 100)).isEqualTo(new PartitionRead.OutOfRange(5, 5));
+    assertThat(stateMachine.reader().read(TOPIC_ID, 0, 4, 100))
+        .isEqualTo(new PartitionRead.OutOfRange(5, 5));
   }
 
   @Test
-  void onlyACompactedPartitionIsCompacted() throws IOException {
+  void compactsOnlyPartitionsWithCompactionEnabled() throws IOException {
     PartitionConfig small = new PartitionConfig(100, 60_000, -1, -1, false);
-    apply(new CreatePartition(LIKED, "liked", 0, small));
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, small));
     for (int i = 0; i < 5; i++) {
-      apply(append(LIKED, 0, "v" + i));
+      apply(append(TOPIC_ID, 0, "v" + i));
     }
-    PartitionReplica replica = store.partition(LIKED, 0).orElseThrow();
-    long to = replica.segments().getLast().baseOffset();
-    RetainedOffsets.Builder kept = new RetainedOffsets.Builder(0);
-    kept.remove(0);
-    Compaction compaction = new Compaction(0, to, Compression.NONE, kept.build());
+    PartitionReplica replica = stateMachine.partition(TOPIC_ID, 0).orElseThrow();
+    long activeBaseOffset = replica.segments().getLast().baseOffset();
+    RetainedOffsets.Builder retained = new RetainedOffsets.Builder(0);
+    retained.remove(0);
+    Compaction compaction = new Compaction(0, activeBaseOffset, Compression.NONE, retained.build());
 
-    assertThat(apply(new Compact(LIKED, 0, compaction), new Compact(LIKED, 1, compaction)))
+    assertThat(apply(new Compact(TOPIC_ID, 0, compaction), new Compact(TOPIC_ID, 1, compaction)))
         .containsExactly(CommandResult.NOT_COMPACTED, CommandResult.NO_SUCH_PARTITION);
     assertThat(replica.segments()).hasSizeGreaterThan(2);
-    apply(new AlterPartition(LIKED, 0, new PartitionConfig(100, 60_000, -1, -1, true)));
-    assertThat(apply(new Compact(LIKED, 0, compaction), new Compact(LIKED, 0, compaction)))
+    apply(new AlterPartition(TOPIC_ID, 0, new PartitionConfig(100, 60_000, -1, -1, true)));
+    assertThat(apply(new Compact(TOPIC_ID, 0, compaction), new Compact(TOPIC_ID, 0, compaction)))
         .containsExactly(CommandResult.DONE, CommandResult.DONE);
     assertThat(replica.segments()).hasSize(2);
     assertThat(replica.segments().getFirst().compactions()).isEqualTo(2);
   }
 
   @Test
-  void damageThatACompactionMeetsLosesTheReplica() throws IOException {
+  void corruptionDuringCompactionThrowsLostReplicaException() throws IOException {
     apply(
-        new CreatePartition(LIKED, "liked", 0, new PartitionConfig(100, 60_000, -1, -1, true)),
-        append(LIKED, 0, "a"),
-        append(LIKED, 0, "b"));
-    PartitionReplica replica = store.partition(LIKED, 0).orElseThrow();
-    long to = replica.segments().getLast().baseOffset();
-    Path file = broker.resolve("topics/liked-0/00000000000000000000.log");
+        new CreatePartition(TOPIC_ID, "liked", 0, new PartitionConfig(100, 60_000, -1, -1, true)),
+        append(TOPIC_ID, 0, "a"),
+        append(TOPIC_ID, 0, "b"));
+    PartitionReplica replica = stateMachine.partition(TOPIC_ID, 0).orElseThrow();
+    long activeBaseOffset = replica.segments().getLast().baseOffset();
+    Path file = brokerDir.resolve("topics/liked-0/00000000000000000000.log");
     byte[] bytes = Files.readAllBytes(file);
     bytes[65] ^= 4;
     Files.write(file, bytes);
-    RetainedOffsets everything = new RetainedOffsets.Builder(0).build();
+    RetainedOffsets retainAll = new RetainedOffsets.Builder(0).build();
 
     assertThatThrownBy(
-            () -> apply(new Compact(LIKED, 0, new Compaction(0, to, Compression.NONE, everything))))
+            () ->
+                apply(
+                    new Compact(
+                        TOPIC_ID,
+                        0,
+                        new Compaction(0, activeBaseOffset, Compression.NONE, retainAll))))
         .isInstanceOf(LostReplicaException.class)
         .hasMessageContaining(file.getParent().getFileName() + "/" + file.getFileName());
   }
 
   @Test
-  void segmentsOfCompactedPartitionsAreSmall() {
+  void capsSegmentSizeOfCompactedPartitions() {
     TopicConfig large =
         new TopicConfig(-1, -1, 128 << 20, Compression.NONE, CleanupPolicy.COMPACT, 1000);
     TopicConfig small =
@@ -282,62 +288,62 @@ class DataGroupStateMachineTest {
 
     assertThat(PartitionConfig.of(large).segmentBytes()).isEqualTo(16 << 20);
     assertThat(PartitionConfig.of(small).segmentBytes()).isEqualTo(4096);
-    assertThat(PartitionConfig.of(TopicConfig.withRetention(1)).segmentBytes())
+    assertThat(PartitionConfig.of(TopicConfig.defaults(1)).segmentBytes())
         .isEqualTo(TopicConfig.DEFAULT_SEGMENT_BYTES);
   }
 
   @Test
-  void timesAreLookedUp() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG), append(LIKED, 0, "a", "b"));
+  void looksUpOffsetByTimestamp() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG), append(TOPIC_ID, 0, "a", "b"));
 
-    assertThat(store.reader().offsetForTimestamp(LIKED, 0, 1))
+    assertThat(stateMachine.reader().offsetForTimestamp(TOPIC_ID, 0, 1))
         .isEqualTo(new OffsetLookup.Found(1, 1, 1));
-    assertThat(store.reader().offsetForTimestamp(LIKED, 0, 9))
-        .isEqualTo(new OffsetLookup.NoneYet(2));
-    assertThat(store.reader().offsetForTimestamp(LIKED, 7, 9))
+    assertThat(stateMachine.reader().offsetForTimestamp(TOPIC_ID, 0, 9))
+        .isEqualTo(new OffsetLookup.NotFound(2));
+    assertThat(stateMachine.reader().offsetForTimestamp(TOPIC_ID, 7, 9))
         .isEqualTo(new OffsetLookup.NoSuchPartition());
   }
 
   @Test
-  void recordsOfTheOffsetsTopicBecomeGroupsAndSurviveARestore() throws IOException {
-    TopicPartition partition = new TopicPartition(LIKED, 0);
+  void offsetsTopicRecordsUpdateGroupsAndSurviveRestore() throws IOException {
+    TopicPartition partition = new TopicPartition(TOPIC_ID, 0);
     CommittedOffset offset = new CommittedOffset("liked", 18, 3, true, "", 99, Map.of());
     GroupRecord record = new GroupRecord.OffsetSet("g1", partition, offset);
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.LZ4);
     builder.append(
         0, GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow(), List.of());
-    apply(new CreatePartition(OFFSETS, Names.CONSUMER_OFFSETS, 0, CONFIG));
+    apply(new CreatePartition(OFFSETS_TOPIC_ID, Names.CONSUMER_OFFSETS, 0, CONFIG));
 
-    apply(new Append(OFFSETS, 0, builder.build(), Optional.empty()));
+    apply(new Append(OFFSETS_TOPIC_ID, 0, builder.build(), Optional.empty()));
 
-    assertThat(store.groups().group("g1").orElseThrow().offset(partition)).hasValue(offset);
+    assertThat(stateMachine.groups().group("g1").orElseThrow().offset(partition)).hasValue(offset);
     byte[] checkpoint = checkpoint();
-    store.close();
-    store = open(Optional.of(checkpoint));
-    assertThat(store.groups().group("g1").orElseThrow().offset(partition)).hasValue(offset);
+    stateMachine.close();
+    stateMachine = open(Optional.of(checkpoint));
+    assertThat(stateMachine.groups().group("g1").orElseThrow().offset(partition)).hasValue(offset);
   }
 
   @Test
-  void anotherGroupsDirectoriesAreLeftAlone() throws IOException {
-    apply(new CreatePartition(LIKED, "liked", 0, CONFIG), append(LIKED, 0, "mine"));
-    PartitionDirectories directories = PartitionDirectories.open(disk, broker);
-    DataGroupStateMachine other =
+  void restoreIgnoresDirectoriesOfOtherDataGroups() throws IOException {
+    apply(new CreatePartition(TOPIC_ID, "liked", 0, CONFIG), append(TOPIC_ID, 0, "mine"));
+    PartitionDirectories directories = PartitionDirectories.open(disk, brokerDir);
+    DataGroupStateMachine otherGroup =
         new DataGroupStateMachine(
             2, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
 
-    other.restore(Optional.empty());
+    otherGroup.restore(Optional.empty());
 
-    assertThat(other.ownedDirectories()).isEmpty();
-    assertThat(extent(LIKED).endOffset()).isEqualTo(1);
-    other.close();
+    assertThat(otherGroup.ownedDirectories()).isEmpty();
+    assertThat(extent(TOPIC_ID).endOffset()).isEqualTo(1);
+    otherGroup.close();
   }
 
   private PartitionReader.Extent extent(UUID topicId) {
-    return store.reader().extent(topicId, 0).orElseThrow();
+    return stateMachine.reader().extent(topicId, 0).orElseThrow();
   }
 
   private byte[] checkpoint() throws IOException {
-    Capture capture = store.capture();
+    Capture capture = stateMachine.capture();
     capture.force();
     byte[] state = capture.state();
     capture.releaseObsoleteFiles();
@@ -347,14 +353,14 @@ class DataGroupStateMachineTest {
   private List<CommandResult> apply(DataCommand... commands) throws IOException {
     index++;
     Entry entry = new Entry(index, 1, index * 10, DataEntryCodec.encode(List.of(commands)));
-    return store.apply(entry);
+    return stateMachine.apply(entry);
   }
 
   private static Append append(UUID topicId, int partition, String... values) {
     return new Append(topicId, partition, batch(values), Optional.empty());
   }
 
-  /** One record per value; the first one's time is 0, the next one's 1, and so on. */
+  /** Builds a batch with one record per value and timestamps 0, 1, 2 and so on. */
   private static ByteBuffer batch(String... values) {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
     for (int i = 0; i < values.length; i++) {

@@ -25,111 +25,117 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * Producers that keep Kafka's rules, over a network that loses answers and delivers old requests
- * late, against one partition. The partition loses its leader, restarts from checkpoints and
- * replays its journal. In the end it has each value once and in order.
+ * Simulates idempotent Kafka producers that write to one partition over a network that loses
+ * responses and delays requests. The partition loses its leader, restarts from checkpoints and
+ * replays its journal. It must end up with each value exactly once and in order.
  */
 class ExactlyOnceTest {
   private static final UUID TOPIC = new UUID(3, 4);
-  private static final int VALUES = 80;
+  private static final int VALUES_PER_PRODUCER = 80;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private Random random = new Random(seed);
   private final ProducerMemory memory = new ProducerMemory(() -> 1 << 20);
 
   @Test
-  void eachValueIsThereOnceAndInOrder() throws IOException {
-    int repeated = 0;
+  void appendsEachValueExactlyOnceAndInOrder() throws IOException {
+    int duplicates = 0;
     int gaps = 0;
-    for (int history = 0; history < 10; history++) {
-      random = new Random(seed + history);
-      World world = new World("seed " + (seed + history));
-      world.run();
-      repeated += world.repeated;
-      gaps += world.gaps;
+    for (int run = 0; run < 10; run++) {
+      random = new Random(seed + run);
+      Simulation simulation = new Simulation("seed " + (seed + run));
+      simulation.run();
+      duplicates += simulation.duplicates;
+      gaps += simulation.gaps;
     }
-    assertThat(repeated).as("seed %d", seed).isPositive();
+    assertThat(duplicates).as("seed %d", seed).isPositive();
     assertThat(gaps).as("seed %d", seed).isPositive();
   }
 
-  /** A batch of a producer, as it was first sent: a retry sends the same bytes. */
-  private static final class Sent {
+  /** An encoded batch. Retries send the same bytes. */
+  private static final class ProducerBatch {
     private final ByteBuffer bytes;
-    private boolean underWay;
+    private boolean inFlight;
 
-    private Sent(ByteBuffer bytes) {
+    private ProducerBatch(ByteBuffer bytes) {
       this.bytes = bytes;
     }
   }
 
-  private record Request(Producer producer, Sent batch) {}
+  private record Request(Producer producer, ProducerBatch batch) {}
 
-  /** A client with at most five batches under way, which it repeats until they are acked. */
+  /**
+   * A producer with at most five batches in flight, which it retries until they are acknowledged.
+   */
   private final class Producer {
     private final long id;
-    private final List<Sent> batches = new ArrayList<>();
+    private final List<ProducerBatch> unacked = new ArrayList<>();
     private int epoch;
     private int sequence;
-    private int values;
+    private int nextValue;
 
     private Producer(long id) {
       this.id = id;
     }
 
     private boolean isDone() {
-      return values == VALUES && batches.isEmpty();
+      return nextValue == VALUES_PER_PRODUCER && unacked.isEmpty();
     }
 
-    /** Sends again what was refused, in its order, and then something new. */
+    /** Resends failed batches in order, then sends a new batch if the in-flight limit allows. */
     private void send(ArrayDeque<Request> connection) {
-      for (Sent batch : batches) {
-        if (!batch.underWay) {
-          batch.underWay = true;
+      for (ProducerBatch batch : unacked) {
+        if (!batch.inFlight) {
+          batch.inFlight = true;
           connection.add(new Request(this, batch));
         }
       }
-      if (batches.isEmpty() && random.nextInt(10) == 0) {
-        epoch++; // allowed only while nothing is open
+      if (unacked.isEmpty() && random.nextInt(10) == 0) {
+        epoch++; // An epoch bump is allowed only when all batches are acknowledged.
         sequence = 0;
       }
-      if (batches.size() < 5 && values < VALUES) {
-        String[] next = new String[Math.min(VALUES - values, 1 + random.nextInt(4))];
-        for (int i = 0; i < next.length; i++) {
-          next[i] = id + ":" + values++;
+      if (unacked.size() < 5 && nextValue < VALUES_PER_PRODUCER) {
+        String[] values =
+            new String[Math.min(VALUES_PER_PRODUCER - nextValue, 1 + random.nextInt(4))];
+        for (int i = 0; i < values.length; i++) {
+          values[i] = id + ":" + nextValue++;
         }
-        Sent batch = new Sent(KafkaBatches.batch(id, epoch, sequence, next));
-        sequence += next.length;
-        batch.underWay = true;
-        batches.add(batch);
+        ProducerBatch batch = new ProducerBatch(KafkaBatches.batch(id, epoch, sequence, values));
+        sequence += values.length;
+        batch.inFlight = true;
+        unacked.add(batch);
         connection.add(new Request(this, batch));
       }
     }
 
-    private void answered(Sent batch, boolean acked) {
-      batch.underWay = false;
+    private void onResponse(ProducerBatch batch, boolean acked) {
+      batch.inFlight = false;
       if (acked) {
-        batches.remove(batch);
+        unacked.remove(batch);
       }
     }
   }
 
-  private final class World {
-    private final String hint;
+  private final class Simulation {
+    private final String description;
     private final SimulatedDisk disk = new SimulatedDisk();
     private final List<Producer> producers = new ArrayList<>();
 
-    /** Each producer's connections. Only the newest one's answers still reach it. */
+    /**
+     * The connections of each producer, oldest first. A producer receives responses only on its
+     * newest connection.
+     */
     private final Map<Producer, List<ArrayDeque<Request>>> connections = new HashMap<>();
 
     private final List<Entry> journal = new ArrayList<>();
     private Optional<byte[]> checkpoint = Optional.empty();
     private int checkpointIndex;
-    private DataGroupStateMachine store = open();
-    private int repeated;
+    private DataGroupStateMachine stateMachine = open();
+    private int duplicates;
     private int gaps;
 
-    private World(String hint) throws IOException {
-      this.hint = hint;
+    private Simulation(String description) throws IOException {
+      this.description = description;
       apply(
           new DataCommand.CreatePartition(
               TOPIC, "t", 0, new PartitionConfig(1 << 12, Long.MAX_VALUE, -1, -1, false)));
@@ -143,7 +149,7 @@ class ExactlyOnceTest {
     private void run() throws IOException {
       while (!producers.stream().allMatch(Producer::isDone)) {
         Producer producer = producers.get(random.nextInt(producers.size()));
-        List<ArrayDeque<Request>> all = connections.get(producer);
+        List<ArrayDeque<Request>> producerConnections = connections.get(producer);
         switch (random.nextInt(40)) {
           case 0 -> restart();
           case 1 -> {
@@ -151,27 +157,30 @@ class ExactlyOnceTest {
             checkpoint = Optional.of(saved);
             checkpointIndex = journal.size();
           }
-          case 2 -> cut(producer, all);
-          case 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 -> producer.send(all.getLast());
-          default -> deliver(all.get(random.nextInt(all.size())));
+          case 2 -> reconnect(producer, producerConnections);
+          case 3, 4, 5, 6, 7, 8, 9, 10, 11, 12 -> producer.send(producerConnections.getLast());
+          default -> deliver(producerConnections.get(random.nextInt(producerConnections.size())));
         }
       }
-      for (List<ArrayDeque<Request>> all : connections.values()) {
-        for (ArrayDeque<Request> late : all) {
-          while (!late.isEmpty()) {
-            deliver(late);
+      for (List<ArrayDeque<Request>> producerConnections : connections.values()) {
+        for (ArrayDeque<Request> connection : producerConnections) {
+          while (!connection.isEmpty()) {
+            deliver(connection);
           }
         }
       }
       restart();
-      check();
-      store.close();
+      assertExactlyOnce();
+      stateMachine.close();
     }
 
-    /** The client gives the connection up; the server may still read what was sent over it. */
-    private void cut(Producer producer, List<ArrayDeque<Request>> all) {
-      producer.batches.forEach(batch -> batch.underWay = false);
-      all.add(new ArrayDeque<>());
+    /**
+     * Replaces the producer's connection. The server may still process requests sent on the old
+     * one.
+     */
+    private void reconnect(Producer producer, List<ArrayDeque<Request>> producerConnections) {
+      producer.unacked.forEach(batch -> batch.inFlight = false);
+      producerConnections.add(new ArrayDeque<>());
     }
 
     private void deliver(ArrayDeque<Request> connection) throws IOException {
@@ -180,13 +189,13 @@ class ExactlyOnceTest {
         return;
       }
       boolean hasLeader = random.nextInt(8) > 0;
-      boolean acked = hasLeader && isThere(append(request.batch().bytes));
+      boolean acked = hasLeader && isAcknowledged(append(request.batch().bytes));
       if (isNewest(connection, request.producer())) {
-        request.producer().answered(request.batch(), acked);
+        request.producer().onResponse(request.batch(), acked);
       }
     }
 
-    @SuppressWarnings("ReferenceEquality") // two empty connections are not the same
+    @SuppressWarnings("ReferenceEquality") // Connections are compared by identity.
     private boolean isNewest(ArrayDeque<Request> connection, Producer producer) {
       return connection == connections.get(producer).getLast();
     }
@@ -195,13 +204,13 @@ class ExactlyOnceTest {
       return apply(new DataCommand.Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch())));
     }
 
-    private boolean isThere(CommandResult result) {
+    private boolean isAcknowledged(CommandResult result) {
       return switch (result) {
         case CommandResult.Appended _ -> true;
         case CommandResult _
-            when result instanceof CommandResult.Repeated
+            when result instanceof CommandResult.Duplicate
                 || result.equals(CommandResult.APPENDED_BEFORE) -> {
-          repeated++;
+          duplicates++;
           yield true;
         }
         case CommandResult _ when result.equals(CommandResult.SEQUENCE_GAP) -> {
@@ -209,7 +218,7 @@ class ExactlyOnceTest {
           yield false;
         }
         case CommandResult _ when result.equals(CommandResult.PRODUCER_FENCED) -> false;
-        default -> throw new AssertionError(hint + ": " + result);
+        default -> throw new AssertionError(description + ": " + result);
       };
     }
 
@@ -218,11 +227,11 @@ class ExactlyOnceTest {
           new Entry(
               journal.size() + 1, 1, 10L * journal.size(), DataEntryCodec.encode(List.of(command)));
       journal.add(entry);
-      return store.apply(entry).getFirst();
+      return stateMachine.apply(entry).getFirst();
     }
 
     private byte[] checkpoint() throws IOException {
-      var capture = store.capture();
+      var capture = stateMachine.capture();
       capture.force();
       byte[] state = capture.state();
       capture.releaseObsoleteFiles();
@@ -230,13 +239,13 @@ class ExactlyOnceTest {
     }
 
     private void restart() throws IOException {
-      byte[] before = store.capture().state();
-      store.close();
-      store = open();
+      byte[] before = stateMachine.capture().state();
+      stateMachine.close();
+      stateMachine = open();
       for (Entry entry : journal.subList(checkpointIndex, journal.size())) {
-        store.apply(entry);
+        stateMachine.apply(entry);
       }
-      assertThat(store.capture().state()).as(hint).isEqualTo(before);
+      assertThat(stateMachine.capture().state()).as(description).isEqualTo(before);
     }
 
     private DataGroupStateMachine open() throws IOException {
@@ -253,23 +262,30 @@ class ExactlyOnceTest {
       return opened;
     }
 
-    private void check() throws IOException {
-      Map<String, List<Integer>> found = new HashMap<>();
+    private void assertExactlyOnce() throws IOException {
+      Map<String, List<Integer>> valuesByProducer = new HashMap<>();
       long offset = 0;
-      while (store.reader().read(TOPIC, 0, offset, 1 << 16) instanceof PartitionRead.Batches batches
+      while (stateMachine.reader().read(TOPIC, 0, offset, 1 << 16)
+              instanceof PartitionRead.Batches batches
           && batches.bytes().hasRemaining()) {
         for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
           for (StoredRecord record : batch.records()) {
             String[] value =
                 StandardCharsets.UTF_8.decode(record.value().duplicate()).toString().split(":", -1);
-            found.computeIfAbsent(value[0], _ -> new ArrayList<>()).add(Integer.parseInt(value[1]));
+            valuesByProducer
+                .computeIfAbsent(value[0], _ -> new ArrayList<>())
+                .add(Integer.parseInt(value[1]));
           }
           offset = batch.nextOffset();
         }
       }
-      assertThat(found).as(hint).hasSize(producers.size());
-      for (List<Integer> values : found.values()) {
-        assertThat(values).as(hint).hasSize(VALUES).isSorted().doesNotHaveDuplicates();
+      assertThat(valuesByProducer).as(description).hasSize(producers.size());
+      for (List<Integer> values : valuesByProducer.values()) {
+        assertThat(values)
+            .as(description)
+            .hasSize(VALUES_PER_PRODUCER)
+            .isSorted()
+            .doesNotHaveDuplicates();
       }
     }
   }

@@ -24,135 +24,146 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Whose a partition's directory is, when the file that says so is damaged or old. */
+/**
+ * Tests how the owner of a partition directory is determined when its metadata file is corrupt or
+ * outdated.
+ */
 class PartitionMetadataTest {
-  private static final UUID LIKED = new UUID(1, 1);
+  private static final UUID TOPIC_ID = new UUID(1, 1);
   private static final PartitionConfig CONFIG = new PartitionConfig(4096, 60_000, -1, -1, false);
-  private static final Path BROKER = Path.of("/broker-1");
-  private static final Path PLAIN = BROKER.resolve("topics/liked-0");
-  private static final Path LONG = BROKER.resolve("topics/liked-0." + LIKED);
+  private static final Path BROKER_DIR = Path.of("/broker-1");
+  private static final Path PLAIN_DIR = BROKER_DIR.resolve("topics/liked-0");
+  private static final Path DIR_WITH_TOPIC_ID = BROKER_DIR.resolve("topics/liked-0." + TOPIC_ID);
 
   private final Disk disk = new SimulatedDisk();
   private byte[] checkpoint;
-  private byte[] whole;
+  private byte[] original;
 
   @BeforeEach
-  void fill() throws IOException {
-    DataGroupStateMachine store = open(1, directories(), Optional.empty());
+  void createPartition() throws IOException {
+    DataGroupStateMachine stateMachine = open(1, directories(), Optional.empty());
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(1, null, ByteBuffer.wrap("a".getBytes(UTF_8)), List.of());
-    store.apply(
+    stateMachine.apply(
         new Entry(
             1,
             1,
             10,
             DataEntryCodec.encode(
                 List.of(
-                    new CreatePartition(LIKED, "liked", 0, CONFIG),
-                    new Append(LIKED, 0, batch.build(), Optional.empty())))));
-    Capture capture = store.capture();
+                    new CreatePartition(TOPIC_ID, "liked", 0, CONFIG),
+                    new Append(TOPIC_ID, 0, batch.build(), Optional.empty())))));
+    Capture capture = stateMachine.capture();
     capture.force();
     checkpoint = capture.state();
-    store.close();
-    whole = disk.readAll(PLAIN.resolve(PartitionMetadata.FILE_NAME));
+    stateMachine.close();
+    original = disk.readAll(PLAIN_DIR.resolve(PartitionMetadata.FILE_NAME));
   }
 
-  /** Another group may drop its partition while this one looks at all directories. */
+  /** One data group may drop a partition while another is scanning all directories. */
   @Test
-  void aDirectoryThatIsMovedMeanwhileBelongsToNobody() throws IOException {
-    InvocationHandler movesAfterTheLook =
+  void concurrentlyRenamedDirectoryHasNoOwner() throws IOException {
+    InvocationHandler renameAfterExistsCheck =
         (_, method, arguments) -> {
           if (method.getName().equals("exists")) {
-            boolean isThere = disk.exists((Path) arguments[0]);
-            disk.rename(PLAIN, BROKER.resolve("topics/elsewhere"));
-            return isThere;
+            boolean exists = disk.exists((Path) arguments[0]);
+            disk.rename(PLAIN_DIR, BROKER_DIR.resolve("topics/elsewhere"));
+            return exists;
           }
           return disk.readAll((Path) arguments[0]);
         };
-    Disk moving =
+    Disk racingDisk =
         (Disk)
             Proxy.newProxyInstance(
-                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, movesAfterTheLook);
+                Disk.class.getClassLoader(), new Class<?>[] {Disk.class}, renameAfterExistsCheck);
 
-    assertThat(PartitionMetadata.read(moving, PLAIN)).isEmpty();
+    assertThat(PartitionMetadata.read(racingDisk, PLAIN_DIR)).isEmpty();
   }
 
   @Test
-  void aFlippedBitIsFoundAndMendedAndNothingIsRemoved() throws IOException {
-    for (Path directory : List.of(PLAIN, LONG)) {
-      if (directory.equals(LONG)) {
-        disk.rename(PLAIN, LONG);
+  void repairsAnyBitFlipWithoutDeletingData() throws IOException {
+    for (Path directory : List.of(PLAIN_DIR, DIR_WITH_TOPIC_ID)) {
+      if (directory.equals(DIR_WITH_TOPIC_ID)) {
+        disk.rename(PLAIN_DIR, DIR_WITH_TOPIC_ID);
       }
-      for (int bit = 0; bit < whole.length * 8; bit++) {
-        byte[] damaged = whole.clone();
-        damaged[bit / 8] ^= (byte) (1 << bit % 8);
-        write(directory, damaged);
+      for (int bit = 0; bit < original.length * 8; bit++) {
+        byte[] corrupt = original.clone();
+        corrupt[bit / 8] ^= (byte) (1 << bit % 8);
+        writeMetadata(directory, corrupt);
 
-        assertServedAndMended(directory, "bit " + bit);
+        assertRestoredAndRepaired(directory, "bit " + bit);
       }
     }
   }
 
   @Test
-  void aFileThatIsCutAnywhereIsMended() throws IOException {
-    for (int length = 0; length < whole.length; length++) {
-      write(PLAIN, Arrays.copyOf(whole, length));
+  void repairsFileTruncatedAtAnyLength() throws IOException {
+    for (int length = 0; length < original.length; length++) {
+      writeMetadata(PLAIN_DIR, Arrays.copyOf(original, length));
 
-      assertServedAndMended(PLAIN, "length " + length);
+      assertRestoredAndRepaired(PLAIN_DIR, "length " + length);
     }
   }
 
   @Test
-  void aFileWithoutItsChecksumIsWrittenAnew() throws IOException {
-    String text = new String(whole, UTF_8);
-    byte[] cut = text.substring(0, text.indexOf("crc32c: ")).getBytes(UTF_8);
-    write(PLAIN, cut);
+  void rewritesFileWithoutChecksum() throws IOException {
+    String text = new String(original, UTF_8);
+    byte[] truncated = text.substring(0, text.indexOf("crc32c: ")).getBytes(UTF_8);
+    writeMetadata(PLAIN_DIR, truncated);
 
-    assertThat(PartitionMetadata.read(disk, PLAIN)).isEmpty();
-    assertServedAndMended(PLAIN, "cut");
+    assertThat(PartitionMetadata.read(disk, PLAIN_DIR)).isEmpty();
+    assertRestoredAndRepaired(PLAIN_DIR, "cut");
   }
 
   @Test
-  void aDirectoryThatWasMovedAsideIsMovedBackWithoutItsMetadata() throws IOException {
-    Path aside = BROKER.resolve("topics/liked-0." + LIKED + ".deleted");
-    disk.rename(PLAIN, aside);
-    write(aside, new byte[] {1, 2, 3});
+  void restoresDirectoryRenamedForDeletionDespiteCorruptMetadata() throws IOException {
+    Path deletedDir = BROKER_DIR.resolve("topics/liked-0." + TOPIC_ID + ".deleted");
+    disk.rename(PLAIN_DIR, deletedDir);
+    writeMetadata(deletedDir, new byte[] {1, 2, 3});
 
-    assertServedAndMended(PLAIN, "moved aside");
+    assertRestoredAndRepaired(PLAIN_DIR, "renamed for deletion");
   }
 
-  /** Groups whose number is one bit away start first: what is theirs alone would be removed. */
-  private void assertServedAndMended(Path directory, String what) throws IOException {
+  /**
+   * Asserts that group 1 restores its partition and repairs the metadata file. Groups whose number
+   * differs by one bit start first, because they would delete the directory if they mistook it for
+   * their own.
+   */
+  private void assertRestoredAndRepaired(Path directory, String description) throws IOException {
     PartitionDirectories directories = directories();
     for (int group : new int[] {0, 3, 5, 9}) {
       open(group, directories, Optional.empty()).close();
     }
-    DataGroupStateMachine store = open(1, directories, Optional.of(checkpoint));
-    assertThat(store.reader().extent(LIKED, 0).orElseThrow().endOffset()).as(what).isEqualTo(1);
-    assertThat(store.reader().extent(LIKED, 0).orElseThrow().sizeBytes()).as(what).isPositive();
-    assertThat(store.partitions().iterator().next().repair().knownCorruptRanges())
-        .as(what)
+    DataGroupStateMachine stateMachine = open(1, directories, Optional.of(checkpoint));
+    assertThat(stateMachine.reader().extent(TOPIC_ID, 0).orElseThrow().endOffset())
+        .as(description)
+        .isEqualTo(1);
+    assertThat(stateMachine.reader().extent(TOPIC_ID, 0).orElseThrow().sizeBytes())
+        .as(description)
+        .isPositive();
+    assertThat(stateMachine.partitions().iterator().next().repair().knownCorruptRanges())
+        .as(description)
         .isEmpty();
     assertThat(disk.readAll(directory.resolve(PartitionMetadata.FILE_NAME)))
-        .as(what)
-        .isEqualTo(whole);
-    store.close();
+        .as(description)
+        .isEqualTo(original);
+    stateMachine.close();
   }
 
-  private void write(Path directory, byte[] bytes) throws IOException {
+  private void writeMetadata(Path directory, byte[] bytes) throws IOException {
     disk.writeDurably(directory.resolve(PartitionMetadata.FILE_NAME), bytes);
   }
 
   private PartitionDirectories directories() throws IOException {
-    return PartitionDirectories.open(disk, BROKER);
+    return PartitionDirectories.open(disk, BROKER_DIR);
   }
 
   private DataGroupStateMachine open(
-      int group, PartitionDirectories directories, Optional<byte[]> from) throws IOException {
-    DataGroupStateMachine store =
+      int group, PartitionDirectories directories, Optional<byte[]> savedState) throws IOException {
+    DataGroupStateMachine stateMachine =
         new DataGroupStateMachine(
             group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
-    store.restore(from);
-    return store;
+    stateMachine.restore(savedState);
+    return stateMachine;
   }
 }

@@ -13,17 +13,17 @@ import org.junit.jupiter.api.Test;
 
 class ProducerMemoryTest {
   private static final int REPLICAS = 3;
-  private static final long USUAL_HEAP_BYTES = 512L << 20;
+  private static final long DEFAULT_HEAP_BYTES = 512L << 20;
 
   @Test
-  void theUsualHeapHasRoomForAThousandProducersInAHundredPartitions() {
-    MemoryBudget budget = MemoryBudget.ofHeap(USUAL_HEAP_BYTES);
+  void defaultHeapFitsThousandProducersInHundredPartitions() {
+    MemoryBudget budget = MemoryBudget.ofHeap(DEFAULT_HEAP_BYTES);
     var memory = new ProducerMemory(() -> budget.producerBytesFor(REPLICAS));
     List<PartitionProducers> partitions = new ArrayList<>();
     for (int replica = 0; replica < REPLICAS; replica++) {
-      ProducerMemory.StoreMemory share = memory.open();
+      ProducerMemory.Account account = memory.openAccount();
       for (int partition = 0; partition < 100; partition++) {
-        partitions.add(new PartitionProducers(share));
+        partitions.add(new PartitionProducers(account));
       }
     }
 
@@ -35,15 +35,15 @@ class ProducerMemoryTest {
       }
     }
 
-    assertThat(memory.heldBytes()).isPositive();
+    assertThat(memory.usedBytes()).isPositive();
     assertThat(memory.isFull()).isFalse();
   }
 
   private static void appendOne(PartitionProducers partition, long producer, long sequence) {
     Mark after = new Mark(0, sequence * 31);
     long nowMs = 1_800_000_000_000L + sequence;
-    var claim =
+    var token =
         new SequenceDedupToken(ProducerKey.ofHttp(producer), sequence, Mark.START, after, nowMs);
-    partition.appended(claim, producer * 5 + sequence, 1, nowMs);
+    partition.recordAppend(token, producer * 5 + sequence, 1, nowMs);
   }
 }

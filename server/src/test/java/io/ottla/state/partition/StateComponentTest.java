@@ -12,8 +12,8 @@ import io.ottla.state.partition.StateComponent.Tag;
 import io.ottla.state.producer.DedupToken;
 import io.ottla.state.queue.QueueCommand;
 import io.ottla.state.queue.QueueTable.QueueKey;
-import io.ottla.state.transaction.TransactionCommand.TakeStep;
-import io.ottla.state.transaction.TransactionStep.Enter;
+import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import java.io.IOException;
@@ -37,13 +37,13 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 class StateComponentTest {
   private static final UUID TOPIC = new UUID(3, 4);
-  private static final UUID OFFSETS = new UUID(5, 6);
+  private static final UUID OFFSETS_TOPIC_ID = new UUID(5, 6);
   private static final PartitionConfig CONFIG =
       new PartitionConfig(1 << 20, 86_400_000, -1, -1, false);
   private static final int CHILD = 4;
 
   private final List<Entry> journal = new ArrayList<>();
-  private final ReplayedStore replica = new ReplayedStore(journal);
+  private final RestartableReplica replica = new RestartableReplica(journal);
 
   /** Where a component's state about a partition lives. */
   private enum Scope {
@@ -78,22 +78,22 @@ class StateComponentTest {
 
   private static boolean hasState(StateComponent component, int partition) {
     return switch (component) {
-      case StoreGroups groups ->
+      case DataGroupConsumers groups ->
           groups
               .table()
               .group("g")
               .flatMap(group -> group.offset(new TopicPartition(TOPIC, partition)))
               .isPresent();
-      case StoreQueues queues -> queues.table().keys().contains(queueKey(partition));
-      case StoreTransactions transactions ->
-          transactions.open().of(producerId(partition)).isPresent();
+      case DataGroupQueues queues -> queues.table().keys().contains(queueKey(partition));
+      case DataGroupTransactions transactions ->
+          transactions.openTransactions().find(producerId(partition)).isPresent();
     };
   }
 
   @BeforeEach
   void createPartitions() throws IOException {
     replica.restart();
-    apply(new DataCommand.CreatePartition(OFFSETS, Names.CONSUMER_OFFSETS, 0, CONFIG));
+    apply(new DataCommand.CreatePartition(OFFSETS_TOPIC_ID, Names.CONSUMER_OFFSETS, 0, CONFIG));
     for (int partition = 0; partition < 2; partition++) {
       apply(new DataCommand.CreatePartition(TOPIC, "t", partition, CONFIG));
       RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
@@ -104,7 +104,7 @@ class StateComponentTest {
 
   @Test
   void everyImplementationIsRegisteredUnderItsOwnTag() {
-    List<StateComponent> components = replica.store.components();
+    List<StateComponent> components = replica.stateMachine.components();
 
     assertThat(components)
         .<Class<?>>extracting(StateComponent::getClass)
@@ -168,9 +168,9 @@ class StateComponentTest {
         new DataCommand.SplitGroup(
             6, new TreeMap<>(Map.of(CHILD, List.of(new PartitionId(TOPIC, 0))))));
     replica.checkpoint();
-    ReplayedStore child = new ReplayedStore(List.of());
+    RestartableReplica child = new RestartableReplica(List.of());
     child.group = CHILD;
-    child.sproutFrom(replica, CHILD);
+    child.bootstrapFrom(replica, CHILD);
     child.restart();
 
     List<Integer> inChild =
@@ -223,7 +223,7 @@ class StateComponentTest {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(
         0, GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow(), List.of());
-    return List.of(new DataCommand.Append(OFFSETS, 0, batch.build(), Optional.empty()));
+    return List.of(new DataCommand.Append(OFFSETS_TOPIC_ID, 0, batch.build(), Optional.empty()));
   }
 
   private static List<DataCommand> leaseEvent(int partition) {
@@ -231,15 +231,15 @@ class StateComponentTest {
     return List.of(
         new DataCommand.OfQueue(queueKey(partition), new QueueCommand.Open(0, false)),
         new DataCommand.OfQueue(
-            queueKey(partition), new QueueCommand.Work(rules, 1, 1, false, List.of())));
+            queueKey(partition), new QueueCommand.AckAndTake(rules, 1, 1, false, List.of())));
   }
 
   private static List<DataCommand> openTransaction(int partition) {
     var batch = KafkaBatches.transactional(producerId(partition), 0, 0, "a");
     var initProducer =
-        new TakeStep(
+        new ApplyStep(
             "t" + partition,
-            new Enter(Optional.empty(), 60_000),
+            new InitProducer(Optional.empty(), 60_000),
             OptionalLong.of(producerId(partition)));
     return List.of(
         DataCommand.OfTransaction.of(initProducer),
@@ -255,14 +255,14 @@ class StateComponentTest {
     return 10L + partition;
   }
 
-  private static List<Integer> partitionsWithState(ReplayedStore source, Tag tag) {
+  private static List<Integer> partitionsWithState(RestartableReplica source, Tag tag) {
     return Stream.of(0, 1)
         .filter(partition -> hasState(component(source, tag), partition))
         .toList();
   }
 
-  private static StateComponent component(ReplayedStore source, Tag tag) {
-    return source.store.components().stream()
+  private static StateComponent component(RestartableReplica source, Tag tag) {
+    return source.stateMachine.components().stream()
         .filter(component -> component.tag() == tag)
         .findAny()
         .orElseThrow();
@@ -275,6 +275,6 @@ class StateComponentTest {
   private void apply(DataCommand command) throws IOException {
     Entry entry = new Entry(journal.size() + 1, 1, 1000, DataEntryCodec.encode(List.of(command)));
     journal.add(entry);
-    replica.store.apply(entry);
+    replica.stateMachine.apply(entry);
   }
 }

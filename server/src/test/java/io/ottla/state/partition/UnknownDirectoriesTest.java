@@ -23,141 +23,144 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A directory whose metadata is damaged is somebody's: nobody else takes its name or its files. */
+/**
+ * A directory with corrupt or missing metadata may still belong to a partition. Verifies that no
+ * other partition takes over its name or its files.
+ */
 class UnknownDirectoriesTest {
-  private static final UUID OLD = new UUID(1, 1);
-  private static final UUID NEW = new UUID(3, 3);
+  private static final UUID OLD_ID = new UUID(1, 1);
+  private static final UUID NEW_ID = new UUID(3, 3);
   private static final PartitionConfig CONFIG = new PartitionConfig(4096, 60_000, -1, -1, false);
-  private static final Path BROKER = Path.of("/broker-1");
-  private static final Path TOPICS = BROKER.resolve("topics");
-  private static final Path PLAIN = TOPICS.resolve("liked-0");
-  private static final Path ASIDE = TOPICS.resolve("liked-0." + OLD + ".deleted");
+  private static final Path BROKER_DIR = Path.of("/broker-1");
+  private static final Path TOPICS_DIR = BROKER_DIR.resolve("topics");
+  private static final Path PLAIN_DIR = TOPICS_DIR.resolve("liked-0");
+  private static final Path DELETED_DIR = TOPICS_DIR.resolve("liked-0." + OLD_ID + ".deleted");
   private static final String SEGMENT = "00000000000000000000.log";
 
   private final Disk disk = new SimulatedDisk();
   private long index;
 
   @Test
-  void aNewPartitionOfTheNameLeavesTheOldOnesFilesToItsGroup() throws IOException {
-    DataGroupStateMachine old = open(1, directories(), Optional.empty());
-    apply(old, create(OLD), append(OLD, "old"));
-    byte[] checkpoint = checkpoint(old);
-    old.close();
-    byte[] segment = disk.readAll(PLAIN.resolve(SEGMENT));
-    damage(PLAIN);
+  void newPartitionWithSameNameDoesNotTakeOverUnknownDirectory() throws IOException {
+    DataGroupStateMachine oldOwner = open(1, directories(), Optional.empty());
+    apply(oldOwner, create(OLD_ID), append(OLD_ID, "old"));
+    byte[] checkpoint = checkpoint(oldOwner);
+    oldOwner.close();
+    byte[] segment = disk.readAll(PLAIN_DIR.resolve(SEGMENT));
+    corruptMetadata(PLAIN_DIR);
 
     PartitionDirectories directories = directories();
-    DataGroupStateMachine other = open(2, directories, Optional.empty());
-    apply(other, create(NEW), append(NEW, "new"));
-    old = open(1, directories, Optional.of(checkpoint));
+    DataGroupStateMachine newOwner = open(2, directories, Optional.empty());
+    apply(newOwner, create(NEW_ID), append(NEW_ID, "new"));
+    oldOwner = open(1, directories, Optional.of(checkpoint));
 
-    assertHolds(old, OLD, segment);
-    assertThat(other.reader().extent(NEW, 0).orElseThrow().endOffset()).isEqualTo(1);
-    old.close();
-    other.close();
+    assertHasSegment(oldOwner, OLD_ID, segment);
+    assertThat(newOwner.reader().extent(NEW_ID, 0).orElseThrow().endOffset()).isEqualTo(1);
+    oldOwner.close();
+    newOwner.close();
   }
 
   @Test
-  void aDropLeavesWhatStandsUnderTheNameThatItWouldTake() throws IOException {
-    disk.createDirectories(ASIDE);
-    disk.writeDurably(ASIDE.resolve(SEGMENT), new byte[] {1, 2, 3});
-    DataGroupStateMachine store = open(1, directories(), Optional.empty());
+  void dropDoesNotOverwriteUnknownDirectory() throws IOException {
+    disk.createDirectories(DELETED_DIR);
+    disk.writeDurably(DELETED_DIR.resolve(SEGMENT), new byte[] {1, 2, 3});
+    DataGroupStateMachine stateMachine = open(1, directories(), Optional.empty());
 
-    apply(store, create(OLD), append(OLD, "old"));
-    apply(store, new DropPartition(OLD, 0));
-    checkpoint(store);
+    apply(stateMachine, create(OLD_ID), append(OLD_ID, "old"));
+    apply(stateMachine, new DropPartition(OLD_ID, 0));
+    checkpoint(stateMachine);
 
-    assertThat(disk.readAll(ASIDE.resolve(SEGMENT))).isEqualTo(new byte[] {1, 2, 3});
-    assertThat(store.ownedDirectories()).isEmpty();
-    store.close();
+    assertThat(disk.readAll(DELETED_DIR.resolve(SEGMENT))).isEqualTo(new byte[] {1, 2, 3});
+    assertThat(stateMachine.ownedDirectories()).isEmpty();
+    stateMachine.close();
   }
 
   @Test
-  void aDropThatIsTakenBackLeavesWhatStandsUnderTheFormerName() throws IOException {
-    DataGroupStateMachine store = open(1, directories(), Optional.empty());
-    apply(store, create(OLD), append(OLD, "old"));
-    byte[] checkpoint = checkpoint(store);
-    byte[] segment = disk.readAll(PLAIN.resolve(SEGMENT));
-    apply(store, new DropPartition(OLD, 0));
-    store.close();
-    disk.createDirectories(PLAIN);
-    disk.writeDurably(PLAIN.resolve(SEGMENT), new byte[] {1, 2, 3});
+  void undoingDropDoesNotOverwriteUnknownDirectory() throws IOException {
+    DataGroupStateMachine stateMachine = open(1, directories(), Optional.empty());
+    apply(stateMachine, create(OLD_ID), append(OLD_ID, "old"));
+    byte[] checkpoint = checkpoint(stateMachine);
+    byte[] segment = disk.readAll(PLAIN_DIR.resolve(SEGMENT));
+    apply(stateMachine, new DropPartition(OLD_ID, 0));
+    stateMachine.close();
+    disk.createDirectories(PLAIN_DIR);
+    disk.writeDurably(PLAIN_DIR.resolve(SEGMENT), new byte[] {1, 2, 3});
 
-    store = open(1, directories(), Optional.of(checkpoint));
+    stateMachine = open(1, directories(), Optional.of(checkpoint));
 
-    assertHolds(store, OLD, segment);
-    assertThat(disk.readAll(PLAIN.resolve(SEGMENT))).isEqualTo(new byte[] {1, 2, 3});
-    store.close();
+    assertHasSegment(stateMachine, OLD_ID, segment);
+    assertThat(disk.readAll(PLAIN_DIR.resolve(SEGMENT))).isEqualTo(new byte[] {1, 2, 3});
+    stateMachine.close();
   }
 
   @Test
-  void ofTwoDirectoriesThatMayBeItsOwnAPartitionTakesTheOneThatNobodyElseCanHave()
-      throws IOException {
+  void restorePrefersDirectoryWhoseNameContainsTopicId() throws IOException {
     PartitionDirectories directories = directories();
-    DataGroupStateMachine old = open(1, directories, Optional.empty());
-    apply(old, create(OLD), append(OLD, "old"));
-    byte[] checkpoint = checkpoint(old);
-    byte[] oldSegment = disk.readAll(PLAIN.resolve(SEGMENT));
-    apply(old, new DropPartition(OLD, 0));
-    DataGroupStateMachine other = open(2, directories, Optional.empty());
-    apply(other, create(NEW), append(NEW, "new"));
-    byte[] otherCheckpoint = checkpoint(other);
-    byte[] newSegment = disk.readAll(PLAIN.resolve(SEGMENT));
-    old.close();
-    other.close();
-    damage(ASIDE);
-    damage(PLAIN);
+    DataGroupStateMachine oldOwner = open(1, directories, Optional.empty());
+    apply(oldOwner, create(OLD_ID), append(OLD_ID, "old"));
+    byte[] checkpoint = checkpoint(oldOwner);
+    byte[] oldSegment = disk.readAll(PLAIN_DIR.resolve(SEGMENT));
+    apply(oldOwner, new DropPartition(OLD_ID, 0));
+    DataGroupStateMachine newOwner = open(2, directories, Optional.empty());
+    apply(newOwner, create(NEW_ID), append(NEW_ID, "new"));
+    byte[] newCheckpoint = checkpoint(newOwner);
+    byte[] newSegment = disk.readAll(PLAIN_DIR.resolve(SEGMENT));
+    oldOwner.close();
+    newOwner.close();
+    corruptMetadata(DELETED_DIR);
+    corruptMetadata(PLAIN_DIR);
 
     directories = directories();
-    old = open(1, directories, Optional.of(checkpoint));
-    other = open(2, directories, Optional.of(otherCheckpoint));
+    oldOwner = open(1, directories, Optional.of(checkpoint));
+    newOwner = open(2, directories, Optional.of(newCheckpoint));
 
-    assertHolds(old, OLD, oldSegment);
-    assertHolds(other, NEW, newSegment);
-    old.close();
-    other.close();
+    assertHasSegment(oldOwner, OLD_ID, oldSegment);
+    assertHasSegment(newOwner, NEW_ID, newSegment);
+    oldOwner.close();
+    newOwner.close();
   }
 
   @Test
-  void whatCannotBeSetAsideKeepsItsNameUntilItIsMoved() throws IOException {
-    disk.createDirectories(PLAIN);
+  void directoryNameStaysReservedUntilQuarantineSucceeds() throws IOException {
+    disk.createDirectories(PLAIN_DIR);
     PartitionDirectories directories = directories();
-    PartitionMetadata metadata = new PartitionMetadata(NEW, "liked", 0, 2, 1);
+    PartitionMetadata metadata = new PartitionMetadata(NEW_ID, "liked", 0, 2, 1);
 
     assertThatThrownBy(
             () ->
-                directories.setAsideUnknown(
+                directories.quarantineUnowned(
                     moved -> {
-                      throw new IOException("no room");
+                      throw new IOException("simulated full disk");
                     }))
-        .hasMessage("no room");
+        .hasMessage("simulated full disk");
 
-    assertThat(directories.claim(metadata)).isEqualTo("liked-0." + NEW);
+    assertThat(directories.reserveName(metadata)).isEqualTo("liked-0." + NEW_ID);
     List<Path> moved = new ArrayList<>();
-    directories.setAsideUnknown(
+    directories.quarantineUnowned(
         paths -> {
           moved.addAll(paths);
-          disk.deleteTree(PLAIN);
+          disk.deleteTree(PLAIN_DIR);
         });
     assertThat(moved).containsExactly(Path.of("topics/liked-0"));
-    assertThat(directories.claim(metadata)).isEqualTo("liked-0");
+    assertThat(directories.reserveName(metadata)).isEqualTo("liked-0");
   }
 
-  private void assertHolds(DataGroupStateMachine store, UUID topicId, byte[] segment)
+  private void assertHasSegment(DataGroupStateMachine stateMachine, UUID topicId, byte[] segment)
       throws IOException {
-    PartitionReplica replica = store.partition(topicId, 0).orElseThrow();
+    PartitionReplica replica = stateMachine.partition(topicId, 0).orElseThrow();
     assertThat(replica.repair().knownCorruptRanges()).isEmpty();
-    assertThat(disk.readAll(TOPICS.resolve(replica.directoryName()).resolve(SEGMENT)))
+    assertThat(disk.readAll(TOPICS_DIR.resolve(replica.directoryName()).resolve(SEGMENT)))
         .isEqualTo(segment);
   }
 
-  private void damage(Path directory) throws IOException {
+  private void corruptMetadata(Path directory) throws IOException {
     disk.writeDurably(directory.resolve(PartitionMetadata.FILE_NAME), new byte[] {1, 2, 3});
   }
 
-  private void apply(DataGroupStateMachine store, DataCommand... commands) throws IOException {
+  private void apply(DataGroupStateMachine stateMachine, DataCommand... commands)
+      throws IOException {
     index++;
-    store.apply(new Entry(index, 1, 10, DataEntryCodec.encode(List.of(commands))));
+    stateMachine.apply(new Entry(index, 1, 10, DataEntryCodec.encode(List.of(commands))));
   }
 
   private static CreatePartition create(UUID topicId) {
@@ -170,8 +173,8 @@ class UnknownDirectoriesTest {
     return new Append(topicId, 0, batch.build(), Optional.empty());
   }
 
-  private static byte[] checkpoint(DataGroupStateMachine store) throws IOException {
-    Capture capture = store.capture();
+  private static byte[] checkpoint(DataGroupStateMachine stateMachine) throws IOException {
+    Capture capture = stateMachine.capture();
     capture.force();
     byte[] state = capture.state();
     capture.releaseObsoleteFiles();
@@ -179,15 +182,15 @@ class UnknownDirectoriesTest {
   }
 
   private PartitionDirectories directories() throws IOException {
-    return PartitionDirectories.open(disk, BROKER);
+    return PartitionDirectories.open(disk, BROKER_DIR);
   }
 
   private DataGroupStateMachine open(
-      int group, PartitionDirectories directories, Optional<byte[]> from) throws IOException {
-    DataGroupStateMachine store =
+      int group, PartitionDirectories directories, Optional<byte[]> savedState) throws IOException {
+    DataGroupStateMachine stateMachine =
         new DataGroupStateMachine(
             group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
-    store.restore(from);
-    return store;
+    stateMachine.restore(savedState);
+    return stateMachine;
   }
 }

@@ -3,12 +3,12 @@ package io.ottla.state.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.state.producer.SequenceCheckResult.AppendedBefore;
+import io.ottla.state.producer.SequenceCheckResult.Duplicate;
+import io.ottla.state.producer.SequenceCheckResult.Expired;
 import io.ottla.state.producer.SequenceCheckResult.Fenced;
-import io.ottla.state.producer.SequenceCheckResult.Forgotten;
 import io.ottla.state.producer.SequenceCheckResult.Gap;
-import io.ottla.state.producer.SequenceCheckResult.Next;
-import io.ottla.state.producer.SequenceCheckResult.Repeated;
+import io.ottla.state.producer.SequenceCheckResult.InOrder;
+import io.ottla.state.producer.SequenceCheckResult.OldDuplicate;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -23,275 +23,296 @@ import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
 class KafkaProducerStatesTest {
-  private static final int MAX = Integer.MAX_VALUE;
+  private static final int MAX_SEQUENCE = Integer.MAX_VALUE;
 
   private final ProducerMemory memory = ProducerMemory.unlimited();
-  private final ProducerMemory.StoreMemory share = memory.open();
+  private final ProducerMemory.Account account = memory.openAccount();
   private KafkaProducerStates producers =
-      new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, share);
-  private final ForgottenProducers forgotten = new ForgottenProducers();
+      new KafkaProducerStates(KafkaProducerStates.Snapshot.EMPTY, account);
+  private final ExpiredProducerIds expired = new ExpiredProducerIds();
   private long offset;
 
   @Test
-  void aBatchBeforeItsPredecessorIsRefusedAndThenInItsTurnAppended() {
-    assertThat(judge(0, 10, 5)).isEqualTo(new Gap());
+  void rejectsBatchUntilItsPredecessorIsAppended() {
+    assertThat(checkSequence(0, 10, 5)).isEqualTo(new Gap());
 
     append(0, 0, 10);
     append(0, 10, 5);
 
-    assertThat(judge(0, 15, 1)).isEqualTo(new Next());
+    assertThat(checkSequence(0, 15, 1)).isEqualTo(new InOrder());
   }
 
   @Test
-  void aRepetitionGetsItsOffsetAgainAndAnOlderOneIsKnown() {
+  void detectsDuplicatesAndReturnsOffsetsOfRecentOnes() {
     for (int i = 0; i < 6; i++) {
       append(0, 10 * i, 10);
     }
 
-    assertThat(judge(0, 50, 10)).isEqualTo(new Repeated(50));
-    assertThat(judge(0, 10, 10)).isEqualTo(new Repeated(10));
-    assertThat(judge(0, 0, 10)).isEqualTo(new AppendedBefore());
-    assertThat(judge(0, 61, 1)).as("a gap").isEqualTo(new Gap());
-    assertThat(judge(0, 55, 10)).as("half there").isEqualTo(new Gap());
-    assertThat(judge(0, 52, 3)).as("there in other batches").isEqualTo(new AppendedBefore());
+    assertThat(checkSequence(0, 50, 10)).isEqualTo(new Duplicate(50));
+    assertThat(checkSequence(0, 10, 10)).isEqualTo(new Duplicate(10));
+    assertThat(checkSequence(0, 0, 10)).isEqualTo(new OldDuplicate());
+    assertThat(checkSequence(0, 61, 1)).as("skips a sequence").isEqualTo(new Gap());
+    assertThat(checkSequence(0, 55, 10))
+        .as("partially overlaps the last batch")
+        .isEqualTo(new Gap());
+    assertThat(checkSequence(0, 52, 3))
+        .as("already appended with different batch boundaries")
+        .isEqualTo(new OldDuplicate());
   }
 
   @Test
-  void aHigherEpochBeginsAgainAndFencesTheLowerOne() {
+  void higherEpochResetsSequenceAndFencesLowerEpoch() {
     append(3, 0, 10);
 
-    assertThat(judge(4, 10, 1)).isEqualTo(new Gap());
+    assertThat(checkSequence(4, 10, 1)).isEqualTo(new Gap());
     append(4, 0, 1);
 
-    assertThat(judge(3, 10, 1)).isEqualTo(new Fenced());
-    assertThat(judge(3, 0, 10)).as("no repetition of another epoch").isEqualTo(new Fenced());
-    assertThat(judge(4, 1, 1)).isEqualTo(new Next());
+    assertThat(checkSequence(3, 10, 1)).isEqualTo(new Fenced());
+    assertThat(checkSequence(3, 0, 10)).as("duplicate from an older epoch").isEqualTo(new Fenced());
+    assertThat(checkSequence(4, 1, 1)).isEqualTo(new InOrder());
   }
 
   @Test
-  void sequencesBeginAgainBehindTheLargestNumber() {
-    append(0, 0, MAX);
-    append(0, MAX, 1);
-    assertThat(judge(0, 0, 7)).isEqualTo(new Next());
+  void sequenceWrapsAroundAfterMaxValue() {
+    append(0, 0, MAX_SEQUENCE);
+    append(0, MAX_SEQUENCE, 1);
+    assertThat(checkSequence(0, 0, 7)).isEqualTo(new InOrder());
     append(0, 0, 7);
-    append(0, 7, MAX - 7);
-    append(0, MAX, 3); // the numbers MAX, 0 and 1
+    append(0, 7, MAX_SEQUENCE - 7);
+    append(0, MAX_SEQUENCE, 3); // Wraps around to sequences 0 and 1.
 
-    assertThat(judge(0, MAX, 3)).isInstanceOf(Repeated.class);
-    assertThat(judge(0, 2, 1)).isEqualTo(new Next());
+    assertThat(checkSequence(0, MAX_SEQUENCE, 3)).isInstanceOf(Duplicate.class);
+    assertThat(checkSequence(0, 2, 1)).isEqualTo(new InOrder());
   }
 
-  /** By its numbers the batch looks old, and to call it appended would lose it. */
+  /**
+   * After the wraparound, the batch's sequences look old. Treating it as a duplicate would lose it.
+   */
   @Test
-  void aBatchBehindTheLargestNumberIsNotTakenForAnOldOne() {
-    append(0, 0, MAX - 9);
+  void outOfOrderBatchAfterWraparoundIsNotTreatedAsDuplicate() {
+    append(0, 0, MAX_SEQUENCE - 9);
 
-    assertThat(judge(0, 0, 10)).isEqualTo(new Gap());
-    append(0, MAX - 9, 10);
-    assertThat(judge(0, 0, 10)).isEqualTo(new Next());
+    assertThat(checkSequence(0, 0, 10)).isEqualTo(new Gap());
+    append(0, MAX_SEQUENCE - 9, 10);
+    assertThat(checkSequence(0, 0, 10)).isEqualTo(new InOrder());
   }
 
   @Test
-  void aForgottenProducerIsToldSoAndBeginsANewEpoch() {
+  void rejectsExpiredProducerUntilItBumpsEpoch() {
     append(0, 0, 10);
     assertThat(producers.hasIdle(0)).isFalse();
     assertThat(producers.hasIdle(1)).isTrue();
 
-    forgotten.addKafka(producers.forgetIdle(1));
+    expired.addKafka(producers.expireIdle(1));
 
-    assertThat(memory.heldBytes()).isZero();
-    assertThat(judge(0, 10, 1)).isEqualTo(new Forgotten());
+    assertThat(memory.usedBytes()).isZero();
+    assertThat(checkSequence(0, 10, 1)).isEqualTo(new Expired());
     append(1, 0, 1);
-    assertThat(judge(1, 1, 1)).isEqualTo(new Next());
+    assertThat(checkSequence(1, 1, 1)).isEqualTo(new InOrder());
   }
 
   @Test
-  void theOldestBatchOfAStrangerBeginsAnywhereAndNothingBeforeItIsCalledAppended()
-      throws IOException {
-    assertThat(producers.judge(batch(0, 10, 5), true, forgotten.kafka())).isEqualTo(new Next());
-    producers.appended(batch(0, 10, 5), offset++, 0);
+  void oldestBatchOfUnknownProducerMayStartAtAnySequence() throws IOException {
+    assertThat(producers.checkSequence(batch(0, 10, 5), true, expired.kafka()))
+        .isEqualTo(new InOrder());
+    producers.recordAppend(batch(0, 10, 5), offset++, 0);
     append(0, 15, 1);
-    restart("after a beginning in the middle");
+    restart("producer that started at a nonzero sequence");
 
-    assertThat(judge(0, 10, 5)).isEqualTo(new Repeated(0));
-    assertThat(judge(0, 5, 5)).isEqualTo(new Gap());
-    assertThat(producers.judge(batch(0, 17, 1), true, forgotten.kafka())).isEqualTo(new Gap());
-    assertThat(producers.judge(batch(1, 16, 1), true, forgotten.kafka())).isEqualTo(new Gap());
-    forgotten.addKafka(producers.forgetIdle(Long.MAX_VALUE));
-    assertThat(producers.judge(batch(0, 15, 1), true, forgotten.kafka()))
-        .isEqualTo(new Forgotten());
+    assertThat(checkSequence(0, 10, 5)).isEqualTo(new Duplicate(0));
+    assertThat(checkSequence(0, 5, 5)).isEqualTo(new Gap());
+    assertThat(producers.checkSequence(batch(0, 17, 1), true, expired.kafka()))
+        .isEqualTo(new Gap());
+    assertThat(producers.checkSequence(batch(1, 16, 1), true, expired.kafka()))
+        .isEqualTo(new Gap());
+    expired.addKafka(producers.expireIdle(Long.MAX_VALUE));
+    assertThat(producers.checkSequence(batch(0, 15, 1), true, expired.kafka()))
+        .isEqualTo(new Expired());
   }
 
   @Test
-  void forgottenIdsTakeLimitedMemory() throws IOException {
+  void expiredProducerIdsUseBoundedMemory() throws IOException {
     for (long id = 0; id < 30_000; id += 3) {
-      forgotten.addKafka(List.of(id));
+      expired.addKafka(List.of(id));
     }
 
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    forgotten.kafka().writeTo(new DataOutputStream(bytes));
+    expired.kafka().writeTo(new DataOutputStream(bytes));
     assertThat(bytes.size()).isEqualTo(4 + 1_000 * 16);
-    assertThat(forgotten.kafka().contains(29_997)).isTrue();
-    assertThat(forgotten.kafka().contains(29_998)).isFalse();
-    assertThat(forgotten.kafka().contains(1)).as("between two of the oldest").isTrue();
+    assertThat(expired.kafka().contains(29_997)).isTrue();
+    assertThat(expired.kafka().contains(29_998)).isFalse();
+    assertThat(expired.kafka().contains(1)).as("the oldest ranges are merged").isTrue();
   }
 
   @Test
-  void aBatchOutOfItsOrderIsNeverRecorded() {
+  void recordingOutOfOrderBatchThrows() {
     append(0, 0, 10);
 
-    for (BatchSequence wrong : List.of(batch(0, 11, 1), batch(0, 0, 10), batch(1, 5, 1))) {
-      assertThatThrownBy(() -> producers.appended(wrong, 99, 99))
+    for (BatchSequence outOfOrder : List.of(batch(0, 11, 1), batch(0, 0, 10), batch(1, 5, 1))) {
+      assertThatThrownBy(() -> producers.recordAppend(outOfOrder, 99, 99))
           .isInstanceOf(IllegalStateException.class);
     }
-    assertThatThrownBy(() -> producers.appended(batch(0, 10, 1), 0, 99))
+    assertThatThrownBy(() -> producers.recordAppend(batch(0, 10, 1), 0, 99))
         .isInstanceOf(IllegalStateException.class);
   }
 
   @Test
-  void damagedStatesAreRefused() throws IOException {
+  void rejectsInconsistentSnapshot() throws IOException {
     append(0, 0, 10);
     append(0, 10, 10);
-    byte[] good = bytes(producers.snapshot());
+    byte[] intact = serialize(producers.snapshot());
     int accepted = 0;
-    for (int bit = 32; bit < good.length * 8; bit++) {
-      byte[] bad = good.clone();
-      bad[bit / 8] ^= (byte) (1 << bit % 8);
+    for (int bit = 32; bit < intact.length * 8; bit++) {
+      byte[] corrupt = intact.clone();
+      corrupt[bit / 8] ^= (byte) (1 << bit % 8);
       try {
-        KafkaProducerStates.Snapshot.readFrom(new DataInputStream(new ByteArrayInputStream(bad)));
+        KafkaProducerStates.Snapshot.readFrom(
+            new DataInputStream(new ByteArrayInputStream(corrupt)));
         accepted++;
       } catch (IOException e) {
         assertThat(e).isNotNull();
       }
     }
-    assertThat(accepted).as("ids, times, offsets and outer sequences").isLessThan(8 * 8 * 5);
+    assertThat(accepted)
+        .as("undetected bit flips (ids, timestamps, offsets, first and last sequence)")
+        .isLessThan(8 * 8 * 5);
   }
 
-  /** What a partition has of one producer, with numbers that never begin again. */
-  private static final class Truth {
+  /**
+   * Reference model of one producer's state in a partition, with 64-bit sequences that never wrap
+   * around.
+   */
+  private static final class ProducerModel {
     private record Batch(long from, long to, long offset) {}
 
     private int epoch;
     private final List<Batch> batches = new ArrayList<>();
 
-    long next() {
+    long nextSequence() {
       return batches.isEmpty() ? 0 : batches.getLast().to();
     }
 
     void add(Batch batch) {
       batches.add(batch);
-      if (batches.size() > 2 * KafkaProducerState.BATCHES) {
+      if (batches.size() > 2 * KafkaProducerState.MAX_BATCHES) {
         batches.removeFirst();
       }
     }
 
-    void check(SequenceCheckResult verdict, int asked, long from, long to, Supplier<String> hint) {
-      boolean isNext = asked == epoch ? from == next() : asked > epoch && from == 0;
-      int recent = Math.max(0, batches.size() - KafkaProducerState.BATCHES);
+    void assertResult(
+        SequenceCheckResult result,
+        int batchEpoch,
+        long from,
+        long to,
+        Supplier<String> description) {
+      boolean isNext =
+          batchEpoch == epoch ? from == nextSequence() : batchEpoch > epoch && from == 0;
+      int firstRecent = Math.max(0, batches.size() - KafkaProducerState.MAX_BATCHES);
       boolean isRecent =
-          asked == epoch
-              && batches.subList(recent, batches.size()).stream()
+          batchEpoch == epoch
+              && batches.subList(firstRecent, batches.size()).stream()
                   .anyMatch(batch -> batch.from() == from && batch.to() == to);
-      assertThat(verdict instanceof Next).as(hint).isEqualTo(isNext);
-      assertThat(verdict instanceof Repeated).as(hint).isEqualTo(isRecent);
-      assertThat(verdict instanceof Fenced).as(hint).isEqualTo(asked < epoch);
-      if (verdict instanceof Repeated(long offset)) {
-        assertThat(batches).as(hint).contains(new Batch(from, to, offset));
+      assertThat(result instanceof InOrder).as(description).isEqualTo(isNext);
+      assertThat(result instanceof Duplicate).as(description).isEqualTo(isRecent);
+      assertThat(result instanceof Fenced).as(description).isEqualTo(batchEpoch < epoch);
+      if (result instanceof Duplicate(long offset)) {
+        assertThat(batches).as(description).contains(new Batch(from, to, offset));
       }
-      if (verdict instanceof AppendedBefore) {
-        assertThat(asked).as(hint).isEqualTo(epoch);
-        assertThat(to).as(hint).isLessThanOrEqualTo(next());
+      if (result instanceof OldDuplicate) {
+        assertThat(batchEpoch).as(description).isEqualTo(epoch);
+        assertThat(to).as(description).isLessThanOrEqualTo(nextSequence());
       }
     }
   }
 
   /**
-   * Random batches near the right one, with sequences that often begin again, and checkpoints. No
-   * record is ever called appended that is not.
+   * Checks random batches near the expected sequence, with frequent wraparounds and restarts from a
+   * checkpoint. A batch that was never appended must never be reported as a duplicate.
    */
   @Test
-  void aVerdictIsAlwaysTrue() throws IOException {
+  void sequenceChecksMatchModel() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    Map<Long, Truth> truths = new HashMap<>();
+    Map<Long, ProducerModel> models = new HashMap<>();
     for (int step = 0; step < 50_000; step++) {
       long id = random.nextInt(4);
-      Truth truth = truths.computeIfAbsent(id, _ -> new Truth());
-      int asked = truth.epoch + (random.nextInt(50) == 0 ? random.nextInt(3) - 1 : 0);
-      long next = truth.next();
+      ProducerModel model = models.computeIfAbsent(id, _ -> new ProducerModel());
+      int batchEpoch = model.epoch + (random.nextInt(50) == 0 ? random.nextInt(3) - 1 : 0);
+      long nextSequence = model.nextSequence();
       int count = 1 + random.nextInt(random.nextInt(4) == 0 ? 1 << 28 : 9);
-      long from = Math.max(0, next + (random.nextInt(3) - 1L) * random.nextInt(20));
-      if (asked > truth.epoch && random.nextBoolean()) {
+      long from = Math.max(0, nextSequence + (random.nextInt(3) - 1L) * random.nextInt(20));
+      if (batchEpoch > model.epoch && random.nextBoolean()) {
         from = 0;
-      } else if (!truth.batches.isEmpty() && random.nextInt(3) == 0) {
-        int back = Math.min(truth.batches.size(), 1 + random.nextInt(8));
-        Truth.Batch old = truth.batches.get(truth.batches.size() - back);
+      } else if (!model.batches.isEmpty() && random.nextInt(3) == 0) {
+        int batchesAgo = Math.min(model.batches.size(), 1 + random.nextInt(8));
+        ProducerModel.Batch old = model.batches.get(model.batches.size() - batchesAgo);
         from = old.from();
         count = (int) (old.to() - from);
       }
-      if (asked < 0 || next - from > 1 << 30) {
+      if (batchEpoch < 0 || nextSequence - from > 1 << 30) {
         continue;
       }
-      BatchSequence batch = batch(id, asked, (int) (from & MAX), count);
-      SequenceCheckResult verdict = producers.judge(batch, false, forgotten.kafka());
-      int at = step;
-      truth.check(
-          verdict,
-          asked,
+      BatchSequence batch = batch(id, batchEpoch, (int) (from & MAX_SEQUENCE), count);
+      SequenceCheckResult result = producers.checkSequence(batch, false, expired.kafka());
+      int currentStep = step;
+      model.assertResult(
+          result,
+          batchEpoch,
           from,
           from + count,
-          () -> "seed %d step %d: %s %s".formatted(seed, at, batch, verdict));
-      if (verdict instanceof Next) {
-        producers.appended(batch, offset, step);
-        if (asked > truth.epoch) {
-          truth.epoch = asked;
-          truth.batches.clear();
+          () -> "seed %d step %d: %s %s".formatted(seed, currentStep, batch, result));
+      if (result instanceof InOrder) {
+        producers.recordAppend(batch, offset, step);
+        if (batchEpoch > model.epoch) {
+          model.epoch = batchEpoch;
+          model.batches.clear();
         }
-        truth.add(new Truth.Batch(from, from + count, offset));
+        model.add(new ProducerModel.Batch(from, from + count, offset));
         offset += count;
       }
       if (random.nextInt(500) == 0) {
         restart("seed %d step %d".formatted(seed, step));
       }
     }
-    assertThat(truths.values()).anyMatch(truth -> truth.next() > 3L * MAX);
+    assertThat(models.values()).anyMatch(model -> model.nextSequence() > 3L * MAX_SEQUENCE);
   }
 
-  private void restart(String hint) throws IOException {
-    byte[] saved = bytes(producers.snapshot());
-    long held = memory.heldBytes();
+  private void restart(String description) throws IOException {
+    byte[] saved = serialize(producers.snapshot());
+    long heldBytes = memory.usedBytes();
     producers.release();
-    assertThat(memory.heldBytes()).as(hint).isZero();
+    assertThat(memory.usedBytes()).as(description).isZero();
     producers =
         new KafkaProducerStates(
             KafkaProducerStates.Snapshot.readFrom(
                 new DataInputStream(new ByteArrayInputStream(saved))),
-            share);
-    assertThat(memory.heldBytes()).as(hint).isEqualTo(held);
-    assertThat(bytes(producers.snapshot())).as(hint).isEqualTo(saved);
+            account);
+    assertThat(memory.usedBytes()).as(description).isEqualTo(heldBytes);
+    assertThat(serialize(producers.snapshot())).as(description).isEqualTo(saved);
   }
 
-  private static byte[] bytes(KafkaProducerStates.Snapshot snapshot) throws IOException {
+  private static byte[] serialize(KafkaProducerStates.Snapshot snapshot) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     snapshot.writeTo(new DataOutputStream(bytes));
     return bytes.toByteArray();
   }
 
-  private SequenceCheckResult judge(int epoch, int first, int count) {
-    return producers.judge(batch(epoch, first, count), false, forgotten.kafka());
+  private SequenceCheckResult checkSequence(int epoch, int baseSequence, int count) {
+    return producers.checkSequence(batch(epoch, baseSequence, count), false, expired.kafka());
   }
 
-  private void append(int epoch, int first, int count) {
-    assertThat(judge(epoch, first, count)).isEqualTo(new Next());
-    producers.appended(batch(epoch, first, count), offset, offset);
+  private void append(int epoch, int baseSequence, int count) {
+    assertThat(checkSequence(epoch, baseSequence, count)).isEqualTo(new InOrder());
+    producers.recordAppend(batch(epoch, baseSequence, count), offset, offset);
     offset += count;
   }
 
-  private static BatchSequence batch(int epoch, int first, int count) {
-    return batch(7, epoch, first, count);
+  private static BatchSequence batch(int epoch, int baseSequence, int count) {
+    return batch(7, epoch, baseSequence, count);
   }
 
-  private static BatchSequence batch(long id, int epoch, int first, int count) {
-    return new BatchSequence(id, (short) epoch, first, BatchSequence.after(first, count - 1));
+  private static BatchSequence batch(long id, int epoch, int baseSequence, int count) {
+    return new BatchSequence(
+        id, (short) epoch, baseSequence, BatchSequence.increment(baseSequence, count - 1));
   }
 }

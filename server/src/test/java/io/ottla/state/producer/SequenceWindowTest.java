@@ -27,127 +27,136 @@ class SequenceWindowTest {
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final ProducerMemory.StoreMemory memory = ProducerMemory.unlimited().open();
+  private final ProducerMemory.Account memory = ProducerMemory.unlimited().openAccount();
 
-  /** A sorted map that forgets its lowest sequence beyond the window. */
+  /**
+   * Reference model: a sorted map that evicts its lowest sequence when it exceeds the window size.
+   */
   private static final class Model {
     final TreeMap<Long, SequenceProgress> sequences = new TreeMap<>();
-    long floor = SequenceWindow.NOTHING_FORGOTTEN;
+    long maxEvicted = SequenceWindow.NO_SEQUENCE;
 
     void put(long sequence, SequenceProgress progress) {
       sequences.put(sequence, progress);
-      if (sequences.size() > SequenceWindow.SEQUENCES) {
-        floor = sequences.pollFirstEntry().getKey();
+      if (sequences.size() > SequenceWindow.MAX_SEQUENCES) {
+        maxEvicted = sequences.pollFirstEntry().getKey();
       }
     }
 
-    void keepLast(int keep) {
-      while (sequences.size() > keep) {
-        floor = sequences.pollFirstEntry().getKey();
+    void keepLast(int count) {
+      while (sequences.size() > count) {
+        maxEvicted = sequences.pollFirstEntry().getKey();
       }
     }
   }
 
   @Test
-  void itRemembersTheLastSequencesInWhateverOrderTheyCome() throws IOException {
-    for (int history = 0; history < Effort.of(3, 16); history++) {
+  void retainsHighestSequencesRegardlessOfArrivalOrder() throws IOException {
+    for (int run = 0; run < Effort.of(3, 16); run++) {
       SequenceWindow window = new SequenceWindow(memory);
       Model model = new Model();
       long newest = 0;
       SequenceWindow.Snapshot snapshot = window.snapshot();
-      byte[] snapshotBytes = bytes(snapshot);
+      byte[] snapshotBytes = serialize(snapshot);
       for (int step = 0; step < 4_000; step++) {
         newest += random.nextInt(3);
         long sequence = Math.max(0, newest - (random.nextInt(4) == 0 ? random.nextInt(1500) : 0));
-        assertThat(window.isForgotten(sequence)).isEqualTo(sequence <= model.floor);
-        if (sequence > model.floor) {
-          SequenceProgress progress = random.nextBoolean() ? progress() : ordinary(step);
+        assertThat(window.isEvicted(sequence)).isEqualTo(sequence <= model.maxEvicted);
+        if (sequence > model.maxEvicted) {
+          SequenceProgress progress = random.nextBoolean() ? randomProgress() : singleEvent(step);
           window.put(sequence, progress);
           model.put(sequence, progress);
         }
-        long asked = Math.max(0, newest - random.nextInt(2500));
-        assertThat(window.find(asked))
-            .as("seed %d sequence %d", seed, asked)
-            .isEqualTo(model.sequences.get(asked));
+        long lookupSequence = Math.max(0, newest - random.nextInt(2500));
+        assertThat(window.find(lookupSequence))
+            .as("seed %d sequence %d", seed, lookupSequence)
+            .isEqualTo(model.sequences.get(lookupSequence));
         if (random.nextInt(300) == 0) {
-          assertThat(bytes(snapshot)).as("seed %d", seed).isEqualTo(snapshotBytes);
+          assertThat(serialize(snapshot)).as("seed %d", seed).isEqualTo(snapshotBytes);
           snapshot = window.snapshot();
-          snapshotBytes = bytes(snapshot);
+          snapshotBytes = serialize(snapshot);
         }
         if (random.nextInt(1500) == 0) {
-          int keep = random.nextBoolean() ? random.nextInt(3) : random.nextInt(1100);
-          window.keepLast(keep);
-          model.keepLast(keep);
+          int count = random.nextBoolean() ? random.nextInt(3) : random.nextInt(1100);
+          window.keepLast(count);
+          model.keepLast(count);
         }
 
         if (random.nextInt(700) == 0) {
-          window = new SequenceWindow(read(bytes(window.snapshot())), memory);
+          window = new SequenceWindow(deserialize(serialize(window.snapshot())), memory);
         }
       }
     }
   }
 
   @Test
-  void theLast1024SequencesAreThereAndNoMoreIsKept() {
+  void retainsExactlyLast1024Sequences() {
     SequenceWindow window = new SequenceWindow(memory);
 
     for (long sequence = 0; sequence < 10_000; sequence++) {
-      window.put(sequence, progress());
+      window.put(sequence, randomProgress());
     }
 
-    assertThat(window.isForgotten(10_000 - 1_024)).isFalse();
+    assertThat(window.isEvicted(10_000 - 1_024)).isFalse();
     assertThat(window.find(10_000 - 1_024)).isNotNull();
-    assertThat(window.isForgotten(10_000 - 1_025)).isTrue();
+    assertThat(window.isEvicted(10_000 - 1_025)).isTrue();
     assertThat(window.find(10_000 - 1_025)).isNull();
   }
 
   @Test
-  void aForgottenSequenceCannotComeBack() {
+  void evictedSequenceCannotBeReinserted() {
     SequenceWindow window = new SequenceWindow(memory);
     for (long sequence = 0; sequence < 2_000; sequence++) {
-      window.put(sequence, progress());
+      window.put(sequence, randomProgress());
     }
 
-    assertThatThrownBy(() -> window.put(3, progress())).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> window.put(3, randomProgress()))
+        .isInstanceOf(IllegalStateException.class);
   }
 
   @Test
-  void damagedBytesAreRefusedAndNeverMore() throws IOException {
+  void corruptSnapshotThrowsOnlyCorruptEntryOrEofException() throws IOException {
     SequenceWindow window = new SequenceWindow(memory);
     for (long sequence = 0; sequence < 300; sequence++) {
-      window.put(sequence, ordinary(sequence));
+      window.put(sequence, singleEvent(sequence));
     }
-    byte[] bytes = bytes(window.snapshot());
+    byte[] bytes = serialize(window.snapshot());
     int accepted = 0;
     for (int i = 0; i < 3_000; i++) {
-      byte[] damaged = bytes.clone();
-      damaged[random.nextInt(damaged.length)] ^= (byte) (1 << random.nextInt(8));
+      byte[] corrupt = bytes.clone();
+      corrupt[random.nextInt(corrupt.length)] ^= (byte) (1 << random.nextInt(8));
       try {
-        SequenceWindow.Snapshot read =
-            read(random.nextBoolean() ? damaged : Arrays.copyOf(damaged, damaged.length - 1));
-        new SequenceWindow(read, memory).find(random.nextInt(300));
+        SequenceWindow.Snapshot restored =
+            deserialize(
+                random.nextBoolean() ? corrupt : Arrays.copyOf(corrupt, corrupt.length - 1));
+        new SequenceWindow(restored, memory).find(random.nextInt(300));
         accepted++;
       } catch (IOException e) {
         assertThat(e).as("seed %d", seed).isInstanceOfAny(CORRUPT, EOFException.class);
       }
     }
-    assertThat(accepted).as("checksums and offsets are the file's to check").isPositive();
+    assertThat(accepted)
+        .as("corrupt checksums and offsets are left to the file-level check")
+        .isPositive();
   }
 
   @Test
-  void whereBlocksEndFollowsFromTheSequencesHoweverTheyCame() throws IOException {
+  void blockBoundariesAreIndependentOfArrivalOrder() throws IOException {
     List<Long> sequences = new ArrayList<>();
     for (long sequence = 0; sequence < 1_000; sequence++) {
       sequences.add(sequence);
     }
     SequenceWindow inOrder = new SequenceWindow(memory);
-    sequences.forEach(sequence -> inOrder.put(sequence, ordinary(sequence)));
+    sequences.forEach(sequence -> inOrder.put(sequence, singleEvent(sequence)));
     Collections.shuffle(sequences, random);
     SequenceWindow shuffled = new SequenceWindow(memory);
-    sequences.forEach(sequence -> shuffled.put(sequence, ordinary(sequence)));
+    sequences.forEach(sequence -> shuffled.put(sequence, singleEvent(sequence)));
 
-    assertThat(bytes(shuffled.snapshot())).as("seed %d", seed).isEqualTo(bytes(inOrder.snapshot()));
-    SequenceWindow restored = new SequenceWindow(read(bytes(inOrder.snapshot())), memory);
+    assertThat(serialize(shuffled.snapshot()))
+        .as("seed %d", seed)
+        .isEqualTo(serialize(inOrder.snapshot()));
+    SequenceWindow restored =
+        new SequenceWindow(deserialize(serialize(inOrder.snapshot())), memory);
     SequenceBlock[] blocks = inOrder.snapshot().blocks();
     assertThat(blocks.length).isGreaterThan(8);
     for (int i = 0; i < blocks.length; i++) {
@@ -157,58 +166,58 @@ class SequenceWindowTest {
   }
 
   @Test
-  void aSequenceOfOneEventTakesAFewBytes() {
+  void storesSingleEventSequencesCompactly() {
     SequenceWindow window = new SequenceWindow(memory);
-    window.put(1_000_000, ordinary(1_000_000));
+    window.put(1_000_000, singleEvent(1_000_000));
     assertThat(window.sizeBytes()).isLessThan(250);
 
     for (long sequence = 1_000_001; sequence < 1_010_000; sequence++) {
-      window.put(sequence, ordinary(sequence));
+      window.put(sequence, singleEvent(sequence));
     }
 
     assertThat(window.sizeBytes()).isLessThan(20_000);
   }
 
   @Test
-  void sequencesThatNeverEndABlockAreBoundedToo() {
+  void memoryIsBoundedWhenNoSequenceEndsBlock() {
     SequenceWindow window = new SequenceWindow(memory);
     long sequence = 0;
     for (int i = 0; i < 5_000; i++) {
       do {
         sequence++;
       } while (endsBlock(sequence));
-      window.put(sequence, ordinary(sequence));
-      assertThat(window.find(sequence)).isEqualTo(ordinary(sequence));
+      window.put(sequence, singleEvent(sequence));
+      assertThat(window.find(sequence)).isEqualTo(singleEvent(sequence));
     }
 
     assertThat(window.sizeBytes()).isLessThan(40_000);
   }
 
   @Test
-  void aStreamWritesItsSequenceAloneHoweverManyBatchesItHas() throws IOException {
-    for (boolean endsABlock : new boolean[] {false, true}) {
+  void updatingStreamProgressDoesNotReencodeOtherSequences() throws IOException {
+    for (boolean atBlockEnd : new boolean[] {false, true}) {
       SequenceWindow window = new SequenceWindow(memory);
       long sequence = 0;
-      for (int i = 0; i < 1_000 || endsBlock(sequence) != endsABlock; i++) {
+      for (int i = 0; i < 1_000 || endsBlock(sequence) != atBlockEnd; i++) {
         sequence++;
         if (!endsBlock(sequence) || i >= 1_000) {
-          window.put(sequence, ordinary(sequence));
+          window.put(sequence, singleEvent(sequence));
         }
       }
       SequenceWindow.Snapshot snapshot = window.snapshot();
-      byte[] snapshotBytes = bytes(snapshot);
-      var threads = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
+      byte[] snapshotBytes = serialize(snapshot);
+      var threadBean = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
 
-      long before = threads.getCurrentThreadAllocatedBytes();
+      long allocatedBefore = threadBean.getCurrentThreadAllocatedBytes();
       for (int batch = 0; batch < 1_000; batch++) {
-        window.put(sequence, stream(sequence, batch));
+        window.put(sequence, streamProgress(sequence, batch));
       }
-      long taken = threads.getCurrentThreadAllocatedBytes() - before;
+      long allocatedBytes = threadBean.getCurrentThreadAllocatedBytes() - allocatedBefore;
 
-      assertThat(taken / 1_000).as("ends a block: %s", endsABlock).isLessThan(1_000);
-      assertThat(window.find(sequence)).isEqualTo(stream(sequence, 999));
-      assertThat(window.find(sequence - 1)).isEqualTo(ordinary(sequence - 1));
-      assertThat(bytes(snapshot)).isEqualTo(snapshotBytes);
+      assertThat(allocatedBytes / 1_000).as("ends a block: %s", atBlockEnd).isLessThan(1_000);
+      assertThat(window.find(sequence)).isEqualTo(streamProgress(sequence, 999));
+      assertThat(window.find(sequence - 1)).isEqualTo(singleEvent(sequence - 1));
+      assertThat(serialize(snapshot)).isEqualTo(snapshotBytes);
     }
   }
 
@@ -216,11 +225,14 @@ class SequenceWindowTest {
     return (sequence * 0x9e3779b97f4a7c15L) >>> 58 == 0;
   }
 
-  /** Of a stream that has had so many batches of ten lines after its first. */
-  private static SequenceProgress stream(long sequence, int batches) {
-    long count = 10L * (1 + batches);
+  /**
+   * Returns the progress of a stream after its first batch and {@code extraBatches} more, with ten
+   * lines each.
+   */
+  private static SequenceProgress streamProgress(long sequence, int extraBatches) {
+    long count = 10L * (1 + extraBatches);
     return new SequenceProgress(
-        new Mark(count - 1, batches * 0x9e3779b97f4a7c15L),
+        new Mark(count - 1, extraBatches * 0x9e3779b97f4a7c15L),
         2_000_000,
         2_000_000 + count - 1,
         count,
@@ -228,8 +240,8 @@ class SequenceWindowTest {
   }
 
   @Test
-  void expiredProducersAreKeptAsRanges() throws IOException {
-    ExpiredProducers expired = new ExpiredProducers();
+  void storesExpiredProducerIdsAsRanges() throws IOException {
+    ProducerIdSet expired = new ProducerIdSet();
     Set<Long> model = new HashSet<>();
     for (int i = 0; i < 2_000; i++) {
       long id = random.nextLong(3_000);
@@ -239,12 +251,11 @@ class SequenceWindowTest {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     expired.copy().writeTo(new DataOutputStream(bytes));
 
-    ExpiredProducers read =
-        ExpiredProducers.readFrom(
-            new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
+    ProducerIdSet restored =
+        ProducerIdSet.readFrom(new DataInputStream(new ByteArrayInputStream(bytes.toByteArray())));
 
     for (long id = -1; id < 3_001; id++) {
-      assertThat(read.contains(id)).as("seed %d id %d", seed, id).isEqualTo(model.contains(id));
+      assertThat(restored.contains(id)).as("seed %d id %d", seed, id).isEqualTo(model.contains(id));
     }
     for (long id = 0; id < 3_000; id++) {
       expired.add(id);
@@ -254,8 +265,11 @@ class SequenceWindowTest {
     assertThat(bytes.size()).isEqualTo(Integer.BYTES + 2 * Long.BYTES);
   }
 
-  /** Of a request with one event, in a partition that others append to as well. */
-  private static SequenceProgress ordinary(long sequence) {
+  /**
+   * Returns the progress of a single-event request in a partition that other producers also write
+   * to.
+   */
+  private static SequenceProgress singleEvent(long sequence) {
     long offset = 1_000_000 + sequence * 17;
     return new SequenceProgress(
         new Mark(0, sequence * 0x9e3779b97f4a7c15L),
@@ -265,7 +279,7 @@ class SequenceWindowTest {
         1_700_000_000_000L + sequence);
   }
 
-  private SequenceProgress progress() {
+  private SequenceProgress randomProgress() {
     return new SequenceProgress(
         new Mark(random.nextLong(), random.nextLong()),
         random.nextLong(),
@@ -274,13 +288,13 @@ class SequenceWindowTest {
         random.nextLong());
   }
 
-  private static byte[] bytes(SequenceWindow.Snapshot snapshot) throws IOException {
+  private static byte[] serialize(SequenceWindow.Snapshot snapshot) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     snapshot.writeTo(new DataOutputStream(bytes));
     return bytes.toByteArray();
   }
 
-  private static SequenceWindow.Snapshot read(byte[] bytes) throws IOException {
+  private static SequenceWindow.Snapshot deserialize(byte[] bytes) throws IOException {
     return SequenceWindow.Snapshot.readFrom(new DataInputStream(new ByteArrayInputStream(bytes)));
   }
 }

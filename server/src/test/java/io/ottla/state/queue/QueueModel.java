@@ -1,11 +1,11 @@
 package io.ottla.state.queue;
 
 import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.state.queue.QueueCommand.Work;
+import io.ottla.state.queue.QueueState.AckAndTakeResult;
 import io.ottla.state.queue.QueueState.QueueCounts;
-import io.ottla.state.queue.QueueState.WorkResult;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.io.IOException;
@@ -21,29 +21,32 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * One random life of a queue, beside a plain record of what each offset has seen. A breach throws
- * an error that begins with the name of the invariant. Workers are late, repeat their requests and
- * use old leases. A second replica keeps restarting from its checkpoint.
+ * Runs a random sequence of operations on a queue and checks it against a per-offset reference
+ * model. Workers acknowledge late, retry requests and use stale leases. For one seed in 16, a
+ * second replica repeatedly restarts from its checkpoint.
+ *
+ * <p>A violation throws an {@link AssertionError} whose message starts with the name of the
+ * invariant.
  */
 public final class QueueModel implements Runnable {
   private static final int STEPS = 2000;
   private static final QueueKey KEY = new QueueKey(new UUID(1, 2), 0, 7);
-  private static final Verdict[] VERDICTS = Verdict.values();
+  private static final AckType[] ACK_TYPES = AckType.values();
 
   private final long seed;
   private final SplittableRandom random;
   private final QueueRules rules;
   private final QueueTable table = new QueueTable();
-  private final List<Seen> events = new ArrayList<>();
-  private final List<DeliveryRange> answers = new ArrayList<>();
+  private final List<EventState> events = new ArrayList<>();
+  private final List<DeliveryRange> deliveredRanges = new ArrayList<>();
   private QueueTable replica;
   private long nowMs = 1_000_000;
-  private int start;
+  private int startOffset;
 
-  /** No event below this offset is unfinished. */
-  private int low;
+  /** All events below this offset are finished. */
+  private int firstUnfinished;
 
-  private static final class Seen {
+  private static final class EventState {
     int deliveries;
     long lease;
     long dueMs;
@@ -60,241 +63,262 @@ public final class QueueModel implements Runnable {
     replica = seed % 16 == 0 ? new QueueTable() : null;
   }
 
-  /** Takes the first seed, and the number of steps. */
+  /**
+   * Runs simulations with consecutive seeds.
+   *
+   * @param arguments the first seed and the total number of steps
+   */
   public static void main(String[] arguments) {
-    for (int life = 0; life < Long.parseLong(arguments[1]) / STEPS; life++) {
-      new QueueModel(Long.parseLong(arguments[0]) + life).run();
+    for (int iteration = 0; iteration < Long.parseLong(arguments[1]) / STEPS; iteration++) {
+      new QueueModel(Long.parseLong(arguments[0]) + iteration).run();
     }
   }
 
   @Override
   public void run() {
-    onBoth(one -> one.advanceTo(nowMs));
-    onBoth(one -> one.apply(KEY, new QueueCommand.Open(0, false), 0, 0));
+    forEachReplica(queues -> queues.advanceTo(nowMs));
+    forEachReplica(queues -> queues.apply(KEY, new QueueCommand.Open(0, false), 0, 0));
     for (int step = 0; step < STEPS; step++) {
-      int kind = random.nextInt(200);
-      if (kind < 30) {
+      int action = random.nextInt(200);
+      if (action < 30) {
         publish();
-      } else if (kind < 60) {
-        pass(random.nextInt(kind == 30 ? 4_000_000 : 700));
-      } else if (kind < 120) {
+      } else if (action < 60) {
+        advanceClock(random.nextInt(action == 30 ? 4_000_000 : 700));
+      } else if (action < 120) {
         take(random.nextLong() | 1, false);
-      } else if (kind < 126 && !answers.isEmpty()) {
-        take(recent().lease(), true);
-      } else if (kind < 198 && !answers.isEmpty()) {
-        ack(recent(), VERDICTS[random.nextInt(kind % 2 == 0 ? 2 : VERDICTS.length)]);
-      } else if (kind == 198) {
+      } else if (action < 126 && !deliveredRanges.isEmpty()) {
+        take(pickRecentDelivery().lease(), true);
+      } else if (action < 198 && !deliveredRanges.isEmpty()) {
+        ack(
+            pickRecentDelivery(),
+            ACK_TYPES[random.nextInt(action % 2 == 0 ? 2 : ACK_TYPES.length)]);
+      } else if (action == 198) {
         trim();
       } else {
-        audit();
+        checkCounts();
       }
     }
     drain();
   }
 
-  private DeliveryRange recent() {
-    return answers.get(Math.max(0, answers.size() - 1 - random.nextInt(1 << random.nextInt(5))));
+  private DeliveryRange pickRecentDelivery() {
+    return deliveredRanges.get(
+        Math.max(0, deliveredRanges.size() - 1 - random.nextInt(1 << random.nextInt(5))));
   }
 
   private void publish() {
     int count = random.nextInt(1, 4);
     long delayMs = random.nextInt(6) == 0 ? random.nextInt(1, 4) * 1500L : 0;
     if (delayMs > 0) {
-      onBoth(one -> one.delay(KEY.topicId(), 0, events.size(), new Delay(0, count, delayMs)));
+      forEachReplica(
+          queues -> queues.addDelay(KEY.topicId(), 0, events.size(), new Delay(0, count, delayMs)));
     }
     for (int i = 0; i < count; i++) {
-      events.add(new Seen());
+      events.add(new EventState());
       events.getLast().dueMs = nowMs + delayMs;
     }
   }
 
-  private void pass(long ms) {
+  private void advanceClock(long ms) {
     nowMs += ms;
-    onBoth(one -> one.advanceTo(nowMs));
+    forEachReplica(queues -> queues.advanceTo(nowMs));
   }
 
   private void trim() {
-    int next = random.nextInt(start, events.size() + 1);
-    events.subList(start, next).forEach(seen -> seen.isFinished = true);
-    start = next;
-    onBoth(one -> one.trim(KEY.topicId(), 0, start));
+    int newStartOffset = random.nextInt(startOffset, events.size() + 1);
+    events.subList(startOffset, newStartOffset).forEach(event -> event.isFinished = true);
+    startOffset = newStartOffset;
+    forEachReplica(queues -> queues.trim(KEY.topicId(), 0, startOffset));
   }
 
-  private List<DeliveryRange> take(long lease, boolean again) {
-    int max = random.nextInt(1, 6);
+  private List<DeliveryRange> take(long lease, boolean isRetry) {
+    int remaining = random.nextInt(1, 6);
     boolean mustRepeat =
-        again
-            && living()
-                .anyMatch(one -> one.lease == lease && one.deliveries < rules.maxDeliveries());
-    boolean wasDue = look(state -> state.dueEvents(1)) > 0;
-    List<DeliveryRange> given = work(new Work(rules, lease, max, again, List.of())).given();
-    check(!mustRepeat || !given.isEmpty(), "repetition: it got nothing");
-    check(again || wasDue || given.isEmpty(), "progress: a waiting worker would have slept on");
+        isRetry
+            && liveEvents()
+                .anyMatch(
+                    event -> event.lease == lease && event.deliveries < rules.maxDeliveries());
+    boolean wasDue = inspect(state -> state.estimateDueEvents(1)) > 0;
+    List<DeliveryRange> delivered =
+        apply(new AckAndTake(rules, lease, remaining, isRetry, List.of())).delivered();
+    check(!mustRepeat || !delivered.isEmpty(), "repetition: a retried take returned no events");
     check(
-        !given.isEmpty() || look(state -> state.dueEvents(1)) == 0,
-        "progress: a worker would spin");
-    for (DeliveryRange run : given) {
-      for (Seen seen : of(run)) {
-        boolean isRepeated = again && seen.lease == lease;
-        check(!seen.isFinished && !seen.isDead, "finality: a finished event is given");
-        check(isRepeated || seen.dueMs <= nowMs, "exclusion: an event is given before its time");
-        check(isRepeated || !mustRepeat, "repetition: it got other events");
-        check(++seen.deliveries == run.deliveries(), "deliveries: the count is wrong");
-        check(--max >= 0, "bounds: too many events are given");
-        seen.lease = lease;
-        seen.dueMs = nowMs + rules.leaseMs();
-      }
-    }
-    if (rules.ordered() && !again && !given.isEmpty()) {
-      for (Seen seen : events.subList(low, (int) given.getLast().end())) {
+        isRetry || wasDue || delivered.isEmpty(),
+        "progress: events were available but not reported as due");
+    check(
+        !delivered.isEmpty() || inspect(state -> state.estimateDueEvents(1)) == 0,
+        "progress: events are reported as due but a take returned none");
+    for (DeliveryRange range : delivered) {
+      for (EventState event : eventsIn(range)) {
+        boolean isRepeated = isRetry && event.lease == lease;
         check(
-            seen.isFinished || seen.isDead || seen.lease == lease, "order: an event is overtaken");
+            !event.isFinished && !event.isDead,
+            "finality: a finished or dead-lettered event was delivered");
+        check(
+            isRepeated || event.dueMs <= nowMs,
+            "exclusion: an event was delivered before it was due");
+        check(isRepeated || !mustRepeat, "repetition: a retried take returned different events");
+        check(++event.deliveries == range.deliveries(), "deliveries: wrong delivery count");
+        check(--remaining >= 0, "bounds: a take returned more events than requested");
+        event.lease = lease;
+        event.dueMs = nowMs + rules.leaseMs();
       }
     }
-    answers.addAll(given);
-    return given;
+    if (rules.ordered() && !isRetry && !delivered.isEmpty()) {
+      for (EventState event : events.subList(firstUnfinished, (int) delivered.getLast().end())) {
+        check(
+            event.isFinished || event.isDead || event.lease == lease,
+            "order: an event was delivered out of order");
+      }
+    }
+    deliveredRanges.addAll(delivered);
+    return delivered;
   }
 
-  private void ack(DeliveryRange answer, Verdict verdict) {
-    DeliveryRange run =
+  private void ack(DeliveryRange delivery, AckType ackType) {
+    DeliveryRange range =
         random.nextBoolean()
-            ? answer
-            : answer.part(random.nextLong(answer.first(), answer.end()), answer.end());
-    boolean isOfDead = verdict == Verdict.REDRIVE || verdict == Verdict.DISCARD;
-    long lease = isOfDead ? 0 : run.lease();
+            ? delivery
+            : delivery.slice(random.nextLong(delivery.first(), delivery.end()), delivery.end());
+    boolean targetsDeadLetters = ackType == AckType.REDRIVE || ackType == AckType.DISCARD;
+    long lease = targetsDeadLetters ? 0 : range.lease();
     long delayMs = random.nextInt(3) * 500L;
     long expected = 0;
-    for (int offset = (int) run.first(); offset < run.end(); offset++) {
-      Seen seen = events.get(offset);
-      if (!seen.isFinished
-          && (isOfDead ? seen.isDead : seen.lease == lease && isStillHeld(offset))) {
+    for (int offset = (int) range.first(); offset < range.end(); offset++) {
+      EventState event = events.get(offset);
+      if (!event.isFinished
+          && (targetsDeadLetters ? event.isDead : event.lease == lease && isStillLeased(offset))) {
         expected++;
-        seen.isFinished =
-            verdict == Verdict.ACCEPT || verdict == Verdict.SKIP || verdict == Verdict.DISCARD;
-        seen.isDead = false;
-        seen.isRejected = verdict == Verdict.REJECT;
-        seen.lease = verdict == Verdict.RENEW ? lease : 0;
-        seen.dueMs =
+        event.isFinished =
+            ackType == AckType.ACCEPT || ackType == AckType.SKIP || ackType == AckType.DISCARD;
+        event.isDead = false;
+        event.isRejected = ackType == AckType.REJECT;
+        event.lease = ackType == AckType.RENEW ? lease : 0;
+        event.dueMs =
             nowMs
-                + (verdict == Verdict.RENEW
+                + (ackType == AckType.RENEW
                     ? rules.leaseMs()
-                    : verdict == Verdict.RELEASE ? delayMs : 0);
-        seen.deliveries = isOfDead ? 0 : seen.deliveries - (verdict == Verdict.UNDO ? 1 : 0);
+                    : ackType == AckType.RELEASE ? delayMs : 0);
+        event.deliveries =
+            targetsDeadLetters ? 0 : event.deliveries - (ackType == AckType.UNDO ? 1 : 0);
       }
     }
     long settled =
-        work(acking(new Ack(verdict, lease, run.first(), run.end(), delayMs, "why")))
-            .settled()
+        apply(ackCommand(new Ack(ackType, lease, range.first(), range.end(), delayMs, "why")))
+            .settledCounts()
             .getFirst();
-    check(settled == expected, "ownership: an ack has changed other events than its own");
+    check(settled == expected, "ownership: an ack did not settle exactly the events of its lease");
   }
 
   /**
-   * After its last delivery, an event may lose its lease unseen, if there is no room for the dead.
+   * Returns whether the event is still leased. After its last delivery, an event can lose its lease
+   * without becoming a dead letter if the dead-letter capacity is exhausted, so the model has to
+   * probe the queue.
    */
-  private boolean isStillHeld(int offset) {
-    Seen seen = events.get(offset);
-    return seen.deliveries < rules.maxDeliveries()
+  private boolean isStillLeased(int offset) {
+    EventState event = events.get(offset);
+    return event.deliveries < rules.maxDeliveries()
         || table
             .apply(
                 KEY,
-                acking(new Ack(Verdict.DISCARD, seen.lease, offset, offset + 1L)),
-                start,
+                ackCommand(new Ack(AckType.DISCARD, event.lease, offset, offset + 1L)),
+                startOffset,
                 events.size())
             .orElseThrow()
-            .lost()
+            .staleAcks()
             .isEmpty();
   }
 
-  private Work acking(Ack ack) {
-    return new Work(rules, 0, 0, false, List.of(ack));
+  private AckAndTake ackCommand(Ack ack) {
+    return new AckAndTake(rules, 0, 0, false, List.of(ack));
   }
 
-  private WorkResult work(Work work) {
-    WorkResult result = table.apply(KEY, work, start, events.size()).orElseThrow();
+  private AckAndTakeResult apply(AckAndTake command) {
+    AckAndTakeResult result = table.apply(KEY, command, startOffset, events.size()).orElseThrow();
     if (replica != null) {
       try {
-        QueueCommand read = QueueCommand.read(ByteBuffer.wrap(work.toBytes()));
+        QueueCommand decoded = QueueCommand.read(ByteBuffer.wrap(command.toBytes()));
         check(
-            replica.apply(KEY, read, start, events.size()).orElseThrow().equals(result),
+            replica.apply(KEY, decoded, startOffset, events.size()).orElseThrow().equals(result),
             "replicas: results differ");
         if (random.nextInt(50) == 0) {
           byte[] checkpoint = replica.toBytes();
           replica = new QueueTable();
           replica.load(checkpoint);
-          pass(0);
-          check(Arrays.equals(replica.toBytes(), table.toBytes()), "replicas: bytes differ");
-          check(replica.heapBytes() == table.heapBytes(), "replicas: memory differs");
+          advanceClock(0);
+          check(Arrays.equals(replica.toBytes(), table.toBytes()), "replicas: checkpoints differ");
+          check(replica.heapBytes() == table.heapBytes(), "replicas: memory usage differs");
         }
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
-    for (DeliveryRange run : look(state -> state.deadFrom(0))) {
-      for (Seen seen : of(run)) {
+    for (DeliveryRange range : inspect(state -> state.deadLettersFrom(0))) {
+      for (EventState event : eventsIn(range)) {
         check(
-            seen.isRejected || seen.deliveries >= rules.maxDeliveries(),
-            "deliveries: an event died early");
-        seen.isDead = true;
-        seen.lease = 0;
+            event.isRejected || event.deliveries >= rules.maxDeliveries(),
+            "deliveries: an event was dead-lettered too early");
+        event.isDead = true;
+        event.lease = 0;
       }
     }
     return result;
   }
 
-  private void audit() {
-    QueueCounts counts = look(QueueState.Moment::counts);
+  private void checkCounts() {
+    QueueCounts counts = inspect(QueueState.View::counts);
     check(
-        living().count() == counts.fresh() + counts.inWork() + counts.waiting(),
-        "completeness: counts differ");
-    check(counts.dead() <= rules.room(), "bounds: too many events are dead");
+        liveEvents().count() == counts.ready() + counts.inFlight() + counts.waiting(),
+        "completeness: event counts differ from the model");
+    check(counts.dead() <= rules.capacity(), "bounds: too many dead letters");
     check(
-        rules.ordered() || living().filter(one -> one.deliveries > 0).count() <= rules.room(),
-        "bounds: too many events are unfinished");
+        rules.ordered()
+            || liveEvents().filter(event -> event.deliveries > 0).count() <= rules.capacity(),
+        "bounds: too many unfinished events");
   }
 
-  /** All workers accept from now on, and then all dead letters are discarded. */
+  /** Accepts all remaining events, discards all dead letters, and checks that no state is left. */
   private void drain() {
-    audit();
-    for (int idle = 0; idle < 4; idle++) {
-      pass(4_000_000);
-      for (DeliveryRange run : take(random.nextLong() | 1, false)) {
-        work(acking(new Ack(Verdict.ACCEPT, run.lease(), run.first(), run.end())));
-        of(run).forEach(seen -> seen.isFinished = true);
-        idle = 0;
+    checkCounts();
+    for (int emptyTakes = 0; emptyTakes < 4; emptyTakes++) {
+      advanceClock(4_000_000);
+      for (DeliveryRange range : take(random.nextLong() | 1, false)) {
+        apply(ackCommand(new Ack(AckType.ACCEPT, range.lease(), range.first(), range.end())));
+        eventsIn(range).forEach(event -> event.isFinished = true);
+        emptyTakes = 0;
       }
     }
-    check(living().findAny().isEmpty(), "progress: an event is never given");
-    work(acking(new Ack(Verdict.DISCARD, 0, 0, Long.MAX_VALUE)));
-    check(table.heapBytes() == 0, "progress: runs are left");
+    check(liveEvents().findAny().isEmpty(), "progress: an event was never delivered");
+    apply(ackCommand(new Ack(AckType.DISCARD, 0, 0, Long.MAX_VALUE)));
+    check(table.heapBytes() == 0, "progress: delivery ranges remain after draining");
   }
 
-  private Stream<Seen> living() {
-    while (low < events.size() && events.get(low).isFinished) {
-      low++;
+  private Stream<EventState> liveEvents() {
+    while (firstUnfinished < events.size() && events.get(firstUnfinished).isFinished) {
+      firstUnfinished++;
     }
-    return events.subList(low, events.size()).stream()
-        .filter(one -> !one.isFinished && !one.isDead);
+    return events.subList(firstUnfinished, events.size()).stream()
+        .filter(event -> !event.isFinished && !event.isDead);
   }
 
-  private List<Seen> of(DeliveryRange run) {
-    return events.subList((int) run.first(), (int) run.end());
+  private List<EventState> eventsIn(DeliveryRange range) {
+    return events.subList((int) range.first(), (int) range.end());
   }
 
-  private <T> T look(Function<QueueState.Moment, T> question) {
-    return table.look(KEY, rules, nowMs, events.size(), question).orElseThrow();
+  private <T> T inspect(Function<QueueState.View, T> query) {
+    return table.query(KEY, rules, nowMs, events.size(), query).orElseThrow();
   }
 
-  private void onBoth(Consumer<QueueTable> change) {
-    change.accept(table);
+  private void forEachReplica(Consumer<QueueTable> update) {
+    update.accept(table);
     if (replica != null) {
-      change.accept(replica);
+      update.accept(replica);
     }
   }
 
-  private void check(boolean holds, String breach) {
-    if (!holds) {
-      throw new AssertionError(breach + "; seed " + seed + ", " + rules);
+  private void check(boolean condition, String violation) {
+    if (!condition) {
+      throw new AssertionError(violation + "; seed " + seed + ", " + rules);
     }
   }
 }

@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckAndTake;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueCommand.QueueRules;
-import io.ottla.state.queue.QueueCommand.Verdict;
-import io.ottla.state.queue.QueueCommand.Work;
 import io.ottla.state.queue.QueueState.QueueCounts;
 import io.ottla.state.queue.QueueTable.Delay;
 import io.ottla.state.queue.QueueTable.QueueKey;
@@ -37,18 +37,19 @@ class QueueStateTest {
   private long nowMs;
 
   /**
-   * The model runs in a Java of its own, which has the optimizing compiler that tests do without.
+   * Runs the model in a separate JVM, because the test JVM has the optimizing JIT compiler
+   * disabled.
    */
   @Test
   @Timeout(600)
-  void theInvariantsHoldInTenMillionRandomSteps() throws Exception {
+  void invariantsHoldForTenMillionRandomSteps() throws Exception {
     String java = Path.of(System.getProperty("java.home"), "bin", "java").toString();
     String classPath =
-        Path.of(home(DeliveryRange.class).toURI())
+        Path.of(codeLocation(DeliveryRange.class).toURI())
             + File.pathSeparator
-            + Path.of(home(QueueModel.class).toURI());
+            + Path.of(codeLocation(QueueModel.class).toURI());
     String seed = Long.getLong("ottla.seed", System.nanoTime()).toString();
-    Process model =
+    Process process =
         new ProcessBuilder(
                 java,
                 "-XX:+UseSerialGC",
@@ -60,13 +61,16 @@ class QueueStateTest {
             .redirectErrorStream(true)
             .start();
     try {
-      assertThat(model.waitFor()).as(model.inputReader(UTF_8).readAllAsString()).isZero();
+      assertThat(process.waitFor()).as(process.inputReader(UTF_8).readAllAsString()).isZero();
     } finally {
-      model.destroyForcibly();
+      process.destroyForcibly();
     }
   }
 
-  /** Compiles the state with one wrong piece of code, and runs the model against that. */
+  /**
+   * Mutation test: compiles {@code QueueState} with one seeded bug, and expects the model to report
+   * the given invariant.
+   */
   @Tag("slow")
   @ParameterizedTest
   @CsvSource(
@@ -84,15 +88,16 @@ class QueueStateTest {
           replicas     ~ state.failuresInARow = in.readLong(); ~ in.readLong();
           order        ~ waiting.from(0), ~ leased.from(0),
           """)
-  void theModelConvictsASeededBug(
-      String invariant, String right, String wrong, @TempDir Path directory) throws Exception {
+  void modelDetectsSeededBug(
+      String invariant, String original, String mutation, @TempDir Path directory)
+      throws Exception {
     String source = Files.readString(Path.of("src/main/java/io/ottla/state/queue/QueueState.java"));
-    assertThat(source).containsOnlyOnce(right);
+    assertThat(source).containsOnlyOnce(original);
     Path file =
         Files.writeString(
             directory.resolve("QueueState.java"),
-            source.replace(right, wrong).replaceAll("import .*Nullable;|@Nullable", ""));
-    String classPath = Path.of(home(DeliveryRange.class).toURI()).toString();
+            source.replace(original, mutation).replaceAll("import .*Nullable;|@Nullable", ""));
+    String classPath = Path.of(codeLocation(DeliveryRange.class).toURI()).toString();
     assertThat(
             ToolProvider.getSystemJavaCompiler()
                 .run(
@@ -106,71 +111,84 @@ class QueueStateTest {
                     file.toString()))
         .isZero();
 
-    List<String> breaches = new ArrayList<>();
-    URL[] homes = {directory.toUri().toURL(), home(DeliveryRange.class), home(QueueModel.class)};
-    try (URLClassLoader loader = new URLClassLoader(homes, null)) {
-      var model = loader.loadClass(QueueModel.class.getName()).getConstructor(long.class);
+    List<String> violations = new ArrayList<>();
+    URL[] classPathUrls = {
+      directory.toUri().toURL(), codeLocation(DeliveryRange.class), codeLocation(QueueModel.class)
+    };
+    try (URLClassLoader loader = new URLClassLoader(classPathUrls, null)) {
+      var constructor = loader.loadClass(QueueModel.class.getName()).getConstructor(long.class);
       for (long seed = 0; seed < 20; seed++) {
-        breaches.add(String.valueOf(catchThrowable(((Runnable) model.newInstance(seed))::run)));
+        violations.add(
+            String.valueOf(catchThrowable(((Runnable) constructor.newInstance(seed))::run)));
       }
     }
-    assertThat(breaches).anyMatch(breach -> breach.contains("AssertionError: " + invariant));
+    assertThat(violations)
+        .anyMatch(violation -> violation.contains("AssertionError: " + invariant));
   }
 
-  private static URL home(Class<?> type) {
+  private static URL codeLocation(Class<?> type) {
     return type.getProtectionDomain().getCodeSource().getLocation();
   }
 
-  /** Workers either release, or say nothing. No event may die when they are well again, either. */
+  /**
+   * During the outage, workers either release their events or let the leases expire. No event may
+   * be dead-lettered, even after the workers recover.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void aLongOutageMakesNoDeadLetters(boolean releases) {
+  void longOutageDoesNotDeadLetterEvents(boolean releases) {
     for (int day = 0; day < 20; day++) {
-      workOff(_ -> releases ? Verdict.RELEASE : Verdict.RENEW);
+      processNextDay(_ -> releases ? AckType.RELEASE : AckType.RENEW);
     }
     assertThat(counts().failing()).isTrue();
 
-    workOff(_ -> Verdict.ACCEPT);
+    processNextDay(_ -> AckType.ACCEPT);
 
     assertThat(counts()).isEqualTo(new QueueCounts(0, 0, 0, 0, 200, 20 * 200, 0, false));
   }
 
   @ParameterizedTest
   @CsvSource({"false, 5", "true, 5", "false, 80", "true, 80"})
-  void aPoisonEventDiesAloneThoughItsWholeBatchFails(boolean ordered, int maxDeliveries) {
+  void deadLettersOnlyThePoisonEventOfFailingBatch(boolean ordered, int maxDeliveries) {
     rules = new QueueRules(1000, maxDeliveries, ordered, 10_000);
 
     for (int day = 0; day < maxDeliveries + 2; day++) {
-      workOff(run -> run.first() == 0 ? Verdict.RELEASE : Verdict.ACCEPT);
+      processNextDay(range -> range.first() == 0 ? AckType.RELEASE : AckType.ACCEPT);
     }
 
     assertThat(List.of(counts().accepted(), counts().dead())).containsExactly(199L, 1L);
   }
 
-  /** The leader sees full memory only between entries, so no entry may take much of it. */
+  /**
+   * The leader checks the memory limit only between entries, so a single entry must not allocate
+   * much.
+   */
   @Test
-  void aTakeCopiesOnlyAFewDelaysAndLaterOnesGetPastTheRest() {
+  void takesSkipDelayedEventsIncrementallyWithBoundedAllocation() {
     for (int offset = 0; offset < 10_000; offset++) {
-      table.delay(KEY.topicId(), 0, offset, new Delay(0, 1, 1000L + offset % 2));
+      table.addDelay(KEY.topicId(), 0, offset, new Delay(0, 1, 1000L + offset % 2));
     }
     table.apply(KEY, new QueueCommand.Open(0, false), 0, 10_001);
-    List<DeliveryRange> given = new ArrayList<>();
+    List<DeliveryRange> delivered = new ArrayList<>();
 
     for (int take = 0; take < 100; take++) {
       long beforeBytes = table.heapBytes();
-      given.addAll(
+      delivered.addAll(
           table
-              .apply(KEY, new Work(rules, 1, 1, false, List.of()), 0, 10_001)
+              .apply(KEY, new AckAndTake(rules, 1, 1, false, List.of()), 0, 10_001)
               .orElseThrow()
-              .given());
+              .delivered());
       assertThat(table.heapBytes() - beforeBytes).isLessThan(50_000);
     }
 
-    assertThat(given).extracting(DeliveryRange::first).containsExactly(10_000L);
+    assertThat(delivered).extracting(DeliveryRange::first).containsExactly(10_000L);
   }
 
-  /** A day later, gives each run that is due a verdict. The partition has 200 events. */
-  private void workOff(Function<DeliveryRange, Verdict> verdict) {
+  /**
+   * Advances the clock by one day, then takes and acknowledges every range that is due. The
+   * partition has 200 events.
+   */
+  private void processNextDay(Function<DeliveryRange, AckType> ackTypeOf) {
     nowMs += 86_400_000;
     table.advanceTo(nowMs);
     table.apply(KEY, new QueueCommand.Open(0, false), 0, 200);
@@ -178,18 +196,24 @@ class QueueStateTest {
     do {
       acks =
           table
-              .apply(KEY, new Work(rules, nowMs, 100, false, acks), 0, 200)
+              .apply(KEY, new AckAndTake(rules, nowMs, 100, false, acks), 0, 200)
               .orElseThrow()
-              .given()
+              .delivered()
               .stream()
               .map(
-                  run ->
-                      new Ack(verdict.apply(run), nowMs, run.first(), run.end(), Ack.BACK_OFF, ""))
+                  range ->
+                      new Ack(
+                          ackTypeOf.apply(range),
+                          nowMs,
+                          range.first(),
+                          range.end(),
+                          Ack.BACK_OFF,
+                          ""))
               .toList();
     } while (!acks.isEmpty());
   }
 
   private QueueCounts counts() {
-    return table.look(KEY, rules, nowMs, 200, QueueState.Moment::counts).orElseThrow();
+    return table.query(KEY, rules, nowMs, 200, QueueState.View::counts).orElseThrow();
   }
 }

@@ -14,183 +14,226 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * The rules of decision 57 hold in every order of steps, and each is needed. A message that was
- * sent may arrive at any later time, often or never. One home and one other group suffice, as
- * groups share only the home's decisions. {@code StoreTransactionsTest} attacks the real code.
+ * Model-checks the transaction protocol of decision 57: it is safe in every interleaving, and each
+ * of its rules is necessary. A sent message may arrive at any later time, repeatedly or never.
+ *
+ * <p>One coordinator and one participant group suffice, because participants have only the
+ * coordinator's decisions in common. {@code DataGroupTransactionsTest} injects faults into the real
+ * implementation.
  */
 class TransactionModelTest {
   enum BrokenRule {
     NONE,
-    A_PART_OVERTAKES,
-    THE_KEPT_NUMBER_IS_FORGOTTEN,
-    A_WRITE_PRECEDES_THE_JOIN,
-    THERE_IS_NO_FENCE,
-    THE_NEXT_TRANSACTION_DOES_NOT_WAIT,
-    AN_END_HAS_NO_NUMBER
+    PARTS_REORDERED,
+    NO_PART_DEDUPLICATION,
+    WRITE_BEFORE_JOIN,
+    NO_FENCING,
+    OVERLAPPING_TRANSACTIONS,
+    UNNUMBERED_END_MARKER
   }
 
   @Test
-  void nothingIsLostDoubledTornOrLeftOpen() {
+  void noTransactionIsLostDuplicatedPartiallyAppliedOrLeftOpen() {
     assertThat(counterexamples(BrokenRule.NONE)).isEmpty();
   }
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void eachRuleIsNeeded(BrokenRule flaw) {
-    assertThat(counterexamples(flaw)).isNotEmpty();
+  void breakingAnyRuleYieldsCounterexample(BrokenRule brokenRule) {
+    assertThat(counterexamples(brokenRule)).isNotEmpty();
   }
 
-  private static List<String> counterexamples(BrokenRule flaw) {
-    var found =
-        List.of(Explorer.explore(new PromiseModel(flaw)), Explorer.explore(new FenceModel(flaw)));
-    System.out.println(flaw + ", states: " + found.stream().map(Explorer.Found::states).toList());
-    return found.stream().flatMap(one -> one.counterexample().stream()).toList();
+  private static List<String> counterexamples(BrokenRule brokenRule) {
+    var results =
+        List.of(
+            Explorer.explore(new OutboxModel(brokenRule)),
+            Explorer.explore(new FenceModel(brokenRule)));
+    System.out.println(
+        brokenRule + ", states: " + results.stream().map(Explorer.Found::states).toList());
+    return results.stream().flatMap(result -> result.counterexample().stream()).toList();
   }
 
   private record NamedStep<S>(String name, S after) implements Explorer.Transition<S> {}
 
-  /** The parts up to {@code decided} are promised, and those above {@code struck} are owed. */
-  private record PromiseState(
-      int decided, int struck, Set<List<Integer>> sent, List<Integer> applied) {}
+  /**
+   * State of the outbox model. Parts up to {@code committed} are committed; those above {@code
+   * acked} are still pending in the outbox.
+   */
+  private record OutboxState(
+      int committed, int acked, Set<List<Integer>> sent, List<Integer> applied) {}
 
-  /** Each part is applied once and in order, before it is struck. */
-  private record PromiseModel(BrokenRule flaw) implements Explorer.Model<PromiseState> {
+  /**
+   * Checks that each part is applied exactly once and in order, before it is removed from the
+   * outbox.
+   */
+  private record OutboxModel(BrokenRule brokenRule) implements Explorer.Model<OutboxState> {
     private static final int PARTS = 4;
 
     @Override
-    public PromiseState start() {
-      return new PromiseState(0, 0, Set.of(), List.of());
+    public OutboxState start() {
+      return new OutboxState(0, 0, Set.of(), List.of());
     }
 
     @Override
-    public boolean isBroken(PromiseState now) {
-      return now.struck > now.applied.size() || !now.applied.equals(numbers(1, now.applied.size()));
+    public boolean isBroken(OutboxState state) {
+      return state.acked > state.applied.size()
+          || !state.applied.equals(rangeClosed(1, state.applied.size()));
     }
 
     @Override
-    public List<NamedStep<PromiseState>> steps(PromiseState now) {
-      List<NamedStep<PromiseState>> steps = new ArrayList<>();
-      if (now.decided < PARTS) {
+    public List<NamedStep<OutboxState>> steps(OutboxState state) {
+      List<NamedStep<OutboxState>> steps = new ArrayList<>();
+      if (state.committed < PARTS) {
         steps.add(
             new NamedStep<>(
-                "promise", new PromiseState(now.decided + 1, now.struck, now.sent, now.applied)));
+                "commit",
+                new OutboxState(state.committed + 1, state.acked, state.sent, state.applied)));
       }
-      for (int last : numbers(now.struck + 1, now.decided)) {
-        var parts = numbers(flaw == BrokenRule.A_PART_OVERTAKES ? last : now.struck + 1, last);
+      for (int last : rangeClosed(state.acked + 1, state.committed)) {
+        var parts =
+            rangeClosed(brokenRule == BrokenRule.PARTS_REORDERED ? last : state.acked + 1, last);
         steps.add(
             new NamedStep<>(
                 "send",
-                new PromiseState(now.decided, now.struck, plus(now.sent, parts), now.applied)));
+                new OutboxState(
+                    state.committed, state.acked, plus(state.sent, parts), state.applied)));
       }
-      int kept =
-          now.applied.isEmpty() || flaw == BrokenRule.THE_KEPT_NUMBER_IS_FORGOTTEN
+      int lastApplied =
+          state.applied.isEmpty() || brokenRule == BrokenRule.NO_PART_DEDUPLICATION
               ? 0
-              : now.applied.getLast();
-      for (List<Integer> parts : now.sent) {
+              : state.applied.getLast();
+      for (List<Integer> parts : state.sent) {
         var applied =
-            Stream.concat(now.applied.stream(), parts.stream().filter(part -> part > kept))
+            Stream.concat(state.applied.stream(), parts.stream().filter(part -> part > lastApplied))
                 .toList();
-        int struck = Math.max(now.struck, parts.getLast());
-        steps.add(
-            new NamedStep<>("keep", new PromiseState(now.decided, now.struck, now.sent, applied)));
+        int acked = Math.max(state.acked, parts.getLast());
         steps.add(
             new NamedStep<>(
-                "keep and strike", new PromiseState(now.decided, struck, now.sent, applied)));
+                "keep", new OutboxState(state.committed, state.acked, state.sent, applied)));
+        steps.add(
+            new NamedStep<>(
+                "apply and acknowledge",
+                new OutboxState(state.committed, acked, state.sent, applied)));
       }
       return steps;
     }
   }
 
-  /** The transaction that is open at the home, and the ends that the home owes to the group. */
-  private record HomeState(int number, boolean hasJoined, List<Integer> owed) {}
+  /**
+   * The coordinator's open transaction, and the end markers that it has yet to deliver to the
+   * participant.
+   */
+  private record CoordinatorState(int number, boolean hasJoined, List<Integer> pendingMarkers) {}
 
   /**
-   * The group's fence, its open transaction or 0, and whether a write got another one's outcome.
+   * State of the participant group.
+   *
+   * @param fence the last ended transaction; writes up to this number are rejected
+   * @param open the open transaction, or 0 if there is none
+   * @param atomicityViolated whether a write received the outcome of another transaction
    */
-  private record WrittenState(int fence, int open, boolean isTorn) {}
+  private record ParticipantState(int fence, int open, boolean atomicityViolated) {}
 
-  private record FenceState(HomeState home, Set<Integer> writes, WrittenState group) {}
+  private record FenceState(
+      CoordinatorState coordinator, Set<Integer> writes, ParticipantState participant) {}
 
   /**
-   * Each write gets the end of its own transaction. Ends are promises, so they come once and in
-   * order.
+   * Checks that each write is completed by the end marker of its own transaction. Markers go
+   * through the outbox, so they arrive exactly once and in order.
    */
-  private record FenceModel(BrokenRule flaw) implements Explorer.Model<FenceState> {
+  private record FenceModel(BrokenRule brokenRule) implements Explorer.Model<FenceState> {
     private static final int TRANSACTIONS = 5;
 
     @Override
     public FenceState start() {
       return new FenceState(
-          new HomeState(1, false, List.of()), Set.of(), new WrittenState(0, 0, false));
+          new CoordinatorState(1, false, List.of()), Set.of(), new ParticipantState(0, 0, false));
     }
 
     @Override
-    public boolean isBroken(FenceState now) {
-      int open = now.group.open;
-      boolean hangs = open != 0 && open < now.home.number && !now.home.owed.contains(open);
-      return hangs || now.group.isTorn;
+    public boolean isBroken(FenceState state) {
+      int open = state.participant.open;
+      boolean isHanging =
+          open != 0
+              && open < state.coordinator.number
+              && !state.coordinator.pendingMarkers.contains(open);
+      return isHanging || state.participant.atomicityViolated;
     }
 
     @Override
-    public List<NamedStep<FenceState>> steps(FenceState now) {
+    public List<NamedStep<FenceState>> steps(FenceState state) {
       List<NamedStep<FenceState>> steps = new ArrayList<>();
-      HomeState home = now.home;
-      if (home.number <= TRANSACTIONS) {
-        var joined = new HomeState(home.number, true, home.owed);
-        var owed =
-            home.hasJoined
-                ? Stream.concat(home.owed.stream(), Stream.of(home.number)).toList()
-                : home.owed;
-        var ended = new HomeState(home.number + 1, false, owed);
-        steps.add(new NamedStep<>("join", new FenceState(joined, now.writes, now.group)));
-        steps.add(new NamedStep<>("decide", new FenceState(ended, now.writes, now.group)));
-        if (home.hasJoined || flaw == BrokenRule.A_WRITE_PRECEDES_THE_JOIN) {
+      CoordinatorState coordinator = state.coordinator;
+      if (coordinator.number <= TRANSACTIONS) {
+        var joined = new CoordinatorState(coordinator.number, true, coordinator.pendingMarkers);
+        var pendingMarkers =
+            coordinator.hasJoined
+                ? Stream.concat(coordinator.pendingMarkers.stream(), Stream.of(coordinator.number))
+                    .toList()
+                : coordinator.pendingMarkers;
+        var ended = new CoordinatorState(coordinator.number + 1, false, pendingMarkers);
+        steps.add(new NamedStep<>("join", new FenceState(joined, state.writes, state.participant)));
+        steps.add(
+            new NamedStep<>("decide", new FenceState(ended, state.writes, state.participant)));
+        if (coordinator.hasJoined || brokenRule == BrokenRule.WRITE_BEFORE_JOIN) {
           steps.add(
               new NamedStep<>(
-                  "send", new FenceState(home, plus(now.writes, home.number), now.group)));
+                  "send",
+                  new FenceState(
+                      coordinator, plus(state.writes, coordinator.number), state.participant)));
         }
       }
-      for (int number : now.writes) {
+      for (int number : state.writes) {
         steps.add(
             new NamedStep<>(
-                "write " + number, new FenceState(home, now.writes, write(now.group, number))));
+                "write " + number,
+                new FenceState(coordinator, state.writes, write(state.participant, number))));
       }
-      if (!home.owed.isEmpty()) {
-        var struck =
-            new HomeState(home.number, home.hasJoined, home.owed.subList(1, home.owed.size()));
+      if (!coordinator.pendingMarkers.isEmpty()) {
+        var delivered =
+            new CoordinatorState(
+                coordinator.number,
+                coordinator.hasJoined,
+                coordinator.pendingMarkers.subList(1, coordinator.pendingMarkers.size()));
         steps.add(
             new NamedStep<>(
-                "end", new FenceState(struck, now.writes, end(now.group, home.owed.getFirst()))));
+                "end",
+                new FenceState(
+                    delivered,
+                    state.writes,
+                    applyEndMarker(state.participant, coordinator.pendingMarkers.getFirst()))));
       }
       return steps;
     }
 
-    private WrittenState write(WrittenState group, int number) {
-      if (number <= group.fence && flaw != BrokenRule.THERE_IS_NO_FENCE) {
-        return group;
+    private ParticipantState write(ParticipantState participant, int number) {
+      if (number <= participant.fence && brokenRule != BrokenRule.NO_FENCING) {
+        return participant;
       }
-      if (group.open == 0 || group.open == number) {
-        return new WrittenState(group.fence, number, false);
+      if (participant.open == 0 || participant.open == number) {
+        return new ParticipantState(participant.fence, number, false);
       }
-      return flaw == BrokenRule.THE_NEXT_TRANSACTION_DOES_NOT_WAIT
-          ? new WrittenState(group.fence, group.open, true)
-          : group;
+      return brokenRule == BrokenRule.OVERLAPPING_TRANSACTIONS
+          ? new ParticipantState(participant.fence, participant.open, true)
+          : participant;
     }
 
-    private WrittenState end(WrittenState group, int number) {
+    private ParticipantState applyEndMarker(ParticipantState participant, int number) {
       boolean closes =
-          group.open == number || (group.open != 0 && flaw == BrokenRule.AN_END_HAS_NO_NUMBER);
-      return new WrittenState(number, closes ? 0 : group.open, closes && group.open != number);
+          participant.open == number
+              || (participant.open != 0 && brokenRule == BrokenRule.UNNUMBERED_END_MARKER);
+      return new ParticipantState(
+          number, closes ? 0 : participant.open, closes && participant.open != number);
     }
   }
 
-  private static List<Integer> numbers(int first, int last) {
+  private static List<Integer> rangeClosed(int first, int last) {
     return IntStream.rangeClosed(first, last).boxed().toList();
   }
 
-  private static <T> Set<T> plus(Set<T> some, T one) {
-    Set<T> more = new HashSet<>(some);
-    more.add(one);
-    return more;
+  private static <T> Set<T> plus(Set<T> set, T element) {
+    Set<T> copy = new HashSet<>(set);
+    copy.add(element);
+    return copy;
   }
 }

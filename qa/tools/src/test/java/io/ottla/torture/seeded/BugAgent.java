@@ -102,7 +102,11 @@ public final class BugAgent {
               named("of"),
               Advices.LowerCommit.class);
       case COMMIT_OF_AN_OLD_GENERATION ->
-          put(in, "io.ottla.state.group.Commits", named("cursor"), Advices.CommitAnyway.class);
+          put(
+              in,
+              "io.ottla.state.group.OffsetCommits",
+              named("cursor"),
+              Advices.CommitAnyway.class);
       default -> installForReaders(bug, in);
     }
   }

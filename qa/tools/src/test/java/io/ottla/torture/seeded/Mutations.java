@@ -192,19 +192,20 @@ public final class Mutations {
     if (refusal.isEmpty() || !refusal.get().getClass().getSimpleName().equals("NotAssigned")) {
       return refusal;
     }
-    TreeMap<TopicPartition, GroupRequest.Target> targets = new TreeMap<>();
+    TreeMap<TopicPartition, GroupRequest.OffsetToCommit> targets = new TreeMap<>();
     try {
       Method withId = topics.getClass().getMethod("withId", UUID.class);
       withId.setAccessible(true);
-      for (var entry : cursor.places().entrySet()) {
+      for (var entry : cursor.positions().entrySet()) {
         Optional<?> topic = (Optional<?>) withId.invoke(topics, entry.getKey().topicId());
         Method name = topic.orElseThrow().getClass().getMethod("name");
         name.setAccessible(true);
         String word = name.invoke(topic.get()).toString();
         long next = entry.getValue().nextOffset();
-        targets.put(entry.getKey(), new GroupRequest.Target(word, next, ""));
+        targets.put(entry.getKey(), new GroupRequest.OffsetToCommit(word, next, ""));
       }
-      for (Method method : Class.forName("io.ottla.state.group.Commits").getDeclaredMethods()) {
+      for (Method method :
+          Class.forName("io.ottla.state.group.OffsetCommits").getDeclaredMethods()) {
         if (method.getName().equals("raise")) {
           method.setAccessible(true);
           method.invoke(null, draft, targets, bounds, nowMs);

@@ -79,12 +79,12 @@ enum SeededBug {
   /** A group forgets which promises it has kept. */
   PROMISE_FORGOTTEN(
       new Trial.OfDuty(
-          "io.ottla.state.partition.StoreTransactionsTest#readersGetExactlyWhatIsCommitted")),
+          "io.ottla.state.partition.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords")),
 
   /** A write passes after the end of its transaction. */
   FENCE_IGNORED(
       new Trial.OfDuty(
-          "io.ottla.state.partition.StoreTransactionsTest#readersGetExactlyWhatIsCommitted"));
+          "io.ottla.state.partition.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords"));
 
   @SuppressWarnings("ImmutableEnumChecker") // all trials are records of texts
   private final Trial trial;

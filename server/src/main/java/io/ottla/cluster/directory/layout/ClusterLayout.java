@@ -32,7 +32,7 @@ public final class ClusterLayout {
     int brokers = identity.brokers().size();
     List<GroupSpec> groups = new ArrayList<>();
     List<Integer> all = new ArrayList<>();
-    for (int id = 1; id <= (identity.inCells() ? CELL_BROKERS : brokers); id++) {
+    for (int id = 1; id <= (identity.usesCells() ? CELL_BROKERS : brokers); id++) {
       all.add(id);
     }
     groups.add(new GroupSpec(0, groupId(identity, 0), List.copyOf(all), 1));
@@ -45,7 +45,7 @@ public final class ClusterLayout {
 
   /** Returns the brokers that hold data group {@code number}, the preferred leader first. */
   public static List<Integer> replicas(ClusterIdentity identity, int number) {
-    int ring = identity.inCells() ? CELL_BROKERS : identity.brokers().size();
+    int ring = identity.usesCells() ? CELL_BROKERS : identity.brokers().size();
     int first = (number - 1) / ring * ring + 1;
     return IntStream.range(0, replicationFactor(ring))
         .mapToObj(i -> first + (number - first + i) % ring)

@@ -55,7 +55,7 @@ public final class LogDirectories {
       if (!Names.isClusterName(segment)) {
         return refuse(
             "must be 1 to 4 relative segments of the form "
-                + Names.CLUSTER_FORM
+                + Names.CLUSTER_REGEX
                 + ", separated by \"/\"");
       }
       if (OWN_FILE.matcher(segment).matches()) {

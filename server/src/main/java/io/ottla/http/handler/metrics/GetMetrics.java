@@ -171,7 +171,7 @@ public final class GetMetrics implements RequestHandler {
         && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts n)) {
       String cluster = queue.cluster().name();
       String name = queue.queue().name();
-      Map.of("new", n.fresh(), "in_flight", n.inWork(), "waiting", n.waiting(), "dead", n.dead())
+      Map.of("new", n.ready(), "in_flight", n.inFlight(), "waiting", n.waiting(), "dead", n.dead())
           .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
       Map.of("accepted", n.accepted(), "failed", n.failed(), "expired", n.expired())
           .forEach((kind, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, kind));
@@ -186,18 +186,19 @@ public final class GetMetrics implements RequestHandler {
     long owedSinceMs = nowMs;
     for (LeaderReplica led :
         cluster.dataGroups().stream().flatMap(group -> group.ledHere().stream()).toList()) {
-      List<TransactionalId> open = led.transactions().table().withOpen();
+      List<TransactionalId> open = led.transactions().table().withOpenTransaction();
       openSinceMs =
-          open.stream().mapToLong(TransactionalId::sinceMs).reduce(openSinceMs, Math::min);
-      owedSinceMs = Math.min(owedSinceMs, led.transactions().promises().oldestMs().orElse(nowMs));
+          open.stream().mapToLong(TransactionalId::phaseStartMs).reduce(openSinceMs, Math::min);
+      owedSinceMs =
+          Math.min(owedSinceMs, led.transactions().outbox().oldestEnqueuedAtMs().orElse(nowMs));
       scrape.add(Metric.TRANSACTIONS_OPEN, open.size(), cluster.name());
-      scrape.add(Metric.PROMISES_OWED, led.transactions().promises().owedBytes(), cluster.name());
+      scrape.add(Metric.PROMISES_OWED, led.transactions().outbox().pendingBytes(), cluster.name());
       led.partitions()
           .forEach(
               one ->
                   scrape.add(
                       Metric.UNSTABLE_EVENTS,
-                      Math.max(0, one.endOffset() - one.stableOffset()),
+                      Math.max(0, one.endOffset() - one.lastStableOffset()),
                       cluster.name(),
                       one.topicName()));
     }

@@ -25,7 +25,7 @@ import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -74,8 +74,8 @@ public final class QueueEventRoutes {
             .ofNode()
             .needs(CONSUME),
         Route.of("GET", "/queue/{name}/dead", this::listDead).needs(CONSUME),
-        Route.of("POST", "/queue/{name}/redrive", r -> settle(r, Verdict.REDRIVE)).needs(OPERATE),
-        Route.of("DELETE", "/queue/{name}/dead", r -> settle(r, Verdict.DISCARD)).needs(OPERATE));
+        Route.of("POST", "/queue/{name}/redrive", r -> settle(r, AckType.REDRIVE)).needs(OPERATE),
+        Route.of("DELETE", "/queue/{name}/dead", r -> settle(r, AckType.DISCARD)).needs(OPERATE));
   }
 
   /** An ack, with the lease as the worker has written it. */
@@ -88,7 +88,7 @@ public final class QueueEventRoutes {
     ReadLimits limits = limits(request, fields, takes ? 1 : 0);
     StringBuilder identity = new StringBuilder(fields.text("id").orElse(""));
     sent.stream()
-        .filter(one -> one.ack.verdict() != Verdict.RENEW)
+        .filter(one -> one.ack.type() != AckType.RENEW)
         .map(SentAck::text)
         .distinct()
         .forEach(identity::append);
@@ -113,7 +113,7 @@ public final class QueueEventRoutes {
     Set<String> lost = new LinkedHashSet<>();
     for (SentAck one : sent) {
       QueueKey key = places.get(one.lease.place());
-      if (key == null || result.acked().get(key).lost().contains(one.ack)) {
+      if (key == null || result.acked().get(key).staleAcks().contains(one.ack)) {
         lost.add('"' + one.text + '"');
       }
     }
@@ -154,7 +154,7 @@ public final class QueueEventRoutes {
     long events = 0;
     for (String name : VERDICTS) {
       for (String text : fields.oneOrMoreTexts(name)) {
-        Verdict verdict = Verdict.valueOf(name.toUpperCase(Locale.ROOT));
+        AckType verdict = AckType.valueOf(name.toUpperCase(Locale.ROOT));
         Lease lease =
             Lease.parse(text)
                 .orElseThrow(() -> fields.invalid(name, "must have leases that take has answered"));
@@ -227,7 +227,7 @@ public final class QueueEventRoutes {
   record SettledLetters(long count) {}
 
   /** Redrives or discards the named dead letters, or all. */
-  private Reply settle(Request request, Verdict verdict)
+  private Reply settle(Request request, AckType verdict)
       throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "events"));
     if (fields.isNull("events")) {
@@ -253,7 +253,7 @@ public final class QueueEventRoutes {
     for (QueuePartition partition : queue.partitions()) {
       List<Ack> acks = fields.has("events") ? named.get(partition.key()) : all;
       if (acks != null) {
-        count += orProblem(partition.ack(acks)).settled().stream().reduce(0L, Long::sum);
+        count += orProblem(partition.ack(acks)).settledCounts().stream().reduce(0L, Long::sum);
       }
     }
     return Reply.json(200, new SettledLetters(count));

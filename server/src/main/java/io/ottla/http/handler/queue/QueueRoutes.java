@@ -96,8 +96,8 @@ public final class QueueRoutes {
     static CountsJson of(ServedQueue queue) throws ProblemException {
       QueueCounts n = orProblem(queue.counts());
       return new CountsJson(
-          n.fresh(),
-          n.inWork(),
+          n.ready(),
+          n.inFlight(),
           n.waiting(),
           n.dead(),
           n.accepted(),
@@ -111,7 +111,7 @@ public final class QueueRoutes {
     Fields fields =
         request.fields(
             Set.of("name", "cluster", "topics", "from", "lease_ms", "max_deliveries", "ordered"));
-    QueueSettings usual = QueueSettings.usual(QueueSettings.EARLIEST);
+    QueueSettings usual = QueueSettings.defaults(QueueSettings.EARLIEST);
     return Reply.json(
         201,
         QueueJson.of(
@@ -135,7 +135,7 @@ public final class QueueRoutes {
     Optional<Long> fromMs = fields.startFrom("from").map(QueueRoutes::fromMs);
     var leaseMs =
         fields.integer("lease_ms", QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
-    var deliveries = fields.integer("max_deliveries", 1, QueueSettings.MOST_DELIVERIES);
+    var deliveries = fields.integer("max_deliveries", 1, QueueSettings.MAX_DELIVERIES_LIMIT);
     Optional<Boolean> ordered = fields.bool("ordered");
     Optional<Boolean> paused = fields.bool("paused");
     return old ->

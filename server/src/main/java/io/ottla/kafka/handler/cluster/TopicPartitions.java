@@ -33,7 +33,7 @@ final class TopicPartitions {
 
   TopicPartitions(ServingCluster cluster, Brokers brokers) {
     Optional<ClusterIdentity> identity = cluster.view().identity();
-    int count = identity.map(ClusterIdentity::dataGroups).orElse(0);
+    int count = identity.map(ClusterIdentity::dataGroupCount).orElse(0);
     List<GroupHolders> made = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
       Optional<Leadership> leadership = cluster.shownLeader(number);

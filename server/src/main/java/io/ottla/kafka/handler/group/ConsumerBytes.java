@@ -1,6 +1,6 @@
 package io.ottla.kafka.handler.group;
 
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -43,8 +43,8 @@ final class ConsumerBytes {
   }
 
   /** Returns the partitions of an assignment; none if it is not a consumer's. */
-  static List<CommittedPartition> partitions(byte[] assignment) {
-    List<CommittedPartition> partitions = new ArrayList<>();
+  static List<NamedTopicPartition> partitions(byte[] assignment) {
+    List<NamedTopicPartition> partitions = new ArrayList<>();
     try {
       ByteBuffer bytes = ByteBuffer.wrap(assignment);
       short version =
@@ -54,7 +54,7 @@ final class ConsumerBytes {
               .assignedPartitions()) {
         topic
             .partitions()
-            .forEach(one -> partitions.add(new CommittedPartition(topic.topic(), one)));
+            .forEach(one -> partitions.add(new NamedTopicPartition(topic.topic(), one)));
       }
       return List.copyOf(partitions);
     } catch (RuntimeException e) {
@@ -68,7 +68,7 @@ final class ConsumerBytes {
   }
 
   /** Returns the bytes of an assignment of these partitions. */
-  static byte[] assignment(Collection<CommittedPartition> partitions) {
+  static byte[] assignment(Collection<NamedTopicPartition> partitions) {
     Map<String, List<Integer>> byTopic = new TreeMap<>();
     partitions.forEach(
         one -> byTopic.computeIfAbsent(one.topic(), _ -> new ArrayList<>()).add(one.partition()));

@@ -97,7 +97,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
         .setMemberEpoch(epoch)
         .setClientId(metadata.clientId())
         .setClientHost(metadata.host())
-        .setSubscribedTopicNames(ConsumerMetadata.namedTopics(member))
+        .setSubscribedTopicNames(ConsumerMetadata.explicitTopicsOf(member))
         .setSubscribedTopicRegex(metadata.pattern().isEmpty() ? null : metadata.pattern())
         .setAssignment(assignment(member, _ -> true))
         .setTargetAssignment(assignment(member, owned -> !owned.revoking()))

@@ -64,7 +64,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
                 false),
             Optional.ofNullable(asked.subscribedTopicNames()),
             Optional.ofNullable(asked.subscribedTopicRegex()),
-            ConsumerRequest.Matches.NONE,
+            ConsumerRequest.ResolvedPattern.NONE,
             Optional.ofNullable(asked.topicPartitions()).map(ConsumerGroupHeartbeat::owned));
     var answer =
         call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request);
@@ -81,7 +81,7 @@ final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequ
             new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
                 .setMemberEpoch(place.get().epoch())
-                .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_MS)
+                .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_INTERVAL_MS)
                 .setAssignment(
                     place.get().assigned().map(ConsumerGroupHeartbeat::of).orElse(null))));
   }

@@ -8,7 +8,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.classic.ClassicDescription;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.model.Member;
 import io.ottla.state.group.model.MemberClient;
 import java.util.List;
@@ -100,9 +100,9 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   }
 
   private static DescribedGroupMember member(Member member) {
-    List<CommittedPartition> owned =
+    List<NamedTopicPartition> owned =
         member.owned().entrySet().stream()
-            .map(one -> new CommittedPartition(one.getValue().topic(), one.getKey().partition()))
+            .map(one -> new NamedTopicPartition(one.getValue().topic(), one.getKey().partition()))
             .toList();
     MemberClient client = MemberClient.of(member);
     return new DescribedGroupMember()

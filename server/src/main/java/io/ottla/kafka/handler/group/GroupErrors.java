@@ -6,8 +6,8 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
 import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
@@ -28,25 +28,26 @@ public final class GroupErrors {
   }
 
   /** Returns the error of an answer; {@code NONE} for a value. */
-  static <T> Errors of(ServiceResult<ClassicReply<T>> answer) {
+  static <T> Errors of(ServiceResult<KafkaGroupReply<T>> answer) {
     return switch (answer) {
-      case ServiceResult.Rejected<ClassicReply<T>>(ServiceError refusal) -> of(refusal.code());
-      case ServiceResult.Ok<ClassicReply<T>>(ClassicReply<T> reply) -> ofReply(reply);
+      case ServiceResult.Rejected<KafkaGroupReply<T>>(ServiceError refusal) -> of(refusal.code());
+      case ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply) -> ofReply(reply);
     };
   }
 
   /** Returns the error of a reply; {@code NONE} for a value. */
-  static <T> Errors ofReply(ClassicReply<T> reply) {
+  static <T> Errors ofReply(KafkaGroupReply<T> reply) {
     return switch (reply) {
-      case ClassicReply.Ready<T> _ -> Errors.NONE;
-      case ClassicReply.Refused<T>(ClassicGroupError refusal) -> of(refusal);
-      case ClassicReply.Waiting<T> _ -> throw new IllegalStateException("a use case has to wait");
+      case KafkaGroupReply.Ready<T> _ -> Errors.NONE;
+      case KafkaGroupReply.Rejected<T>(KafkaGroupError refusal) -> of(refusal);
+      case KafkaGroupReply.Waiting<T> _ ->
+          throw new IllegalStateException("a use case has to wait");
     };
   }
 
   /** Returns the value of an answer; empty for an error. */
-  static <T> Optional<T> value(ServiceResult<ClassicReply<T>> answer) {
-    return answer instanceof ServiceResult.Ok<ClassicReply<T>>(ClassicReply.Ready<T>(T value))
+  static <T> Optional<T> value(ServiceResult<KafkaGroupReply<T>> answer) {
+    return answer instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply.Ready<T>(T value))
         ? Optional.of(value)
         : Optional.empty();
   }
@@ -63,18 +64,18 @@ public final class GroupErrors {
   }
 
   /** Returns the error for the refusal of a coordinator. */
-  static Errors of(ClassicGroupError refusal) {
+  static Errors of(KafkaGroupError refusal) {
     return switch (refusal) {
       case MEMBER_ID_REQUIRED -> Errors.MEMBER_ID_REQUIRED;
       case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
-      case OTHER_GENERATION -> Errors.ILLEGAL_GENERATION;
+      case ILLEGAL_GENERATION -> Errors.ILLEGAL_GENERATION;
       case FENCED_INSTANCE -> Errors.FENCED_INSTANCE_ID;
       case REBALANCING -> Errors.REBALANCE_IN_PROGRESS;
       case INCONSISTENT_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
-      case BAD_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;
+      case INVALID_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;
       case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
       // After any error, clients say everything again.
-      case STATE_UNKNOWN -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
+      case FULL_HEARTBEAT_REQUIRED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
       case FENCED_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
       case STALE_EPOCH -> Errors.STALE_MEMBER_EPOCH;
       case UNRELEASED_INSTANCE -> Errors.UNRELEASED_INSTANCE_ID;

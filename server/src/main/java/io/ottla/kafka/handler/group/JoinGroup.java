@@ -3,11 +3,11 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.state.group.classic.ClassicReply.Joined;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -93,9 +93,9 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
     return "/" + client.address().getHostAddress();
   }
 
-  private static JoinGroupResponseData joined(Call<JoinGroupRequestData> call, Joined joined) {
-    boolean isLeader = joined.leader().equals(joined.memberId());
-    boolean skips = joined.isUnchanged() && isLeader;
+  private static JoinGroupResponseData joined(Call<JoinGroupRequestData> call, JoinResult joined) {
+    boolean isLeader = joined.leaderId().equals(joined.memberId());
+    boolean skips = joined.skipAssignment() && isLeader;
     // An older leader that must leave the assignment as it is does not learn that it leads.
     boolean isHidden = skips && call.version() < SKIPS_ASSIGNMENT;
     List<JoinGroupResponseMember> members = new ArrayList<>();
@@ -114,7 +114,7 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
         .setGenerationId(joined.generation())
         .setProtocolType(joined.protocolType())
         .setProtocolName(joined.protocolName())
-        .setLeader(isHidden ? "" : joined.leader())
+        .setLeader(isHidden ? "" : joined.leaderId())
         .setSkipAssignment(skips && !isHidden)
         .setMemberId(joined.memberId())
         .setMembers(members);

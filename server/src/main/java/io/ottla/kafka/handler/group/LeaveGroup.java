@@ -3,10 +3,10 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply.Left;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -46,8 +46,8 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
     var answer =
         call.useCases().groupMembership(call.rights()).leave(call.seat().cluster(), request);
     Errors error = GroupErrors.of(answer);
-    List<Optional<ClassicGroupError>> results =
-        GroupErrors.value(answer).map(Left::results).orElse(List.of());
+    List<Optional<KafkaGroupError>> results =
+        GroupErrors.value(answer).map(LeaveResult::results).orElse(List.of());
     if (!isBatched) {
       Errors one = results.isEmpty() ? error : error(results.getFirst());
       return new Response.Ready(
@@ -66,7 +66,7 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
             new LeaveGroupResponseData().setErrorCode(error.code()).setMembers(responses)));
   }
 
-  private static Errors error(Optional<ClassicGroupError> result) {
+  private static Errors error(Optional<KafkaGroupError> result) {
     return result.map(GroupErrors::of).orElse(Errors.NONE);
   }
 }

@@ -9,7 +9,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
         String metadata = partition.committedMetadata();
         commits.add(
             new KafkaCommit(
-                new CommittedPartition(name, partition.partitionIndex()),
+                new NamedTopicPartition(name, partition.partitionIndex()),
                 partition.committedOffset(),
                 partition.committedLeaderEpoch(),
                 metadata == null ? "" : metadata));

@@ -4,7 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ErrorCode;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -29,12 +29,12 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
           new OffsetDeleteResponse(
               new OffsetDeleteResponseData().setErrorCode(elsewhere.get().code())));
     }
-    List<CommittedPartition> partitions = new ArrayList<>();
+    List<NamedTopicPartition> partitions = new ArrayList<>();
     for (var topic : asked.topics()) {
       topic
           .partitions()
           .forEach(
-              one -> partitions.add(new CommittedPartition(topic.name(), one.partitionIndex())));
+              one -> partitions.add(new NamedTopicPartition(topic.name(), one.partitionIndex())));
     }
     var answer =
         call.useCases()

@@ -6,7 +6,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.kafka.GroupOffsets;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.model.CommittedOffset;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -80,7 +80,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
         new TopicNames(call.seat().cluster(), call.version() >= OffsetCommit.TOPIC_IDS);
     GroupOffsets offsets = call.useCases().groupOffsets(call.rights());
     Predicate<String> isShown = topic -> offsets.shows(names.cluster(), group.groupId(), topic);
-    Optional<Set<CommittedPartition>> unstable =
+    Optional<Set<NamedTopicPartition>> unstable =
         call.body().requireStable()
             ? offsets.unstable(names.cluster(), group.groupId())
             : Optional.of(Set.of());
@@ -88,10 +88,10 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
       return answer.setErrorCode(Errors.NOT_COORDINATOR.code());
     }
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
-      case ServiceResult.Rejected<SortedMap<CommittedPartition, CommittedOffset>>(
+      case ServiceResult.Rejected<SortedMap<NamedTopicPartition, CommittedOffset>>(
               ServiceError refusal) ->
           answer.setErrorCode(GroupErrors.of(refusal.code()).code());
-      case ServiceResult.Ok<SortedMap<CommittedPartition, CommittedOffset>>(var known) ->
+      case ServiceResult.Ok<SortedMap<NamedTopicPartition, CommittedOffset>>(var known) ->
           answer.setTopics(
               marked(
                   group.topics() == null
@@ -104,7 +104,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
 
   /** Has the client ask again for partitions whose commits an open transaction may still change. */
   private static List<OffsetFetchResponseTopics> marked(
-      List<OffsetFetchResponseTopics> topics, Set<CommittedPartition> unstable, TopicNames names) {
+      List<OffsetFetchResponseTopics> topics, Set<NamedTopicPartition> unstable, TopicNames names) {
     for (OffsetFetchResponseTopics topic :
         unstable.isEmpty() ? List.<OffsetFetchResponseTopics>of() : topics) {
       String name = names.name(topic.name(), topic.topicId());
@@ -112,7 +112,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
           .filter(
               one ->
                   one.errorCode() == Errors.NONE.code()
-                      && unstable.contains(new CommittedPartition(name, one.partitionIndex())))
+                      && unstable.contains(new NamedTopicPartition(name, one.partitionIndex())))
           .forEach(
               one ->
                   one.setCommittedOffset(NO_OFFSET)
@@ -122,7 +122,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
   }
 
   private static List<OffsetFetchResponseTopics> all(
-      SortedMap<CommittedPartition, CommittedOffset> known, TopicNames names) {
+      SortedMap<NamedTopicPartition, CommittedOffset> known, TopicNames names) {
     Map<String, List<OffsetFetchResponsePartitions>> byTopic = new LinkedHashMap<>();
     known.forEach(
         (partition, offset) ->
@@ -136,7 +136,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
 
   private static List<OffsetFetchResponseTopics> some(
       List<OffsetFetchRequestTopics> wanted,
-      SortedMap<CommittedPartition, CommittedOffset> known,
+      SortedMap<NamedTopicPartition, CommittedOffset> known,
       TopicNames names,
       Predicate<String> isShown) {
     return wanted.stream()
@@ -150,7 +150,7 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
                   topic.name(),
                   topic.topicId(),
                   topic.partitionIndexes().stream()
-                      .map(i -> partition(i, known.get(new CommittedPartition(name, i))))
+                      .map(i -> partition(i, known.get(new NamedTopicPartition(name, i))))
                       .map(partition -> partition.setErrorCode(error.code()))
                       .toList());
             })

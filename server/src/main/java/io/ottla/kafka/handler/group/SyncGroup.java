@@ -3,10 +3,10 @@ package io.ottla.kafka.handler.group;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.state.group.classic.ClassicReply.Synced;
 import io.ottla.state.group.classic.ClassicRequest;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
@@ -56,7 +56,7 @@ final class SyncGroup implements Handler<SyncGroupRequestData> {
                         new SyncGroupResponseData().setErrorCode(GroupErrors.of(answer).code()))));
   }
 
-  private static SyncGroupResponseData synced(Synced synced) {
+  private static SyncGroupResponseData synced(SyncResult synced) {
     // Some clients cannot read an assignment of no bytes, which a member without partitions has.
     boolean isAbsent =
         !synced.assignment().hasRemaining() && synced.protocolType().equals(ConsumerBytes.CONSUMER);

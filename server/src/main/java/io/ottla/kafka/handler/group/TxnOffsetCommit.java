@@ -14,7 +14,7 @@ import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import java.util.ArrayList;
@@ -44,7 +44,7 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
       for (var partition : topic.partitions()) {
         commits.add(
             new KafkaCommit(
-                new CommittedPartition(topic.name(), partition.partitionIndex()),
+                new NamedTopicPartition(topic.name(), partition.partitionIndex()),
                 partition.committedOffset(),
                 partition.committedLeaderEpoch(),
                 Objects.requireNonNullElse(partition.committedMetadata(), "")));

@@ -9,9 +9,9 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.transaction.KafkaTransactions;
-import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.transaction.TransactionStep.Enter;
+import io.ottla.state.transaction.TransactionStep.InitProducer;
 import java.util.Optional;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -54,11 +54,11 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
       return answer.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
     }
     var enter =
-        new Enter(
+        new InitProducer(
             Optional.of(new ProducerKey(asked.producerId(), asked.producerEpoch()))
                 .filter(had -> had.producerId() >= 0),
             asked.transactionTimeoutMs());
-    ServiceResult<Ruled> entered =
+    ServiceResult<TransactionOutcome> entered =
         TransactionErrors.atCoordinator(
             call.seat(),
             asked.transactionalId(),
@@ -67,7 +67,8 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
                     .kafkaTransactions(call.rights())
                     .enter(call.seat().cluster(), asked.transactionalId(), enter));
     Errors error = TransactionErrors.ofStep(entered, call.version() >= FENCED);
-    if (error == Errors.NONE && entered instanceof ServiceResult.Ok<Ruled>(Ruled ruled)) {
+    if (error == Errors.NONE
+        && entered instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)) {
       ProducerKey given = ruled.id().orElseThrow().producer();
       answer.setProducerId(given.producerId()).setProducerEpoch(given.epoch());
     }

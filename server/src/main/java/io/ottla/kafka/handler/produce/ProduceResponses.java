@@ -11,10 +11,10 @@ import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
-import io.ottla.state.partition.CommandResult.Known;
+import io.ottla.state.partition.CommandResult.Duplicate;
 import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.Reason;
-import io.ottla.state.partition.CommandResult.Repeated;
+import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionRead;
@@ -134,12 +134,12 @@ final class ProduceResponses {
       switch (outcomes.get(i)) {
         case Appended(long baseOffset, long timeMs) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
-        case Repeated(long baseOffset) ->
+        case Duplicate(long baseOffset) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(appendTimeMs(batch, baseOffset));
-        case Known _,
-            CommandResult.ByIds _,
-            CommandResult.Worked _,
-            CommandResult.Ruled _,
+        case SequenceExists _,
+            CommandResult.IdsChecked _,
+            CommandResult.QueueOutcome _,
+            CommandResult.TransactionOutcome _,
             CommandResult.Done _ ->
             throw new IllegalStateException("not the answer to a batch: " + outcomes.get(i));
         case NotAppended(Reason reason, String detail) ->
@@ -188,7 +188,7 @@ final class ProduceResponses {
   private long appendTimeMs(Batch batch, long baseOffset) {
     Optional<PartitionReader> reader =
         seat.cluster().dataGroup(group(batch)).ledHere().map(LeaderReplica::uncommittedReader);
-    if (!batch.topic().config().stamped() || reader.isEmpty()) {
+    if (!batch.topic().config().usesLogAppendTime() || reader.isEmpty()) {
       return RecordBatch.NO_LOG_APPEND_TIME;
     }
     try {

@@ -25,7 +25,7 @@ import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.AckType;
 import io.ottla.state.queue.QueueTable.QueueKey;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
@@ -58,8 +58,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ShareFetch {
   /** Kafka's types of acknowledgements, by their numbers. The first is a gap. */
-  private static final List<Verdict> TYPES =
-      List.of(Verdict.SKIP, Verdict.ACCEPT, Verdict.RELEASE, Verdict.REJECT, Verdict.RENEW);
+  private static final List<AckType> TYPES =
+      List.of(AckType.SKIP, AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW);
 
   private final Call<?> call;
   private final Map<PartitionId, PartitionData> answers = new LinkedHashMap<>();
@@ -222,7 +222,7 @@ final class ShareFetch {
                   acks.getOrDefault(id, List.of()).stream()
                       .mapToLong(a -> a.end() - a.first())
                       .sum();
-              boolean hadAll = named == done.settled().stream().reduce(0L, Long::sum);
+              boolean hadAll = named == done.settledCounts().stream().reduce(0L, Long::sum);
               answerOf(id)
                   .setAcknowledgeErrorCode(
                       (hadAll ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());

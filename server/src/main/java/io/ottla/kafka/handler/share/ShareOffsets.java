@@ -72,7 +72,7 @@ final class ShareOffsets {
     var places = new DescribeShareGroupOffsetsResponseTopic();
     for (QueuePartition one : queue.in(topic).partitions()) {
       var lag =
-          one.look(new QueueQuery.CountEvents()).map(n -> n.fresh() + n.inWork() + n.waiting());
+          one.look(new QueueQuery.CountEvents()).map(n -> n.ready() + n.inFlight() + n.waiting());
       var place = new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
       place.setStartOffset(one.look(new QueueQuery.FirstUnfinished()).orElse(-1L));
       places.partitions().add(place.setPartitionIndex(one.key().partition()).setLeaderEpoch(-1));

@@ -6,7 +6,7 @@ import io.ottla.service.queue.QueuePartition;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.queue.QueueCommand.Ack;
-import io.ottla.state.queue.QueueCommand.Verdict;
+import io.ottla.state.queue.QueueCommand.AckType;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -44,7 +44,7 @@ final class ShareSession implements Client.ConnectionSession {
 
   @Override
   public void end() {
-    Ack all = new Ack(Verdict.RELEASE, lease, 0, Long.MAX_VALUE, 0, "its worker has left");
+    Ack all = new Ack(AckType.RELEASE, lease, 0, Long.MAX_VALUE, 0, "its worker has left");
     for (QueuePartition one : queue.current().map(ServedQueue::partitions).orElse(List.of())) {
       if (one.holds(lease)) {
         var _ = one.ack(List.of(all)); // if this fails, they come again when the lease ends

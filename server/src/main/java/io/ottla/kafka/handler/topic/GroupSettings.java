@@ -27,7 +27,7 @@ final class GroupSettings {
   private static final String LEASE = "share.record.lock.duration.ms";
   private static final String DELIVERIES = "share.delivery.count.limit";
   private static final String AGO = "by_duration:";
-  private static final QueueSettings USUAL = QueueSettings.usual(QueueSettings.LATEST);
+  private static final QueueSettings USUAL = QueueSettings.defaults(QueueSettings.LATEST);
 
   private GroupSettings() {}
 
@@ -93,7 +93,7 @@ final class GroupSettings {
         case FROM -> fromMs = fromMs(text);
         case LEASE ->
             leaseMs = number(name, text, QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
-        case DELIVERIES -> deliveries = number(name, text, 1, QueueSettings.MOST_DELIVERIES);
+        case DELIVERIES -> deliveries = number(name, text, 1, QueueSettings.MAX_DELIVERIES_LIMIT);
         default -> require(text.equals(usual), name + " is always " + usual);
       }
     }

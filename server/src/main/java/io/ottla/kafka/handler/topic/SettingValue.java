@@ -31,7 +31,7 @@ record SettingValue(TopicSetting setting, String value, String usual) {
 
   /** Returns the settings of a topic that is created without any. */
   static TopicConfig usualOf(ClusterDescription cluster) {
-    return TopicConfig.withRetention(cluster.retentionHours());
+    return TopicConfig.defaults(cluster.retentionHours());
   }
 
   /** Returns Kafka's code for where the value comes from. */

@@ -90,7 +90,7 @@ final class TopicSettings {
             new TopicSetting(
                 "message.timestamp.type",
                 SettingType.STRING,
-                shown -> shown.config().stamped() ? LOG_APPEND_TIME : CREATE_TIME,
+                shown -> shown.config().usesLogAppendTime() ? LOG_APPEND_TIME : CREATE_TIME,
                 TopicSettings::withTimestampType,
                 true,
                 "CreateTime keeps the time that a producer gives; LogAppendTime replaces it by the"
@@ -253,13 +253,13 @@ final class TopicSettings {
 
   private static ServiceResult<TopicConfig> withMaxRecordBytes(TopicConfig before, String value) {
     int bytes = Integer.parseInt(value);
-    return bytes >= 1 && bytes <= TopicConfig.MAX_MAX_RECORD_BYTES
+    return bytes >= 1 && bytes <= TopicConfig.MAX_RECORD_BYTES_LIMIT
         ? ServiceResult.ok(before.withMaxRecordBytes(bytes))
         : ServiceResult.rejected(
             TopicSetting.bad(
                 "max.message.bytes",
                 "must be 1 to %d, as an event has to fit into one entry of the replicated journal"
-                    .formatted(TopicConfig.MAX_MAX_RECORD_BYTES)));
+                    .formatted(TopicConfig.MAX_RECORD_BYTES_LIMIT)));
   }
 
   /** Sets the size to keep. Kafka takes 0 for as little as possible, and all below for all. */

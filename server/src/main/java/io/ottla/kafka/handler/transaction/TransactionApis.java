@@ -8,10 +8,10 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.transaction.TransactionStep.Finish;
-import io.ottla.state.transaction.TransactionStep.JoinGroups;
+import io.ottla.state.transaction.TransactionStep.AddParticipants;
+import io.ottla.state.transaction.TransactionStep.EndTxn;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -114,18 +114,18 @@ public final class TransactionApis {
             () ->
                 call.useCases()
                     .kafkaTransactions(call.rights())
-                    .join(call.seat().cluster(), id, new JoinGroups(producer, groups, true))),
+                    .join(call.seat().cluster(), id, new AddParticipants(producer, groups, true))),
         call.version() >= FENCED);
   }
 
   private static Response end(Call<EndTxnRequestData> call) {
     var asked = call.body();
     var finish =
-        new Finish(
+        new EndTxn(
             new ProducerKey(asked.producerId(), asked.producerEpoch()),
             asked.committed(),
             call.version() >= NEXT_EPOCH);
-    ServiceResult<Ruled> ended =
+    ServiceResult<TransactionOutcome> ended =
         TransactionErrors.atCoordinator(
             call.seat(),
             asked.transactionalId(),
@@ -136,8 +136,8 @@ public final class TransactionApis {
     Errors error = TransactionErrors.ofStep(ended, call.version() >= FENCED);
     var answer = new EndTxnResponseData().setErrorCode(error.code());
     if (error == Errors.NONE
-        && finish.raisesEpoch()
-        && ended instanceof ServiceResult.Ok<Ruled>(Ruled ruled)) {
+        && finish.bumpEpoch()
+        && ended instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)) {
       ProducerKey next = ruled.id().orElseThrow().producer();
       answer.setProducerId(next.producerId()).setProducerEpoch(next.epoch());
     }

@@ -7,7 +7,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
-import io.ottla.state.partition.CommandResult.Ruled;
+import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.transaction.TransactionResult;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
@@ -17,8 +17,8 @@ public final class TransactionErrors {
   private TransactionErrors() {}
 
   /** Takes a step if this broker coordinates the id. */
-  public static ServiceResult<Ruled> atCoordinator(
-      ListenerBroker seat, String id, Supplier<ServiceResult<Ruled>> step) {
+  public static ServiceResult<TransactionOutcome> atCoordinator(
+      ListenerBroker seat, String id, Supplier<ServiceResult<TransactionOutcome>> step) {
     return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinators()))
         ? step.get()
         : ServiceResult.rejected(ErrorCode.NO_LEADER, "another broker coordinates the id");
@@ -29,13 +29,13 @@ public final class TransactionErrors {
    *
    * @param knowsFenced whether the client's version has {@code PRODUCER_FENCED} (KIP-588)
    */
-  public static Errors ofStep(ServiceResult<Ruled> answer, boolean knowsFenced) {
+  public static Errors ofStep(ServiceResult<TransactionOutcome> answer, boolean knowsFenced) {
     return switch (answer) {
-      case ServiceResult.Ok<Ruled>(Ruled ruled) ->
-          ruled.verdict() == TransactionResult.FENCED && knowsFenced
+      case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled) ->
+          ruled.result() == TransactionResult.FENCED && knowsFenced
               ? Errors.PRODUCER_FENCED
-              : of(ruled.verdict());
-      case ServiceResult.Rejected<Ruled>(ServiceError refusal) ->
+              : of(ruled.result());
+      case ServiceResult.Rejected<TransactionOutcome>(ServiceError refusal) ->
           of(
               refusal,
               refusal.code() == ErrorCode.NO_LEADER
@@ -64,8 +64,8 @@ public final class TransactionErrors {
 
   private static Errors of(TransactionResult verdict) {
     return switch (verdict) {
-      case DONE, REPEATED -> Errors.NONE;
-      case BUSY, NEEDS_ID -> Errors.CONCURRENT_TRANSACTIONS;
+      case DONE, DUPLICATE -> Errors.NONE;
+      case BUSY, NEEDS_PRODUCER_ID -> Errors.CONCURRENT_TRANSACTIONS;
       case FENCED -> Errors.INVALID_PRODUCER_EPOCH;
       case UNKNOWN_ID -> Errors.INVALID_PRODUCER_ID_MAPPING;
       case NOT_OPEN, SEQUENCE_REUSED, SEQUENCE_TOO_OLD, ALREADY_COMMITTED, LEASE_LOST ->

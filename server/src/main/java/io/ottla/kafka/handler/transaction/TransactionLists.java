@@ -48,8 +48,9 @@ final class TransactionLists {
             .filter(
                 id ->
                     asked.durationFilter() < 0
-                        || (id.hasOpen()
-                            && cluster.clock().millis() - id.sinceMs() > asked.durationFilter()))
+                        || (id.hasOpenTransaction()
+                            && cluster.clock().millis() - id.phaseStartMs()
+                                > asked.durationFilter()))
             .map(
                 id ->
                     new ListTransactionsResponseData.TransactionState()
@@ -82,7 +83,7 @@ final class TransactionLists {
         state
             .setTransactionState(state(id))
             .setTransactionTimeoutMs(id.timeoutMs())
-            .setTransactionStartTimeMs(id.hasOpen() ? id.sinceMs() : -1)
+            .setTransactionStartTimeMs(id.hasOpenTransaction() ? id.phaseStartMs() : -1)
             .setProducerId(id.producer().producerId())
             .setProducerEpoch(id.producer().epoch());
         partitions.getOrDefault(name, List.of()).stream()

@@ -90,7 +90,7 @@ public final class BackupCluster {
         return ServiceResult.rejected(
             CoordinatorErrors.noLeader("data group " + dataGroup.number()));
       }
-      led.get().groups().stream().filter(one -> !one.isOfOneAlone()).forEach(named::add);
+      led.get().groups().stream().filter(one -> !one.isImplicit()).forEach(named::add);
     }
     return ServiceResult.ok(named);
   }

@@ -370,7 +370,7 @@ public final class ClusterBackup implements AutoCloseable {
       BackedUpCommit end = ends.get(entry.getKey());
       if (end != null && entry.getValue().offset() >= 0) {
         CommittedOffset committed = entry.getValue();
-        long offset = Math.min(bounds.stillIs(entry.getKey(), committed), end.offset());
+        long offset = Math.min(bounds.validatedOffset(entry.getKey(), committed), end.offset());
         commits.add(new BackedUpCommit(end.topic(), end.partition(), offset, committed.metadata()));
       }
       if (commits.size() == COMMITS_PER_LINE) {

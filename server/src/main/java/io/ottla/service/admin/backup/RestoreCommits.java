@@ -5,7 +5,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.CrossCoordinatorRequests.RestoredCommit;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.storage.archive.GroupCommits;
@@ -70,7 +70,7 @@ final class RestoreCommits {
         targets.add(
             new RestoredCommit(
                 restored.partition(),
-                new Target(restored.topic(), commit.offset(), commit.metadata()),
+                new OffsetToCommit(restored.topic(), commit.offset(), commit.metadata()),
                 bounds.get(restored.partition())));
       }
     }

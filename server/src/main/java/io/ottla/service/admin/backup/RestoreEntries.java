@@ -73,7 +73,7 @@ final class RestoreEntries {
 
   /** Throws if the metadata has abandoned the restore of this topic. */
   void requireOpen(UUID topicId) throws RestoreRejectedException {
-    if (cluster.view().restoring(topicId).isEmpty()) {
+    if (cluster.view().restoringTopic(topicId).isEmpty()) {
       throw abandoned();
     }
   }

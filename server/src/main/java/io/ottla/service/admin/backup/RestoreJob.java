@@ -226,7 +226,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     }
     BackedUpRange range = target().heading().topics().get(topicIndex).partitions().get(partition);
     create(topic, partition, range.startOffset()); // retention may have left only the ids
-    for (IdWindow.Snapshot piece : ids.piecesBelow(range.endOffset())) {
+    for (IdWindow.Snapshot piece : ids.chunksBelow(range.endOffset())) {
       var restore = new RestoreIds(topic.id(), partition, target().cluster().mostIds(), piece);
       target().entries().apply(topic.groupOfPartition().get(partition), List.of(restore));
     }
@@ -241,7 +241,13 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     PartitionConfig config = PartitionConfig.of(topic.config());
     PartitionConfig untouched =
         new PartitionConfig(
-            config.segmentBytes(), config.segmentMs(), -1, -1, false, true, config.stamped());
+            config.segmentBytes(),
+            config.segmentMs(),
+            -1,
+            -1,
+            false,
+            true,
+            config.usesLogAppendTime());
     target()
         .entries()
         .apply(
@@ -317,7 +323,8 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
       ServiceResult<MetadataResult> answer =
           cluster.submit(new MetadataCommand.FinishRestore(ids), TIMEOUT);
       ClusterView view = cluster.view();
-      if (answer instanceof ServiceResult.Rejected<?> && view.restoring(ids.getFirst()).isEmpty()) {
+      if (answer instanceof ServiceResult.Rejected<?>
+          && view.restoringTopic(ids.getFirst()).isEmpty()) {
         return ids.stream().anyMatch(id -> view.topic(id).isPresent())
             ? new MetadataResult.TopicsRestored()
             : new MetadataResult.RestoreAbandoned();

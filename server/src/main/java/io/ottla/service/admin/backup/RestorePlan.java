@@ -117,7 +117,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
             find(CleanupPolicy.values(), CleanupPolicy::text, from.cleanupPolicy()),
             from.maxRecordBytes(),
             find(TimestampType.values(), TimestampType::text, from.timestampType()));
-    Optional<TopicConfig.Violation> violation = config.violation();
+    Optional<TopicConfig.Violation> violation = config.findViolation();
     if (violation.isPresent() || from.partitions().size() > Topic.MAX_PARTITIONS) {
       throw refused(
           ErrorCode.DAMAGED_BACKUP,
@@ -127,7 +127,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
     int dataGroups = cluster.dataGroups().size();
     int known = cluster.view().firstGroupOf(name);
     int firstGroup = known == Topic.ANY_GROUP ? 1 + (int) (placedBefore % dataGroups) : known;
-    List<Integer> groups = Topic.groupsFrom(firstGroup, from.partitions().size(), dataGroups);
+    List<Integer> groups = Topic.assignRoundRobin(firstGroup, from.partitions().size(), dataGroups);
     return new Topic(UUID.randomUUID(), name, groups, config, cluster.clock().millis());
   }
 

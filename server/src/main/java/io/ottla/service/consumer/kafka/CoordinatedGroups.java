@@ -69,7 +69,7 @@ public final class CoordinatedGroups {
     return all.values().stream()
         .filter(group -> !group.isAbsent())
         .filter(group -> permit.coversGroup(cluster.name(), group.recorded().name()))
-        .filter(one -> !one.recorded().isOfOneAlone() || one.recorded().hasActiveMembers())
+        .filter(one -> !one.recorded().isImplicit() || one.recorded().hasActiveMembers())
         .toList();
   }
 

@@ -13,16 +13,16 @@ import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.ConsumerHeartbeatResult;
 import io.ottla.state.group.ConsumerRequest;
-import io.ottla.state.group.ConsumerRequest.Matches;
-import io.ottla.state.group.GroupReply.MemberName;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Left;
-import io.ottla.state.group.classic.ClassicReply.Synced;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
-import io.ottla.state.group.classic.ClassicReply.Waiting;
+import io.ottla.state.group.ConsumerRequest.ResolvedPattern;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.classic.ClassicRequest;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
+import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.model.Group;
 import java.time.Duration;
@@ -57,7 +57,7 @@ public final class GroupMembership {
    *
    * @throws InterruptedException if the process stops
    */
-  public ServiceResult<ClassicReply<Joined>> join(
+  public ServiceResult<KafkaGroupReply<JoinResult>> join(
       ServingCluster cluster, ClassicRequest.Join request) throws InterruptedException {
     List<String> topics =
         request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
@@ -68,7 +68,7 @@ public final class GroupMembership {
             cluster,
             request,
             s -> s.classic().join(request, s.topics(), s.nowMs()),
-            (s, ticket) -> s.classic().joined(ticket, s.topics(), s.nowMs()));
+            (s, ticket) -> s.classic().pollJoin(ticket, s.topics(), s.nowMs()));
   }
 
   /**
@@ -76,7 +76,7 @@ public final class GroupMembership {
    *
    * @throws InterruptedException if the process stops
    */
-  public ServiceResult<ClassicReply<Synced>> sync(
+  public ServiceResult<KafkaGroupReply<SyncResult>> sync(
       ServingCluster cluster, ClassicRequest.Sync request) throws InterruptedException {
     Optional<ServiceError> forbidden = forbidden(cluster, request);
     return forbidden.isPresent()
@@ -85,17 +85,17 @@ public final class GroupMembership {
             cluster,
             request,
             s -> s.classic().sync(request, s.topics(), s.nowMs()),
-            (s, ticket) -> s.classic().synced(ticket, s.topics(), s.nowMs()));
+            (s, ticket) -> s.classic().pollSync(ticket, s.topics(), s.nowMs()));
   }
 
   /** Keeps a member's session alive. */
-  public ServiceResult<ClassicReply<Acknowledged>> heartbeat(
+  public ServiceResult<KafkaGroupReply<Acknowledged>> heartbeat(
       ServingCluster cluster, ClassicRequest.Heartbeat request) {
     return decide(cluster, request, s -> s.classic().heartbeat(request, s.topics(), s.nowMs()));
   }
 
   /** Takes the heartbeat of a member of Kafka's consumer protocol, by which it also joins. */
-  public ServiceResult<ClassicReply<ConsumerHeartbeatResult>> heartbeat(
+  public ServiceResult<KafkaGroupReply<ConsumerHeartbeatResult>> heartbeat(
       ServingCluster cluster, ConsumerRequest request) {
     Optional<ServiceError> refusal =
         refusalToRead(cluster, request.group(), request.topics().orElse(List.of()));
@@ -119,7 +119,7 @@ public final class GroupMembership {
       ServingCluster cluster, CoordinatorRuntime runner, ConsumerRequest request) {
     String group = request.group();
     String pattern =
-        request.patternIn(
+        request.effectivePattern(
             runner.groups().flatMap(all -> all.group(group)).orElse(Group.empty(group)));
     if (pattern.isEmpty() || request.epoch() < 0) {
       return ServiceResult.ok(request);
@@ -131,19 +131,20 @@ public final class GroupMembership {
         .then(
             all ->
                 ServiceResult.ok(
-                    request.with(new Matches(pattern, all.stream().filter(isAllowed).toList()))));
+                    request.withMatches(
+                        new ResolvedPattern(pattern, all.stream().filter(isAllowed).toList()))));
   }
 
   /** Removes members from their group. */
-  public ServiceResult<ClassicReply<Left>> leave(
+  public ServiceResult<KafkaGroupReply<LeaveResult>> leave(
       ServingCluster cluster, ClassicRequest.Leave request) {
     return decide(cluster, request, s -> s.classic().leave(request, s.topics(), s.nowMs()));
   }
 
-  private <T> ServiceResult<ClassicReply<T>> decide(
+  private <T> ServiceResult<KafkaGroupReply<T>> decide(
       ServingCluster cluster,
       ClassicRequest request,
-      Function<DecisionContext, Decision<ClassicReply<T>>> decide) {
+      Function<DecisionContext, Decision<KafkaGroupReply<T>>> decide) {
     Optional<ServiceError> forbidden = forbidden(cluster, request);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
@@ -167,17 +168,18 @@ public final class GroupMembership {
   }
 
   /** Decides, and waits as long as the answer depends on others. */
-  private <T> ServiceResult<ClassicReply<T>> decide(
+  private <T> ServiceResult<KafkaGroupReply<T>> decide(
       ServingCluster cluster,
       ClassicRequest request,
-      Function<DecisionContext, Decision<ClassicReply<T>>> begin,
-      BiFunction<DecisionContext, Ticket, Decision<ClassicReply<T>>> ask)
+      Function<DecisionContext, Decision<KafkaGroupReply<T>>> begin,
+      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> ask)
       throws InterruptedException {
     CoordinatorRuntime runner = coordinators.of(cluster, request.group());
     return switch (runner.decide(begin)) {
-      case ServiceResult.Rejected<GrantedValue<ClassicReply<T>>>(ServiceError refusal) ->
+      case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError refusal) ->
           ServiceResult.rejected(refusal);
-      case ServiceResult.Ok<GrantedValue<ClassicReply<T>>>(GrantedValue<ClassicReply<T>> granted) ->
+      case ServiceResult.Ok<GrantedValue<KafkaGroupReply<T>>>(
+              GrantedValue<KafkaGroupReply<T>> granted) ->
           granted.value() instanceof Waiting<T>(Ticket ticket, long _)
               ? await(cluster, runner, granted, ticket, ask)
               : ServiceResult.ok(granted.value());
@@ -185,20 +187,20 @@ public final class GroupMembership {
   }
 
   /** Registers, looks and waits, in this order, so that no wake-up is missed. */
-  private static <T> ServiceResult<ClassicReply<T>> await(
+  private static <T> ServiceResult<KafkaGroupReply<T>> await(
       ServingCluster cluster,
       CoordinatorRuntime runner,
-      GrantedValue<ClassicReply<T>> waiting,
+      GrantedValue<KafkaGroupReply<T>> waiting,
       Ticket ticket,
-      BiFunction<DecisionContext, Ticket, Decision<ClassicReply<T>>> ask)
+      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> ask)
       throws InterruptedException {
-    MemberName member = new MemberName(ticket.group(), ticket.member().memberId());
+    MemberKey member = new MemberKey(ticket.group(), ticket.member().memberId());
     AtomicLong nowMs = new AtomicLong();
     try (Waiter waiter = LeaderRetry.register(cluster)) {
       runner.polls().add(member, waiter);
       try {
         while (true) {
-          ServiceResult<ClassicReply<T>> answer =
+          ServiceResult<KafkaGroupReply<T>> answer =
               runner.decide(
                   waiting.coordination(),
                   scene -> {
@@ -206,7 +208,8 @@ public final class GroupMembership {
                     return ask.apply(scene, ticket);
                   });
           if (!(answer
-              instanceof ServiceResult.Ok<ClassicReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
+              instanceof
+              ServiceResult.Ok<KafkaGroupReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
             return answer;
           }
           long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MOST_WAIT_MS);

@@ -14,12 +14,12 @@ import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
 import io.ottla.state.group.classic.ClassicRequest;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
@@ -29,8 +29,8 @@ import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
-import io.ottla.state.transaction.OpenTransactions.HeldOffsets;
-import io.ottla.state.transaction.TransactionCommand.HoldOffsets;
+import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.TransactionCommand.StageOffsets;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -75,7 +75,7 @@ public final class GroupOffsets {
    * @param metadata the caller's own text; empty if there is none
    */
   public record KafkaCommit(
-      CommittedPartition partition, long offset, int leaderEpoch, String metadata) {}
+      NamedTopicPartition partition, long offset, int leaderEpoch, String metadata) {}
 
   /**
    * A request to commit.
@@ -95,7 +95,7 @@ public final class GroupOffsets {
    * @param refusals why single offsets were not committed, in the order of the request
    */
   public record CommitOutcome(
-      ClassicReply<Acknowledged> reply, List<Optional<ErrorCode>> refusals) {
+      KafkaGroupReply<Acknowledged> reply, List<Optional<ErrorCode>> refusals) {
     public CommitOutcome {
       refusals = List.copyOf(refusals);
     }
@@ -123,23 +123,23 @@ public final class GroupOffsets {
     return checked(cluster, request, commit -> holdIfMember(cluster, commit, producer, number));
   }
 
-  private ServiceResult<ClassicReply<Acknowledged>> holdIfMember(
+  private ServiceResult<KafkaGroupReply<Acknowledged>> holdIfMember(
       ServingCluster cluster, ClassicRequest.Commit commit, ProducerKey producer, long number) {
     CoordinatorRuntime runner = coordinators.of(cluster, commit.group());
     DataGroup group = GroupCoordinators.dataGroupOf(cluster, commit.group());
-    ServiceResult<ClassicReply<Acknowledged>> membership = mayCommit(runner, commit);
-    boolean isAllowed = membership instanceof ServiceResult.Ok<?>(ClassicReply.Ready<?> _);
+    ServiceResult<KafkaGroupReply<Acknowledged>> membership = mayCommit(runner, commit);
+    boolean isAllowed = membership instanceof ServiceResult.Ok<?>(KafkaGroupReply.Ready<?> _);
     if (!isAllowed || commit.offsets().isEmpty()) {
       return membership;
     }
     ByteBuffer entry = runner.entryOf(offsetRecords(commit)).orElse(null);
     if (entry == null
         || entry.remaining() > MOST_HELD_BYTES
-        || !cluster.groupRoom().hasRoomFor(entry.remaining())) {
-      return ServiceResult.ok(ClassicReply.refused(ClassicGroupError.GROUP_FULL));
+        || !cluster.groupRoom().hasCapacityFor(entry.remaining())) {
+      return ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
     }
-    var held = new HeldOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
-    if (!group.submit(new HoldOffsets(producer, number, held)).equals(CommandResult.DONE)) {
+    var held = new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
+    if (!group.submit(new StageOffsets(producer, number, held)).equals(CommandResult.DONE)) {
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the offsets are not held yet");
     }
     return mayCommit(runner, commit);
@@ -154,43 +154,43 @@ public final class GroupOffsets {
   }
 
   /** Older producers do not say for which member they commit, and Kafka lets them. */
-  private static ServiceResult<ClassicReply<Acknowledged>> mayCommit(
+  private static ServiceResult<KafkaGroupReply<Acknowledged>> mayCommit(
       CoordinatorRuntime runner, ClassicRequest.Commit commit) {
-    boolean isAnonymous = commit.generation() < 0 && commit.caller().memberId().isEmpty();
+    boolean isAnonymous = commit.generation() < 0 && commit.member().memberId().isEmpty();
     return runner
-        .decide(s -> s.coordinators().mayCommit(commit, s.topics(), s.nowMs()))
+        .decide(s -> s.coordinators().validateCommit(commit, s.topics(), s.nowMs()))
         .map(
             granted ->
-                isAnonymous ? new ClassicReply.Ready<>(new Acknowledged()) : granted.value());
+                isAnonymous ? new KafkaGroupReply.Ready<>(new Acknowledged()) : granted.value());
   }
 
   /**
    * Returns the partitions for which open transactions hold commits of a group; empty without a
    * leader here. To be asked before {@link #fetch}.
    */
-  public Optional<Set<CommittedPartition>> unstable(ServingCluster cluster, String group) {
+  public Optional<Set<NamedTopicPartition>> unstable(ServingCluster cluster, String group) {
     return GroupCoordinators.dataGroupOf(cluster, group)
         .ledHere()
         .map(
             led ->
-                led.transactions().open().heldFor(group).stream()
+                led.transactions().openTransactions().partitionsWithPendingOffsets(group).stream()
                     .flatMap(held -> withTopicName(cluster, held).stream())
                     .collect(Collectors.toSet()));
   }
 
   /** Returns empty if the topic no longer exists. */
-  private static Optional<CommittedPartition> withTopicName(
+  private static Optional<NamedTopicPartition> withTopicName(
       ServingCluster cluster, TopicPartition partition) {
     return cluster
         .view()
         .topic(partition.topicId())
-        .map(topic -> new CommittedPartition(topic.name(), partition.partition()));
+        .map(topic -> new NamedTopicPartition(topic.name(), partition.partition()));
   }
 
   private ServiceResult<CommitOutcome> checked(
       ServingCluster cluster,
       KafkaCommitRequest request,
-      Function<ClassicRequest.Commit, ServiceResult<ClassicReply<Acknowledged>>> decide) {
+      Function<ClassicRequest.Commit, ServiceResult<KafkaGroupReply<Acknowledged>>> decide) {
     Optional<ServiceError> refusal = refusal(cluster, request.group());
     if (refusal.isPresent()) {
       return ServiceResult.rejected(refusal.get());
@@ -231,7 +231,7 @@ public final class GroupOffsets {
     CommittedOffset stored =
         CommittedOffset.of(
             commit.partition().topic(), offset, leaderEpoch, commit.metadata(), nowMs);
-    return bounds.stillIs(partition, stored) == offset ? stored : stored.asUnfit();
+    return bounds.validatedOffset(partition, stored) == offset ? stored : stored.asDivergent();
   }
 
   private Optional<ServiceError> refusal(ServingCluster cluster, String group) {
@@ -241,7 +241,7 @@ public final class GroupOffsets {
   }
 
   private ServiceResult<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {
-    CommittedPartition partition = commit.partition();
+    NamedTopicPartition partition = commit.partition();
     if (!directory.permit().coversTopicIn(cluster.name(), partition.topic(), group)) {
       return ServiceResult.rejected(ErrorCode.FORBIDDEN, "no right to the topic");
     }
@@ -258,7 +258,7 @@ public final class GroupOffsets {
   }
 
   /** Returns the commits of a group in the topics that the caller may see; none without a group. */
-  public ServiceResult<SortedMap<CommittedPartition, CommittedOffset>> fetch(
+  public ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
     Optional<ServiceError> forbidden = described.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
@@ -280,20 +280,22 @@ public final class GroupOffsets {
     return described.permit().coversTopicIn(cluster.name(), topic, group);
   }
 
-  private SortedMap<CommittedPartition, CommittedOffset> named(
+  private SortedMap<NamedTopicPartition, CommittedOffset> named(
       ServingCluster cluster, Group group) {
-    SortedMap<CommittedPartition, CommittedOffset> named =
+    SortedMap<NamedTopicPartition, CommittedOffset> named =
         new TreeMap<>(
-            Comparator.comparing(CommittedPartition::topic)
-                .thenComparingInt(CommittedPartition::partition));
+            Comparator.comparing(NamedTopicPartition::topic)
+                .thenComparingInt(NamedTopicPartition::partition));
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (var entry : group.offsets().entrySet()) {
-      Optional<CommittedPartition> partition = withTopicName(cluster, entry.getKey());
+      Optional<NamedTopicPartition> partition = withTopicName(cluster, entry.getKey());
       if (partition.isPresent() && shows(cluster, group.name(), partition.get().topic())) {
         CommittedOffset offset = entry.getValue();
         named.put(
             partition.get(),
-            offset.isUnfit() ? offset : offset.at(bounds.stillIs(entry.getKey(), offset)));
+            offset.isDivergent()
+                ? offset
+                : offset.withOffset(bounds.validatedOffset(entry.getKey(), offset)));
       }
     }
     return named;
@@ -304,16 +306,16 @@ public final class GroupOffsets {
    *
    * @return why single commits stay, in the order of the request
    */
-  public ServiceResult<ClassicReply<List<Optional<ErrorCode>>>> forget(
-      ServingCluster cluster, String group, List<CommittedPartition> partitions) {
+  public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> forget(
+      ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
     Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    Map<CommittedPartition, ErrorCode> refused = new HashMap<>();
+    Map<NamedTopicPartition, ErrorCode> refused = new HashMap<>();
     SortedMap<TopicPartition, String> found = new TreeMap<>();
-    Map<TopicPartition, CommittedPartition> names = new HashMap<>();
-    for (CommittedPartition partition : partitions) {
+    Map<TopicPartition, NamedTopicPartition> names = new HashMap<>();
+    for (NamedTopicPartition partition : partitions) {
       switch (check(cluster, group, new KafkaCommit(partition, 0, -1, ""))) {
         case ServiceResult.Ok<Topic>(Topic topic) -> {
           TopicPartition id = new TopicPartition(topic.id(), partition.partition());
@@ -325,29 +327,29 @@ public final class GroupOffsets {
     }
     return coordinators
         .of(cluster, group)
-        .decide(s -> s.classic().forgetOffsets(group, found, s.nowMs()))
+        .decide(s -> s.classic().deleteOffsets(group, found, s.nowMs()))
         .map(granted -> deletionErrors(granted.value(), partitions, names, refused));
   }
 
   /**
    * Adds the partitions that are still in use to {@code errors}, and lists all in request order.
    */
-  private static ClassicReply<List<Optional<ErrorCode>>> deletionErrors(
-      ClassicReply<List<TopicPartition>> reply,
-      List<CommittedPartition> requested,
-      Map<TopicPartition, CommittedPartition> names,
-      Map<CommittedPartition, ErrorCode> errors) {
+  private static KafkaGroupReply<List<Optional<ErrorCode>>> deletionErrors(
+      KafkaGroupReply<List<TopicPartition>> reply,
+      List<NamedTopicPartition> requested,
+      Map<TopicPartition, NamedTopicPartition> names,
+      Map<NamedTopicPartition, ErrorCode> errors) {
     return switch (reply) {
-      case ClassicReply.Ready<List<TopicPartition>>(List<TopicPartition> inUse) -> {
+      case KafkaGroupReply.Ready<List<TopicPartition>>(List<TopicPartition> inUse) -> {
         inUse.forEach(id -> errors.put(names.get(id), ErrorCode.GROUP_ACTIVE));
-        yield new ClassicReply.Ready<>(
+        yield new KafkaGroupReply.Ready<>(
             requested.stream()
                 .map(partition -> Optional.ofNullable(errors.get(partition)))
                 .toList());
       }
-      case ClassicReply.Refused<List<TopicPartition>>(ClassicGroupError error) ->
-          ClassicReply.refused(error);
-      case ClassicReply.Waiting<List<TopicPartition>> _ ->
+      case KafkaGroupReply.Rejected<List<TopicPartition>>(KafkaGroupError error) ->
+          KafkaGroupReply.rejected(error);
+      case KafkaGroupReply.Waiting<List<TopicPartition>> _ ->
           throw new IllegalStateException("deleting offsets never waits for other members");
     };
   }

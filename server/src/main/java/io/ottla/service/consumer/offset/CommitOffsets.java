@@ -16,7 +16,7 @@ import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply;
 import io.ottla.state.group.GroupRequest;
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.cursor.Cursor;
 import io.ottla.state.group.decision.Decision;
 import io.ottla.state.group.decision.LogBounds;
@@ -135,7 +135,7 @@ public final class CommitOffsets {
         new PlannedCommit(
             found,
             runner(found),
-            cursor.get().places().size(),
+            cursor.get().positions().size(),
             s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs())));
   }
 
@@ -191,9 +191,9 @@ public final class CommitOffsets {
    * Checks the offsets one by one and returns them by partition. The first invalid offset refuses
    * all of them.
    */
-  static ServiceResult<SortedMap<TopicPartition, Target>> targets(
+  static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> targets(
       List<PartitionOffset> offsets, Function<Optional<String>, ServiceResult<Topic>> topics) {
-    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     for (int i = 0; i < offsets.size(); i++) {
       PartitionOffset offset = offsets.get(i);
       switch (topics.apply(offset.topic())) {
@@ -204,7 +204,7 @@ public final class CommitOffsets {
           Optional<ServiceError> refusal = check(topic, offset);
           String metadata = offset.metadata().orElse("");
           TopicPartition partition = new TopicPartition(topic.id(), offset.partition());
-          Target target = new Target(topic.name(), offset.offset(), metadata);
+          OffsetToCommit target = new OffsetToCommit(topic.name(), offset.offset(), metadata);
           if (refusal.isEmpty() && targets.put(partition, target) != null) {
             refusal =
                 Optional.of(

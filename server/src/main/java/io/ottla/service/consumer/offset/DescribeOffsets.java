@@ -172,7 +172,7 @@ public final class DescribeOffsets {
       Optional<CommittedOffset> committed = seen.group().offset(partition);
       OptionalLong offset =
           committed
-              .map(c -> OptionalLong.of(bounds.stillIs(partition, c)))
+              .map(c -> OptionalLong.of(bounds.validatedOffset(partition, c)))
               .orElse(OptionalLong.empty());
       progress.add(progress(bounds, topic.get(), partition, range.get(), entry.getValue(), offset));
     }

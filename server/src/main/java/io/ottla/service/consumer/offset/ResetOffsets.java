@@ -15,7 +15,7 @@ import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.StartOffsets;
 import io.ottla.state.group.GroupRequest;
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.StartFrom;
@@ -47,7 +47,7 @@ final class ResetOffsets {
       return ServiceResult.rejected(
           ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
     }
-    if (Group.isOfOneAlone(request.group()) && !hasConsumer(request.group())) {
+    if (Group.isImplicit(request.group()) && !hasConsumer(request.group())) {
       return ServiceResult.rejected(
           ErrorCode.GROUP_NOT_FOUND,
           "there is no group %s: its consumer is not there".formatted(request.group()));
@@ -72,7 +72,7 @@ final class ResetOffsets {
    * later consumer with this number must find no commits.
    */
   private boolean hasConsumer(String group) {
-    String number = group.substring(Group.LONE_PREFIX.length());
+    String number = group.substring(Group.IMPLICIT_PREFIX.length());
     return !number.isEmpty()
         && number.length() <= MOST_DIGITS
         && consumers.find(Long.parseLong(number))
@@ -80,7 +80,7 @@ final class ResetOffsets {
         && found.consumer().group().equals(group);
   }
 
-  private static ServiceResult<SortedMap<TopicPartition, Target>> targets(
+  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> targets(
       TopicRef found, CommitRequest.Reset request) {
     return request.to().isPresent()
         ? everywhere(found, request.to().get())
@@ -94,10 +94,10 @@ final class ResetOffsets {
                             "topic", "a reset is of one topic: " + request.topic())));
   }
 
-  private static ServiceResult<SortedMap<TopicPartition, Target>> everywhere(
+  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> everywhere(
       TopicRef found, StartFrom to) {
     Topic topic = found.topic();
-    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
@@ -110,7 +110,7 @@ final class ResetOffsets {
         return ServiceResult.rejected(
             CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view())));
       }
-      targets.put(partition, new Target(topic.name(), offset.getAsLong(), ""));
+      targets.put(partition, new OffsetToCommit(topic.name(), offset.getAsLong(), ""));
     }
     return ServiceResult.ok(targets);
   }
@@ -118,7 +118,7 @@ final class ResetOffsets {
   private ServiceResult<CommitResult> reset(
       ServingCluster cluster,
       CommitRequest.Reset request,
-      SortedMap<TopicPartition, Target> targets) {
+      SortedMap<TopicPartition, OffsetToCommit> targets) {
     LogBounds bounds = LeaderOffsets.proven(cluster, targets.keySet());
     GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
     return coordinators

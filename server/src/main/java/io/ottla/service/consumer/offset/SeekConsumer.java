@@ -13,10 +13,10 @@ import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.StartOffsets;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupRequest;
-import io.ottla.state.group.GroupRequest.Target;
+import io.ottla.state.group.GroupRequest.OffsetToCommit;
 import io.ottla.state.group.decision.LogBounds;
 import io.ottla.state.group.model.GroupView;
 import io.ottla.state.group.model.Member;
@@ -56,7 +56,7 @@ public final class SeekConsumer {
     return coordinators.of(found.cluster(), found.consumer().group());
   }
 
-  private ServiceResult<SortedMap<TopicPartition, Target>> targets(
+  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> targets(
       FoundConsumer found, SeekRequest request) {
     return switch (request) {
       case SeekRequest.Offsets(long _, List<PartitionOffset> offsets) ->
@@ -69,14 +69,14 @@ public final class SeekConsumer {
    * Returns the offset of this place in each partition that the consumer is assigned, by the
    * applied state of its group.
    */
-  private ServiceResult<SortedMap<TopicPartition, Target>> everywhere(
+  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> everywhere(
       FoundConsumer found, StartFrom to) {
     Optional<GroupView> groups = runner(found).groups();
     if (groups.isEmpty()) {
       return ServiceResult.rejected(
           CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
     }
-    SortedMap<TopicPartition, Target> targets = new TreeMap<>();
+    SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
     for (Map.Entry<TopicPartition, Ownership> owned : assigned(found, groups.get()).entrySet()) {
       TopicPartition partition = owned.getKey();
@@ -90,7 +90,7 @@ public final class SeekConsumer {
             CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view()));
         return ServiceResult.rejected(refusal);
       }
-      targets.put(partition, new Target(owned.getValue().topic(), offset.getAsLong(), ""));
+      targets.put(partition, new OffsetToCommit(owned.getValue().topic(), offset.getAsLong(), ""));
     }
     return ServiceResult.ok(targets);
   }
@@ -102,7 +102,9 @@ public final class SeekConsumer {
   }
 
   private static ServiceResult<SeekResult> seek(
-      FoundConsumer found, CoordinatorRuntime runner, SortedMap<TopicPartition, Target> targets) {
+      FoundConsumer found,
+      CoordinatorRuntime runner,
+      SortedMap<TopicPartition, OffsetToCommit> targets) {
     String group = found.consumer().group();
     SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
     targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
@@ -112,13 +114,13 @@ public final class SeekConsumer {
         .decide(s -> s.coordinator().seek(seek, bounds, s.nowMs()))
         .then(
             _ -> {
-              runner.polls().wake(new MemberName(group, found.memberId()));
+              runner.polls().wake(new MemberKey(group, found.memberId()));
               return ServiceResult.ok(
                   new SeekResult(found.consumer().id(), group, positions(targets)));
             });
   }
 
-  private static List<SoughtOffset> positions(SortedMap<TopicPartition, Target> targets) {
+  private static List<SoughtOffset> positions(SortedMap<TopicPartition, OffsetToCommit> targets) {
     return targets.entrySet().stream()
         .map(
             entry ->

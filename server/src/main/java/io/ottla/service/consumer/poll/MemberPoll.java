@@ -15,7 +15,7 @@ import io.ottla.service.fetch.StartOffsets;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.state.group.GroupReply.Delivered;
-import io.ottla.state.group.GroupReply.MemberName;
+import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.GroupReply.Membership;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.GroupRequest;
@@ -143,7 +143,7 @@ public final class MemberPoll implements AutoCloseable {
         .then(
             granted -> {
               // If an older poll of the member waits, it now learns that it is superseded.
-              runner.polls().wake(new MemberName(request.group(), request.memberId()));
+              runner.polls().wake(new MemberKey(request.group(), request.memberId()));
               return start(found.cluster(), runner, granted);
             });
   }
@@ -167,10 +167,10 @@ public final class MemberPoll implements AutoCloseable {
   private static ServiceResult<GrantedValue<PollPlan>> start(
       ServingCluster cluster, CoordinatorRuntime runner, GrantedValue<PollPlan> granted) {
     PollPlan plan = granted.value();
-    if (plan.starts().isEmpty()) {
+    if (plan.unresolvedStarts().isEmpty()) {
       return ServiceResult.ok(granted);
     }
-    return LeaderRetry.in(cluster, () -> StartOffsets.find(cluster, plan.starts()))
+    return LeaderRetry.in(cluster, () -> StartOffsets.find(cluster, plan.unresolvedStarts()))
         .then(offsets -> startAt(runner, granted, offsets));
   }
 
@@ -184,7 +184,9 @@ public final class MemberPoll implements AutoCloseable {
     return runner
         .decide(
             granted.coordination(),
-            s -> s.coordinator().started(granted.value(), offsets, s.bounds(), s.nowMs()))
+            s ->
+                s.coordinator()
+                    .initializePositions(granted.value(), offsets, s.bounds(), s.nowMs()))
         .map(started -> new GrantedValue<>(started, granted.coordination()));
   }
 
@@ -207,7 +209,7 @@ public final class MemberPoll implements AutoCloseable {
    */
   public PollStatus standing() {
     return runner
-        .look(granted.coordination(), coordinator -> coordinator.standing(granted.value()))
+        .look(granted.coordination(), coordinator -> coordinator.pollStatus(granted.value()))
         .orElse(PollStatus.REASSIGNED);
   }
 
@@ -222,7 +224,7 @@ public final class MemberPoll implements AutoCloseable {
             granted.coordination(),
             coordinator ->
                 coordinator
-                    .decided()
+                    .latestView()
                     .group(plan.group())
                     .flatMap(group -> group.member(plan.memberId())))
         .flatMap(member -> member)
@@ -278,7 +280,7 @@ public final class MemberPoll implements AutoCloseable {
    * again.
    */
   public boolean hasUnstarted() {
-    return !granted.value().starts().isEmpty();
+    return !granted.value().unresolvedStarts().isEmpty();
   }
 
   /**
@@ -323,8 +325,8 @@ public final class MemberPoll implements AutoCloseable {
     }
   }
 
-  private MemberName member() {
-    return new MemberName(granted.value().group(), granted.value().memberId());
+  private MemberKey member() {
+    return new MemberKey(granted.value().group(), granted.value().memberId());
   }
 
   /**
@@ -343,7 +345,7 @@ public final class MemberPoll implements AutoCloseable {
   public void disconnected(Duration within) {
     runner.decide(
         granted.coordination(),
-        s -> s.coordinator().disconnected(granted.value(), within.toMillis(), s.nowMs()));
+        s -> s.coordinator().onDisconnect(granted.value(), within.toMillis(), s.nowMs()));
   }
 
   /** Wakes the thread that waits in this poll, or else ends the next wait at once. */
@@ -379,7 +381,7 @@ public final class MemberPoll implements AutoCloseable {
     ServiceResult<Delivered> delivered =
         runner.decide(
             granted.coordination(),
-            s -> s.coordinator().delivered(plan, given.nextOffsets(), s.bounds(), s.nowMs()));
+            s -> s.coordinator().completePoll(plan, given.nextOffsets(), s.bounds(), s.nowMs()));
     return delivered.then(
         answer -> {
           pull = given.goingOn(limits, answer.accepted());

@@ -6,7 +6,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
 import io.ottla.state.group.GroupReply.Delivered;
 import io.ottla.state.group.GroupReply.PollPlan;
 import io.ottla.state.group.cursor.Cursor;
-import io.ottla.state.group.cursor.CursorTrail;
+import io.ottla.state.group.cursor.CursorEncoder;
 import io.ottla.state.group.model.Member.Ownership;
 import io.ottla.state.group.model.TopicPartition;
 import io.ottla.state.metadata.Consumer;
@@ -78,7 +78,7 @@ public final class PollResponses {
   /** The cursors before and after each event of a poll's answer. One owner at a time. */
   private static final class EventCursors implements EventIds {
     private final byte[] start;
-    private final CursorTrail trail;
+    private final CursorEncoder trail;
     private final List<TopicPartition> order;
 
     /**
@@ -87,14 +87,14 @@ public final class PollResponses {
      * @param order the partitions of the answer's events, in the order of the answer
      */
     EventCursors(Cursor end, Map<TopicPartition, Long> startOffsets, List<TopicPartition> order) {
-      SortedMap<TopicPartition, Cursor.Place> places = new TreeMap<>(end.places());
+      SortedMap<TopicPartition, Cursor.CursorPosition> places = new TreeMap<>(end.positions());
       places.replaceAll(
           (partition, place) -> {
             Long startOffset = startOffsets.get(partition);
-            return startOffset == null ? place : place.at(startOffset);
+            return startOffset == null ? place : place.withOffset(startOffset);
           });
-      this.trail = new CursorTrail(end.at(places));
-      this.start = trail.text();
+      this.trail = new CursorEncoder(end.withPositions(places));
+      this.start = trail.encode();
       this.order = order;
     }
 
@@ -106,7 +106,7 @@ public final class PollResponses {
     @Override
     public byte[] after(int index, long nextOffset) {
       trail.moveTo(order.get(index), nextOffset);
-      return trail.text();
+      return trail.encode();
     }
   }
 }

@@ -114,7 +114,8 @@ final class ConsumerStream implements EventStream {
       ReadLimits limits,
       StreamLinger pace) {
     GroupRequest.Poll asked = polling.poll();
-    GroupRequest.Poll first = poll(polling.found(), asked.topics(), asked.ifNew(), asked.cursor());
+    GroupRequest.Poll first =
+        poll(polling.found(), asked.topics(), asked.initialSubscription(), asked.cursor());
     return MemberPoll.begin(polling.found(), runner, batches, first, limits)
         .then(
             begun -> {
@@ -194,7 +195,7 @@ final class ConsumerStream implements EventStream {
       return ServiceResult.rejected(
           ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
     }
-    if (standing == PollStatus.GONE) {
+    if (standing == PollStatus.MEMBER_LEFT) {
       return poll.deliver(); // its refusal says why
     }
     Optional<ServiceError> deleted = poll.deletedUnderWay();
@@ -203,7 +204,7 @@ final class ConsumerStream implements EventStream {
     }
     boolean letsGo = lettingGo != null && untilLetGo().isZero();
     if (standing != PollStatus.CURRENT || letsGo || poll.hasUnstarted()) {
-      Optional<ServiceError> refusal = pollAgain(standing == PollStatus.MOVED);
+      Optional<ServiceError> refusal = pollAgain(standing == PollStatus.REPOSITIONED);
       if (refusal.isPresent()) {
         return ServiceResult.rejected(refusal.get());
       }
@@ -225,7 +226,7 @@ final class ConsumerStream implements EventStream {
       return answer;
     }
     // If the positions were moved meanwhile, the next step begins a new poll.
-    return poll.standing() == PollStatus.MOVED ? step(leftWait) : answer;
+    return poll.standing() == PollStatus.REPOSITIONED ? step(leftWait) : answer;
   }
 
   /**

@@ -199,11 +199,11 @@ final class StreamCommits {
 
   /** Returns the cursor without the partitions that belong to another member by now. */
   private Cursor owned(Cursor cursor) {
-    SortedMap<TopicPartition, Cursor.Place> places = new TreeMap<>();
+    SortedMap<TopicPartition, Cursor.CursorPosition> places = new TreeMap<>();
     if (membership == null) {
-      return cursor.at(places);
+      return cursor.withPositions(places);
     }
-    places.putAll(cursor.places());
+    places.putAll(cursor.positions());
     places
         .entrySet()
         .removeIf(
@@ -214,7 +214,7 @@ final class StreamCommits {
               }
               return ownership == null || ownership.epoch() != entry.getValue().epoch();
             });
-    return cursor.at(places);
+    return cursor.withPositions(places);
   }
 
   /**
@@ -222,7 +222,7 @@ final class StreamCommits {
    * given again.
    */
   private void commit(Cursor cursor) {
-    if (!cursor.places().isEmpty()) {
+    if (!cursor.positions().isEmpty()) {
       var request =
           new GroupRequest.CommitCursor(found.consumer().group(), found.memberId(), cursor);
       runner.decide(s -> s.coordinator().commit(request, s.topics(), s.bounds(), s.nowMs()));

@@ -1,20 +1,20 @@
 package io.ottla.state.group.classic;
 
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Left;
-import io.ottla.state.group.classic.ClassicReply.Ready;
-import io.ottla.state.group.classic.ClassicReply.Refused;
-import io.ottla.state.group.classic.ClassicReply.Synced;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
-import io.ottla.state.group.classic.ClassicReply.Waiting;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.LeaveResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
+import io.ottla.state.group.classic.KafkaGroupReply.Rejected;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
+import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import io.ottla.state.group.decision.Decision;
-import io.ottla.state.group.decision.Draft;
 import io.ottla.state.group.decision.ExistingTopics;
+import io.ottla.state.group.decision.GroupDraft;
+import io.ottla.state.group.decision.GroupExpiration;
 import io.ottla.state.group.decision.GroupMemoryLimit;
+import io.ottla.state.group.decision.GroupOverlay;
 import io.ottla.state.group.decision.Memberships;
-import io.ottla.state.group.decision.Overlay;
-import io.ottla.state.group.decision.UnusedGroups;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupRecord;
@@ -30,271 +30,299 @@ import java.util.TreeMap;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Decides for the classic groups of one partition of {@code __consumer_offsets}, as long as that
- * partition keeps its leader. Members are in memory. Each generation is recorded before anybody
- * learns of it, with all members at once when the leader has shared out the partitions. So a new
- * coordinator never gives out a generation again, and goes on with the last complete one.
+ * The coordinator for the classic groups in one partition of {@code __consumer_offsets}. An
+ * instance lives until that partition's leader changes.
  *
- * <p>Refusals of members are values, as clients expect most of them. After a refusal by the log all
- * memory is dropped, and the groups go on as with a new coordinator.
+ * <p>Membership is kept in memory. A generation is persisted before any client sees it, and its
+ * members are persisted together once the group leader has assigned the partitions. A new
+ * coordinator therefore never reuses a generation, and resumes from the last complete one.
  *
- * <p>Has one owner at a time, which calls it from one thread or under one lock. Uses no I/O and no
- * clock.
+ * <p>Protocol errors are returned as {@link KafkaGroupReply} values, because they are largely part
+ * of normal operation. If the log rejects a decision's records, all in-memory state is discarded
+ * and the groups recover as they do after a coordinator change.
+ *
+ * <p>Not thread-safe. Does no I/O and reads no clock.
  */
 public final class ClassicCoordinator {
-  private static final long SWEEP_EVERY_MS = 30_000;
+  private static final long SWEEP_INTERVAL_MS = 30_000;
 
-  private final Overlay groups;
-  private final GroupMemoryLimit room;
-  private final Map<String, ClassicGroup> inMemory = new HashMap<>();
+  private final GroupOverlay groups;
+  private final GroupMemoryLimit memoryLimit;
+  private final Map<String, ClassicGroup> loadedGroups = new HashMap<>();
 
-  /** The heap of each group in memory, as the room was told. */
-  private final Map<String, Long> heapBytes = new HashMap<>();
+  /** The heap usage of each loaded group, as last reported to the memory limit. */
+  private final Map<String, Long> heapBytesByGroup = new HashMap<>();
 
-  private final List<Ticket> woken = new ArrayList<>();
+  private final List<Ticket> pendingWakeups = new ArrayList<>();
   private long lastTicket;
-  private long sweptAtMs = Long.MIN_VALUE;
+  private long lastSweepMs = Long.MIN_VALUE;
 
   /**
-   * Creates a coordinator without anything in memory.
+   * Creates a coordinator. Groups are loaded on first use.
    *
-   * @param groups the groups as decided, which coordinators of other protocols may share
+   * @param groups the group state including pending decisions, which may be shared with the
+   *     coordinators of other protocols
    */
-  public ClassicCoordinator(Overlay groups, GroupMemoryLimit room) {
+  public ClassicCoordinator(GroupOverlay groups, GroupMemoryLimit memoryLimit) {
     this.groups = groups;
-    this.room = room;
+    this.memoryLimit = memoryLimit;
   }
 
-  /** Joins a group. Waits until all members have joined. */
-  public Decision<ClassicReply<Joined>> join(
+  /**
+   * Handles a JoinGroup request. Does not block: until the join phase completes, the reply is
+   * {@link Waiting}, with a ticket for {@link #pollJoin}.
+   */
+  public Decision<KafkaGroupReply<JoinResult>> join(
       ClassicRequest.Join request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    if (isActiveElsewhere(draft.group())) {
-      return refused(ClassicGroupError.INCONSISTENT_PROTOCOL);
+    GroupDraft draft = groups.draft(request.group());
+    if (isUsedByOtherProtocol(draft.group())) {
+      return rejected(KafkaGroupError.INCONSISTENT_PROTOCOL);
     }
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
-    Optional<ClassicGroupError> refusal =
-        ClassicLimits.refusal(request, group, room).or(() -> group.refusal(request));
-    ClassicReply<Joined> reply =
-        refusal.isPresent() ? ClassicReply.refused(refusal.get()) : group.join(request, nowMs);
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
+    Optional<KafkaGroupError> error =
+        ClassicLimits.validateJoin(request, group, memoryLimit)
+            .or(() -> group.validateJoin(request));
+    KafkaGroupReply<JoinResult> reply =
+        error.isPresent() ? KafkaGroupReply.rejected(error.get()) : group.join(request, nowMs);
     return decide(draft, group, topics, nowMs, reply);
   }
 
-  /** Answers a member that waits to join. */
-  public Decision<ClassicReply<Joined>> joined(Ticket ticket, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(ticket.group());
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
-    return decide(draft, group, topics, nowMs, group.joined(ticket));
+  /** Returns the current reply to a waiting JoinGroup request. */
+  public Decision<KafkaGroupReply<JoinResult>> pollJoin(
+      Ticket ticket, ExistingTopics topics, long nowMs) {
+    GroupDraft draft = groups.draft(ticket.group());
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
+    return decide(draft, group, topics, nowMs, group.pollJoin(ticket));
   }
 
-  /** Asks for a member's assignment. Waits until the leader has shared out the partitions. */
-  public Decision<ClassicReply<Synced>> sync(
+  /**
+   * Handles a SyncGroup request. Does not block: until the group leader has sent the assignment,
+   * the reply is {@link Waiting}, with a ticket for {@link #pollSync}.
+   */
+  public Decision<KafkaGroupReply<SyncResult>> sync(
       ClassicRequest.Sync request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
-    ClassicReply<Synced> reply =
-        ClassicLimits.recordable(request.assignments(), group)
+    GroupDraft draft = groups.draft(request.group());
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
+    KafkaGroupReply<SyncResult> reply =
+        ClassicLimits.trimToFit(request.assignments(), group)
             .map(
                 assignments ->
                     new ClassicRequest.Sync(
                         request.group(),
-                        request.caller(),
+                        request.member(),
                         request.generation(),
                         request.protocolType(),
                         request.protocolName(),
                         assignments))
-            .map(recordable -> group.sync(recordable, nowMs))
-            .orElseGet(() -> ClassicReply.refused(ClassicGroupError.GROUP_FULL));
+            .map(trimmedRequest -> group.sync(trimmedRequest, nowMs))
+            .orElseGet(() -> KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
     return decide(draft, group, topics, nowMs, reply);
   }
 
-  /** Answers a member that waits for its assignment. */
-  public Decision<ClassicReply<Synced>> synced(Ticket ticket, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(ticket.group());
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
-    return decide(draft, group, topics, nowMs, group.synced(ticket));
+  /** Returns the current reply to a waiting SyncGroup request. */
+  public Decision<KafkaGroupReply<SyncResult>> pollSync(
+      Ticket ticket, ExistingTopics topics, long nowMs) {
+    GroupDraft draft = groups.draft(ticket.group());
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
+    return decide(draft, group, topics, nowMs, group.pollSync(ticket));
   }
 
-  /** Keeps a member's session alive, and tells the member if it has to join again. */
-  public Decision<ClassicReply<Acknowledged>> heartbeat(
+  /** Keeps a member's session alive. Returns an error if the member must rejoin. */
+  public Decision<KafkaGroupReply<Acknowledged>> heartbeat(
       ClassicRequest.Heartbeat request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
+    GroupDraft draft = groups.draft(request.group());
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
     return decide(draft, group, topics, nowMs, group.heartbeat(request, nowMs));
   }
 
-  /** Removes members, each with a result of its own. */
-  public Decision<ClassicReply<Left>> leave(
+  /** Handles a LeaveGroup request, returning a separate result for each member. */
+  public Decision<KafkaGroupReply<LeaveResult>> leave(
       ClassicRequest.Leave request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
-    List<Optional<ClassicGroupError>> results = new ArrayList<>();
-    request.callers().forEach(caller -> results.add(group.leave(caller, nowMs)));
-    return decide(draft, group, topics, nowMs, new Ready<>(new Left(results)));
+    GroupDraft draft = groups.draft(request.group());
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
+    List<Optional<KafkaGroupError>> results = new ArrayList<>();
+    request.members().forEach(caller -> results.add(group.leave(caller, nowMs)));
+    return decide(draft, group, topics, nowMs, new Ready<>(new LeaveResult(results)));
   }
 
   /**
-   * Commits offsets, higher or lower. Somebody who is no member may commit only while the group has
-   * no active members, whatever its protocol is. This creates the group if it does not exist.
+   * Commits offsets, even if they are lower than the committed ones. A non-member may commit only
+   * while the group has no active members under any protocol. Such a commit creates the group if it
+   * does not exist.
    */
-  public Decision<ClassicReply<Acknowledged>> commit(
+  public Decision<KafkaGroupReply<Acknowledged>> commit(
       ClassicRequest.Commit request, ExistingTopics topics, long nowMs) {
-    Draft draft = groups.draft(request.group());
-    ClassicGroup group = group(draft.group(), nowMs);
-    group.advance(nowMs);
-    boolean isFree = request.generation() < 0 && !isActive(draft.group(), group);
-    Optional<ClassicGroupError> refusal;
-    if (isFree) {
-      refusal = Optional.empty();
+    GroupDraft draft = groups.draft(request.group());
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
+    group.processTimeouts(nowMs);
+    boolean isStandaloneCommit = request.generation() < 0 && !isActive(draft.group(), group);
+    Optional<KafkaGroupError> error;
+    if (isStandaloneCommit) {
+      error = Optional.empty();
     } else if (draft.group().isEmpty() && group.isUnused()) {
-      refusal = Optional.of(ClassicGroupError.UNKNOWN_GROUP);
+      error = Optional.of(KafkaGroupError.UNKNOWN_GROUP);
     } else {
-      refusal = group.commit(request.caller(), request.generation(), nowMs);
+      error = group.validateCommit(request.member(), request.generation(), nowMs);
     }
-    if (refusal.isPresent()) {
-      return decide(draft, group, topics, nowMs, ClassicReply.refused(refusal.get()));
+    if (error.isPresent()) {
+      return decide(draft, group, topics, nowMs, KafkaGroupReply.rejected(error.get()));
     }
     if (draft.group().header().isEmpty()) {
       ClassicRecords.write(draft, group, topics, nowMs);
     }
-    if (isFree) {
-      Memberships.release(draft, request.offsets().keySet());
+    if (isStandaloneCommit) {
+      Memberships.releasePartitions(draft, request.offsets().keySet());
     }
-    draft.addAll(records(request));
-    return draft.growthBytes() > 0 && !room.hasRoomFor(draft.growthBytes())
+    draft.addAll(offsetRecords(request));
+    return draft.heapDeltaBytes() > 0 && !memoryLimit.hasCapacityFor(draft.heapDeltaBytes())
         ? decide(
             groups.draft(request.group()),
             group,
             topics,
             nowMs,
-            ClassicReply.refused(ClassicGroupError.GROUP_FULL))
+            KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL))
         : decide(draft, group, topics, nowMs, new Ready<>(new Acknowledged()));
   }
 
-  private static List<GroupRecord> records(ClassicRequest.Commit request) {
+  private static List<GroupRecord> offsetRecords(ClassicRequest.Commit request) {
     List<GroupRecord> records = new ArrayList<>();
     request
         .offsets()
-        .forEach((p, offset) -> records.add(new GroupRecord.OffsetSet(request.group(), p, offset)));
+        .forEach(
+            (partition, offset) ->
+                records.add(new GroupRecord.OffsetSet(request.group(), partition, offset)));
     return records;
   }
 
   /**
-   * Removes commits, whatever protocol the group has. Those of topics that active members read
-   * stay.
+   * Deletes committed offsets from a group of any protocol, except for topics that an active member
+   * subscribes to.
    *
-   * @param partitions the names of their topics
-   * @return the partitions whose commits stay
+   * @param partitions the partitions, each mapped to its topic name
+   * @return the partitions whose offsets were retained because of a subscription
    */
-  public Decision<ClassicReply<List<TopicPartition>>> forgetOffsets(
+  public Decision<KafkaGroupReply<List<TopicPartition>>> deleteOffsets(
       String name, SortedMap<TopicPartition, String> partitions, long nowMs) {
-    Draft draft = groups.draft(name);
+    GroupDraft draft = groups.draft(name);
     if (draft.group().isEmpty()) {
-      return refused(ClassicGroupError.UNKNOWN_GROUP);
+      return rejected(KafkaGroupError.UNKNOWN_GROUP);
     }
-    ClassicGroup group = group(draft.group(), nowMs);
+    ClassicGroup group = loadGroup(draft.group(), nowMs);
     if (!group.members().isEmpty() && !group.protocolType().equals("consumer")) {
-      return refused(ClassicGroupError.GROUP_ACTIVE);
+      return rejected(KafkaGroupError.GROUP_ACTIVE);
     }
-    List<TopicPartition> stay = new ArrayList<>();
-    SortedMap<TopicPartition, CommittedOffset> gone = new TreeMap<>();
+    List<TopicPartition> retained = new ArrayList<>();
+    SortedMap<TopicPartition, CommittedOffset> deleted = new TreeMap<>();
     partitions.forEach(
         (partition, topic) -> {
-          if (isRead(draft.group(), group, topic)) {
-            stay.add(partition);
+          if (isSubscribed(draft.group(), group, topic)) {
+            retained.add(partition);
           } else if (draft.group().offsets().containsKey(partition)) {
-            gone.put(partition, draft.group().offsets().get(partition));
+            deleted.put(partition, draft.group().offsets().get(partition));
           }
         });
-    gone.forEach((p, o) -> draft.add(new GroupRecord.OffsetRemoved(name, p, o.topic())));
-    long sequence = groups.take(draft);
+    deleted.forEach(
+        (partition, offset) ->
+            draft.add(new GroupRecord.OffsetRemoved(name, partition, offset.topic())));
+    long sequence = groups.stage(draft);
     return new Decision<>(
-        draft.records(), sequence, new Decision.Granted<>(new Ready<>(List.copyOf(stay))));
+        draft.records(), sequence, new Decision.Granted<>(new Ready<>(List.copyOf(retained))));
   }
 
-  private static boolean isRead(Group recorded, ClassicGroup group, String topic) {
-    return recorded.members().values().stream()
+  private static boolean isSubscribed(Group stored, ClassicGroup group, String topic) {
+    return stored.members().values().stream()
             .anyMatch(member -> member.active() && member.subscription().topics().contains(topic))
         || group.members().stream()
             .flatMap(member -> member.protocols().stream())
             .anyMatch(protocol -> protocol.topics().contains(topic));
   }
 
-  /** Returns whether a group has classic members, recorded or not. */
+  /** Returns whether the group has classic members, including members not yet persisted. */
   public boolean isInUse(String name) {
-    ClassicGroup group = inMemory.get(name);
+    ClassicGroup group = loadedGroups.get(name);
     return group == null
         ? groups.group(name).filter(ClassicRecords::isClassic).isPresent()
             && groups.group(name).orElseThrow().hasActiveMembers()
         : !group.members().isEmpty();
   }
 
-  private static boolean isActive(Group recorded, ClassicGroup group) {
-    return !group.members().isEmpty() || isActiveElsewhere(recorded);
+  private static boolean isActive(Group stored, ClassicGroup group) {
+    return !group.members().isEmpty() || isUsedByOtherProtocol(stored);
   }
 
-  /** Returns whether the group has active members of another protocol, or may have some. */
-  private static boolean isActiveElsewhere(Group recorded) {
-    return !ClassicRecords.isClassic(recorded)
-        && (recorded.hasActiveMembers()
-            || recorded.header().filter(header -> !header.isKnown()).isPresent());
+  /**
+   * Returns whether the group has active members under another protocol, or may have because its
+   * protocol is unknown.
+   */
+  private static boolean isUsedByOtherProtocol(Group stored) {
+    return !ClassicRecords.isClassic(stored)
+        && (stored.hasActiveMembers()
+            || stored.header().filter(header -> !header.hasKnownProtocol()).isPresent());
   }
 
-  /** Returns the time of the member's last request; empty if there was none here. */
+  /**
+   * Returns the time of the member's last request, or empty if the member is not loaded on this
+   * coordinator.
+   */
   public OptionalLong lastSeenMs(String group, String memberId, long nowMs) {
-    return Optional.ofNullable(inMemory.get(group))
-        .flatMap(known -> known.member(memberId))
+    return Optional.ofNullable(loadedGroups.get(group))
+        .flatMap(loaded -> loaded.member(memberId))
         .map(member -> OptionalLong.of(member.lastSeenMs(nowMs)))
         .orElse(OptionalLong.empty());
   }
 
-  /** Returns what the members of a classic group have said and been given. */
+  /** Describes a classic group, including its members' metadata and assignments. */
   public Decision<ClassicDescription> describe(String name, long nowMs) {
-    return told(ClassicDescription.of(group(groups.draft(name).group(), nowMs)));
+    return immediate(ClassicDescription.of(loadGroup(groups.draft(name).group(), nowMs)));
   }
 
-  /** Returns the same of all groups that this protocol knows, by name. */
+  /** Describes all classic groups, keyed by name. */
   public Decision<SortedMap<String, ClassicDescription>> describeAll(long nowMs) {
-    SortedMap<String, ClassicDescription> all = new TreeMap<>();
+    SortedMap<String, ClassicDescription> descriptions = new TreeMap<>();
     groups.groups().stream()
         .filter(ClassicRecords::isClassic)
-        .forEach(group -> all.put(group.name(), ClassicDescription.of(group(group, nowMs))));
-    inMemory.forEach((name, group) -> all.put(name, ClassicDescription.of(group)));
-    return told(all);
+        .forEach(
+            group ->
+                descriptions.put(group.name(), ClassicDescription.of(loadGroup(group, nowMs))));
+    loadedGroups.forEach((name, group) -> descriptions.put(name, ClassicDescription.of(group)));
+    return immediate(descriptions);
   }
 
   /**
-   * Applies the passing of time: ends sessions and phases, and forgets unused groups. To be called
-   * a few times a second.
+   * Expires sessions, completes rebalance phases that are due and deletes unused groups. Should be
+   * called several times per second.
    *
-   * @param ageMs gives the age of a time in the log, as far as that time is trusted
+   * @param ageMs returns the age of a persisted timestamp, excluding untrusted clock jumps
    */
   public Decision<Acknowledged> tick(ExistingTopics topics, long nowMs, LongUnaryOperator ageMs) {
     List<GroupRecord> records = new ArrayList<>();
     long sequence = 0;
-    boolean sweeps = nowMs - sweptAtMs > SWEEP_EVERY_MS || sweptAtMs == Long.MIN_VALUE;
-    List<String> names = new ArrayList<>(inMemory.keySet());
-    if (sweeps) {
-      sweptAtMs = nowMs;
+    boolean sweepDue = nowMs - lastSweepMs > SWEEP_INTERVAL_MS || lastSweepMs == Long.MIN_VALUE;
+    List<String> names = new ArrayList<>(loadedGroups.keySet());
+    if (sweepDue) {
+      lastSweepMs = nowMs;
       names.clear();
       groups.groups().stream()
           .filter(ClassicRecords::isClassic)
           .map(Group::name)
           .forEach(names::add);
-      inMemory.keySet().stream().filter(name -> !names.contains(name)).toList().forEach(names::add);
+      loadedGroups.keySet().stream()
+          .filter(name -> !names.contains(name))
+          .toList()
+          .forEach(names::add);
     }
     for (String name : names) {
-      Draft draft = groups.draft(name);
-      ClassicGroup group = group(draft.group(), nowMs);
-      group.advance(nowMs);
-      if (sweeps) {
-        UnusedGroups.forget(draft, group.isUnused(), topics, nowMs, ageMs);
+      GroupDraft draft = groups.draft(name);
+      ClassicGroup group = loadGroup(draft.group(), nowMs);
+      group.processTimeouts(nowMs);
+      if (sweepDue) {
+        GroupExpiration.expire(draft, group.isUnused(), topics, nowMs, ageMs);
       }
       Decision<Acknowledged> decision = decide(draft, group, topics, nowMs, new Acknowledged());
       records.addAll(decision.records());
@@ -303,77 +331,84 @@ public final class ClassicCoordinator {
     return new Decision<>(records, sequence, new Decision.Granted<>(new Acknowledged()));
   }
 
-  /** Returns the time of the next sweep, or now while there are members. */
-  public long dueMs(long nowMs) {
-    return inMemory.values().stream().allMatch(ClassicGroup::isUnused)
-        ? sweptAtMs + SWEEP_EVERY_MS
+  /**
+   * Returns when the next tick is due: immediately if there are members, otherwise at the next
+   * sweep.
+   */
+  public long nextTickMs(long nowMs) {
+    return loadedGroups.values().stream().allMatch(ClassicGroup::isUnused)
+        ? lastSweepMs + SWEEP_INTERVAL_MS
         : nowMs;
   }
 
-  /** Returns the waiting members whose answers have changed since the last call. */
-  public List<Ticket> takeWoken() {
-    List<Ticket> taken = List.copyOf(woken);
-    woken.clear();
-    return taken;
+  /** Returns and clears the tickets of waiting requests whose reply has changed. */
+  public List<Ticket> drainWakeups() {
+    List<Ticket> tickets = List.copyOf(pendingWakeups);
+    pendingWakeups.clear();
+    return tickets;
   }
 
   /**
-   * Forgets what is in memory, since decisions were refused or the coordinator ends. All waiting
-   * members are to be woken.
+   * Discards all in-memory state, on rollback or shutdown. The caller must wake all waiting
+   * requests.
    */
-  public void drop() {
-    inMemory.clear();
-    heapBytes.values().forEach(bytes -> room.decided(-bytes));
-    heapBytes.clear();
-    sweptAtMs = Long.MIN_VALUE;
+  public void unloadAll() {
+    loadedGroups.clear();
+    heapBytesByGroup.values().forEach(bytes -> memoryLimit.addPendingBytes(-bytes));
+    heapBytesByGroup.clear();
+    lastSweepMs = Long.MIN_VALUE;
   }
 
-  /** Returns the group in memory. If it is not there, it begins with what is recorded. */
-  private ClassicGroup group(Group recorded, long nowMs) {
-    ClassicGroup known = inMemory.get(recorded.name());
-    if (known == null) {
-      return ClassicRecords.read(recorded, () -> ++lastTicket, nowMs);
+  /** Returns the loaded group, or rebuilds it from its stored state. */
+  private ClassicGroup loadGroup(Group stored, long nowMs) {
+    ClassicGroup loaded = loadedGroups.get(stored.name());
+    if (loaded == null) {
+      return ClassicRecords.read(stored, () -> ++lastTicket, nowMs);
     }
-    known.follow(recorded.generation());
-    return known;
+    loaded.catchUpGeneration(stored.generation());
+    return loaded;
   }
 
-  /** Records what has changed in the group. An answer waits for all that is decided about it. */
+  /**
+   * Builds a decision that persists the group's changes. A reply that exposes group state waits for
+   * all of the group's pending decisions.
+   */
   private <T> Decision<T> decide(
-      Draft draft, ClassicGroup group, ExistingTopics topics, long nowMs, T value) {
-    group.check();
-    woken.addAll(group.takeWoken());
+      GroupDraft draft, ClassicGroup group, ExistingTopics topics, long nowMs, T value) {
+    group.checkInvariants();
+    pendingWakeups.addAll(group.drainWakeups());
     boolean isClassic = ClassicRecords.isClassic(draft.group()) || !group.members().isEmpty();
-    if (group.takeChanged() && isClassic) {
+    if (group.clearDirty() && isClassic) {
       ClassicRecords.write(draft, group, topics, nowMs);
     }
-    keep(group);
-    long sequence = groups.take(draft);
-    boolean tellsNothing = value instanceof Refused<?> || value instanceof Waiting<?>;
+    retainOrUnload(group);
+    long sequence = groups.stage(draft);
+    boolean exposesNoState = value instanceof Rejected<?> || value instanceof Waiting<?>;
     return new Decision<>(
         draft.records(),
-        tellsNothing && draft.records().isEmpty() ? 0 : sequence,
+        exposesNoState && draft.records().isEmpty() ? 0 : sequence,
         new Decision.Granted<>(value));
   }
 
-  private void keep(ClassicGroup group) {
-    long before = heapBytes.getOrDefault(group.name(), 0L);
-    long now = group.isUnused() ? 0 : group.heapBytes();
-    room.decided(now - before);
+  /** Keeps the group loaded unless it is unused, and updates the memory accounting. */
+  private void retainOrUnload(ClassicGroup group) {
+    long previousBytes = heapBytesByGroup.getOrDefault(group.name(), 0L);
+    long currentBytes = group.isUnused() ? 0 : group.heapBytes();
+    memoryLimit.addPendingBytes(currentBytes - previousBytes);
     if (group.isUnused()) {
-      inMemory.remove(group.name());
-      heapBytes.remove(group.name());
+      loadedGroups.remove(group.name());
+      heapBytesByGroup.remove(group.name());
     } else {
-      inMemory.put(group.name(), group);
-      heapBytes.put(group.name(), now);
+      loadedGroups.put(group.name(), group);
+      heapBytesByGroup.put(group.name(), currentBytes);
     }
   }
 
-  private static <T> Decision<ClassicReply<T>> refused(ClassicGroupError refusal) {
-    return told(new Refused<>(refusal));
+  private static <T> Decision<KafkaGroupReply<T>> rejected(KafkaGroupError error) {
+    return immediate(new Rejected<>(error));
   }
 
-  private static <T> Decision<T> told(T value) {
+  private static <T> Decision<T> immediate(T value) {
     return new Decision<>(List.of(), 0, new Decision.Granted<>(value));
   }
 }

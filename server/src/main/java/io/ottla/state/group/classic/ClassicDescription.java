@@ -5,10 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A classic group as its coordinator sees it now. Immutable.
+ * A snapshot of a classic group on its coordinator. Immutable.
  *
- * @param protocolType the kind of its members, such as {@code consumer}; empty if it never had any
- * @param protocolName the protocol of its generation; empty if there is none
+ * @param protocolType the protocol type, such as {@code consumer}; empty if the group never had
+ *     members
+ * @param protocolName the protocol selected for the current generation; empty if there is none
  */
 public record ClassicDescription(
     Phase phase, String protocolType, String protocolName, List<DescribedMember> members) {
@@ -16,23 +17,23 @@ public record ClassicDescription(
     members = List.copyOf(members);
   }
 
-  /** The phase of a group, which its members share. */
+  /** The state of a group in the rebalance protocol. */
   public enum Phase {
-    /** There are no members. */
+    /** The group has no members. */
     EMPTY,
-    /** All members have to join, again or for the first time. */
+    /** Waiting for all members to join or rejoin ({@code PreparingRebalance} in Kafka). */
     JOINING,
-    /** The members have joined, and the leader shares out the partitions. */
+    /** Waiting for the group leader's assignment ({@code CompletingRebalance} in Kafka). */
     SYNCING,
-    /** The members have their partitions. */
+    /** The partitions are assigned. */
     STABLE
   }
 
   /**
    * A member of the group.
    *
-   * @param metadata what it said about the group's protocol
-   * @param assignment what the leader has given it
+   * @param metadata the member's metadata for the selected protocol
+   * @param assignment the serialized assignment from the group leader
    */
   public record DescribedMember(
       String memberId,

@@ -1,15 +1,15 @@
 package io.ottla.state.group.classic;
 
 import io.ottla.state.group.classic.ClassicDescription.Phase;
-import io.ottla.state.group.classic.ClassicMember.AwaitedAnswer;
-import io.ottla.state.group.classic.ClassicReply.Acknowledged;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Ready;
-import io.ottla.state.group.classic.ClassicReply.Synced;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
-import io.ottla.state.group.classic.ClassicReply.Waiting;
+import io.ottla.state.group.classic.ClassicMember.AwaitedResponse;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply.Acknowledged;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
+import io.ottla.state.group.classic.KafkaGroupReply.Waiting;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -19,79 +19,84 @@ import java.util.Optional;
 import java.util.function.LongSupplier;
 
 /**
- * The members of one classic group, and the phase that they are in. Has one owner, the coordinator.
+ * The membership and rebalance state machine of one classic group. Not thread-safe; owned by the
+ * coordinator.
  *
- * <p>In the phase {@code JOINING} all members have to join. Then a new generation begins, and in
- * {@code SYNCING} the leader shares out the partitions. {@code STABLE} lasts until a member comes,
- * leaves or changes.
+ * <p>In {@code JOINING}, the group waits for all members to join. It then starts a new generation
+ * and, in {@code SYNCING}, waits for the leader's assignment. It stays {@code STABLE} until a
+ * member joins, leaves or changes its metadata.
  *
- * <p>Always true between two requests, and checked by {@link #check}:
+ * <p>Invariants between requests (see {@link #checkInvariants}):
  *
  * <ul>
- *   <li>A generation is never given out twice, and its members do not change. So a partition has
- *       one owner per generation, if the leader gives it to one.
- *   <li>Members wait to join only in {@code JOINING}, and for an assignment only in {@code
- *       SYNCING}. So nobody waits for something that does not come.
- *   <li>A group with members has a leader among them, except in {@code JOINING}.
+ *   <li>A generation is never reused, and its members do not change. A partition therefore has one
+ *       owner per generation, provided that the leader assigns it only once.
+ *   <li>JoinGroup requests wait only in {@code JOINING} and SyncGroup requests only in {@code
+ *       SYNCING}, so every waiting request eventually completes.
+ *   <li>Except in {@code JOINING}, the leader of a non-empty group is one of its members.
  * </ul>
  */
 final class ClassicGroup {
   private final String name;
-  private final LongSupplier tickets;
+  private final LongSupplier ticketIds;
   private final ClassicMembers members = new ClassicMembers();
-  private final PendingIds pending = new PendingIds();
-  private final QuietTime quiet = new QuietTime();
-  private final List<Ticket> woken = new ArrayList<>();
+  private final PendingIds pendingIds = new PendingIds();
+  private final InitialRebalanceDelay initialDelay = new InitialRebalanceDelay();
+  private final List<Ticket> pendingWakeups = new ArrayList<>();
   private Phase phase = Phase.EMPTY;
   private int generation;
-  private boolean changed;
+  private boolean dirty;
   private String protocolType = "";
   private String protocolName = "";
-  private String leader = "";
+  private String leaderId = "";
 
-  /** The time at which the phase ends without the members that have not done their part. */
-  private long phaseEndsMs;
+  /** The time at which members that have not joined or synced are removed. */
+  private long phaseDeadlineMs;
 
   /**
-   * Creates a group without members.
+   * Creates an empty group.
    *
-   * @param tickets gives a number that no other request has
+   * @param ticketIds supplies a unique id for each waiting request
    */
-  ClassicGroup(String name, int generation, LongSupplier tickets) {
+  ClassicGroup(String name, int generation, LongSupplier ticketIds) {
     this.name = name;
     this.generation = generation;
-    this.tickets = tickets;
+    this.ticketIds = ticketIds;
   }
 
   /**
-   * Takes over the members of a generation from an earlier coordinator.
+   * Restores the members that an earlier coordinator persisted.
    *
-   * @param isComplete whether they have their assignments in the group's present generation. If
-   *     not, they have to join again
+   * @param isComplete whether the members have assignments for the current generation; if not, they
+   *     must rejoin
    */
-  void resume(
+  void restore(
       String type,
       String protocol,
-      String formerLeader,
-      Collection<ClassicMember> known,
+      String storedLeaderId,
+      Collection<ClassicMember> storedMembers,
       boolean isComplete,
       long nowMs) {
     protocolType = type;
-    known.forEach(members::add);
+    storedMembers.forEach(members::add);
     if (members.isEmpty()) {
       return;
     }
     protocolName = protocol;
-    leader = members.has(formerLeader) ? formerLeader : members.all().iterator().next().id();
+    leaderId =
+        members.contains(storedLeaderId) ? storedLeaderId : members.all().iterator().next().id();
     phase = isComplete ? Phase.STABLE : Phase.JOINING;
-    phaseEndsMs = nowMs + members.rebalanceTimeoutMs();
-    quiet.endsAt(nowMs);
+    phaseDeadlineMs = nowMs + members.rebalanceTimeoutMs();
+    initialDelay.expireAt(nowMs);
   }
 
-  /** Goes on from the generation that the group has reached under another protocol. */
-  void follow(int recordedGeneration) {
+  /**
+   * Advances an empty group to the stored generation, which may have increased under another
+   * protocol.
+   */
+  void catchUpGeneration(int storedGeneration) {
     if (members.isEmpty()) {
-      generation = Math.max(generation, recordedGeneration);
+      generation = Math.max(generation, storedGeneration);
     }
   }
 
@@ -111,13 +116,16 @@ final class ClassicGroup {
     return protocolType;
   }
 
-  /** The protocol of the present generation; empty in a group without members. */
+  /**
+   * Returns the protocol selected for the current generation, or an empty string if the group is
+   * empty.
+   */
   String protocolName() {
     return protocolName;
   }
 
-  String leader() {
-    return leader;
+  String leaderId() {
+    return leaderId;
   }
 
   Collection<ClassicMember> members() {
@@ -128,403 +136,421 @@ final class ClassicGroup {
     return members.find(id);
   }
 
-  /** Returns whether nobody is in the group or about to join it. */
+  /** Returns whether the group has neither members nor pending member ids. */
   boolean isUnused() {
-    return members.isEmpty() && pending.isEmpty();
+    return members.isEmpty() && pendingIds.isEmpty();
   }
 
   int size() {
-    return members.size() + pending.size();
+    return members.size() + pendingIds.size();
   }
 
-  /** Returns whether something that is recorded has changed since the last call. */
-  boolean takeChanged() {
-    boolean was = changed;
-    changed = false;
-    return was;
+  /** Clears the dirty flag, and returns whether there were changes to persist. */
+  boolean clearDirty() {
+    boolean wasDirty = dirty;
+    dirty = false;
+    return wasDirty;
   }
 
-  /** Returns the waiting members whose answers have changed since the last call. */
-  List<Ticket> takeWoken() {
-    List<Ticket> taken = List.copyOf(woken);
-    woken.clear();
-    return taken;
+  /** Returns and clears the tickets of waiting requests whose reply has changed. */
+  List<Ticket> drainWakeups() {
+    List<Ticket> tickets = List.copyOf(pendingWakeups);
+    pendingWakeups.clear();
+    return tickets;
   }
 
-  /** Lets time pass: ends sessions and phases. */
-  void advance(long nowMs) {
-    pending.expire(nowMs);
-    List<String> gone = new ArrayList<>();
-    boolean syncIsOver = (phase == Phase.SYNCING || phase == Phase.STABLE) && nowMs >= phaseEndsMs;
+  /** Removes expired members and pending ids, and completes the join phase if it is due. */
+  void processTimeouts(long nowMs) {
+    pendingIds.expire(nowMs);
+    List<String> expiredIds = new ArrayList<>();
+    boolean syncTimedOut =
+        (phase == Phase.SYNCING || phase == Phase.STABLE) && nowMs >= phaseDeadlineMs;
     for (ClassicMember member : members.all()) {
-      if (member.isSilent(nowMs) || (syncIsOver && member.owesSync())) {
-        gone.add(member.id());
+      if (member.isExpired(nowMs) || (syncTimedOut && member.isSyncPending())) {
+        expiredIds.add(member.id());
       }
     }
-    gone.forEach(id -> remove(id, nowMs));
-    endJoining(nowMs);
+    expiredIds.forEach(id -> remove(id, nowMs));
+    maybeCompleteJoin(nowMs);
   }
 
-  /** Returns a refusal if the request does not fit the group's members and their protocols. */
-  Optional<ClassicGroupError> refusal(ClassicRequest.Join request) {
-    String id = request.caller().memberId();
-    Optional<ClassicGroupError> refusal =
-        id.isEmpty() || (request.caller().instanceId().isEmpty() && pending.has(id))
+  /**
+   * Returns an error if the member is unknown or fenced, or its protocols are incompatible with the
+   * group's.
+   */
+  Optional<KafkaGroupError> validateJoin(ClassicRequest.Join request) {
+    String id = request.member().memberId();
+    Optional<KafkaGroupError> error =
+        id.isEmpty() || (request.member().instanceId().isEmpty() && pendingIds.contains(id))
             ? Optional.empty()
-            : members.refusal(request.caller());
-    return refusal.isEmpty() && !members.agree(request, protocolType)
-        ? Optional.of(ClassicGroupError.INCONSISTENT_PROTOCOL)
-        : refusal;
+            : members.validateMember(request.member());
+    return error.isEmpty() && !members.isCompatible(request, protocolType)
+        ? Optional.of(KafkaGroupError.INCONSISTENT_PROTOCOL)
+        : error;
   }
 
-  /** Returns a refusal if the caller is not a member of this generation. */
-  Optional<ClassicGroupError> refusal(RequestingMember caller, int ofGeneration) {
+  /** Returns an error unless the request is from a member and has the current generation. */
+  Optional<KafkaGroupError> validateMember(RequestingMember caller, int requestGeneration) {
     return members
-        .refusal(caller)
+        .validateMember(caller)
         .or(
             () ->
-                ofGeneration == generation
+                requestGeneration == generation
                     ? Optional.empty()
-                    : Optional.of(ClassicGroupError.OTHER_GENERATION));
+                    : Optional.of(KafkaGroupError.ILLEGAL_GENERATION));
   }
 
-  /** Lets a member in, or lets it join again. The request must not be {@link #refusal refused}. */
-  ClassicReply<Joined> join(ClassicRequest.Join request, long nowMs) {
-    RequestingMember caller = request.caller();
-    Optional<ClassicMember> known = member(caller.memberId());
-    Optional<ClassicMember> former = caller.instanceId().flatMap(members::ofInstance);
-    if (known.isPresent()) {
-      return joinAgain(known.get(), request, nowMs);
+  /**
+   * Handles a JoinGroup request from a new or existing member. The request must have passed {@code
+   * validateJoin}.
+   */
+  KafkaGroupReply<JoinResult> join(ClassicRequest.Join request, long nowMs) {
+    RequestingMember caller = request.member();
+    Optional<ClassicMember> existing = member(caller.memberId());
+    Optional<ClassicMember> previous = caller.instanceId().flatMap(members::findByInstanceId);
+    if (existing.isPresent()) {
+      return rejoin(existing.get(), request, nowMs);
     }
-    if (former.isPresent()) {
-      return replace(former.get(), request, nowMs);
+    if (previous.isPresent()) {
+      return replaceStaticMember(previous.get(), request, nowMs);
     }
-    if (caller.memberId().isEmpty() && caller.instanceId().isEmpty() && request.idFirst()) {
-      pending.add(request.newMemberId(), nowMs, request.client().sessionTimeoutMs());
-      return ClassicReply.refused(ClassicGroupError.MEMBER_ID_REQUIRED);
+    if (caller.memberId().isEmpty()
+        && caller.instanceId().isEmpty()
+        && request.requireKnownMemberId()) {
+      pendingIds.add(request.newMemberId(), nowMs, request.client().sessionTimeoutMs());
+      return KafkaGroupReply.rejected(KafkaGroupError.MEMBER_ID_REQUIRED);
     }
-    pending.remove(caller.memberId());
-    return await(newMember(request, nowMs), nowMs);
+    pendingIds.remove(caller.memberId());
+    return enqueueJoin(addMember(request, nowMs), nowMs);
   }
 
-  private ClassicMember newMember(ClassicRequest.Join request, long nowMs) {
-    RequestingMember caller = request.caller();
+  private ClassicMember addMember(ClassicRequest.Join request, long nowMs) {
+    RequestingMember caller = request.member();
     String id = caller.memberId().isEmpty() ? request.newMemberId() : caller.memberId();
     ClassicMember member =
         new ClassicMember(id, caller.instanceId(), request.client(), request.protocols(), nowMs);
     protocolType = request.protocolType();
     members.add(member);
-    changed = true;
+    dirty = true;
     return member;
   }
 
-  private ClassicReply<Joined> joinAgain(
+  private KafkaGroupReply<JoinResult> rejoin(
       ClassicMember member, ClassicRequest.Join request, long nowMs) {
-    boolean isSame = member.protocols().equals(request.protocols());
+    boolean unchanged = member.protocols().equals(request.protocols());
     member.update(request.client(), request.protocols());
     member.touch(nowMs);
     protocolType = request.protocolType();
-    boolean hasPlace =
-        phase == Phase.SYNCING || (phase == Phase.STABLE && !member.id().equals(leader));
-    return isSame && hasPlace ? new Ready<>(place(member, false)) : await(member, nowMs);
+    boolean canSkipRebalance =
+        phase == Phase.SYNCING || (phase == Phase.STABLE && !member.id().equals(leaderId));
+    return unchanged && canSkipRebalance
+        ? new Ready<>(joinResult(member, false))
+        : enqueueJoin(member, nowMs);
   }
 
   /**
-   * Puts a restarted static member in the place of its former self. If it reads the same topics, it
-   * gets the former assignment, and nobody else notices.
+   * Replaces the previous instance of a restarted static member (KIP-345). If the group is stable
+   * and the subscription is unchanged, the member inherits the assignment without a rebalance.
    */
-  private ClassicReply<Joined> replace(
-      ClassicMember former, ClassicRequest.Join request, long nowMs) {
-    wake(former);
-    members.remove(former.id());
-    ClassicMember member = newMember(request, nowMs);
-    member.assign(former.assignment());
-    if (leader.equals(former.id())) {
-      leader = member.id();
+  private KafkaGroupReply<JoinResult> replaceStaticMember(
+      ClassicMember previous, ClassicRequest.Join request, long nowMs) {
+    wake(previous);
+    members.remove(previous.id());
+    ClassicMember member = addMember(request, nowMs);
+    member.assign(previous.assignment());
+    if (leaderId.equals(previous.id())) {
+      leaderId = member.id();
     }
-    boolean isSame =
+    boolean unchanged =
         member.supports(protocolName)
-            && member.topics(protocolName).equals(former.topics(protocolName))
-            && members.commonProtocol().equals(protocolName);
-    return isSame && phase == Phase.STABLE
-        ? new Ready<>(place(member, true))
-        : await(member, nowMs);
+            && member.topics(protocolName).equals(previous.topics(protocolName))
+            && members.selectProtocol().equals(protocolName);
+    return unchanged && phase == Phase.STABLE
+        ? new Ready<>(joinResult(member, true))
+        : enqueueJoin(member, nowMs);
   }
 
-  private ClassicReply<Joined> await(ClassicMember member, long nowMs) {
+  private KafkaGroupReply<JoinResult> enqueueJoin(ClassicMember member, long nowMs) {
     boolean isFirst = phase == Phase.EMPTY;
-    beginJoining(nowMs);
-    quiet.joins(isFirst, nowMs);
+    prepareRebalance(nowMs);
+    initialDelay.onJoin(isFirst, nowMs);
     wake(member);
-    member.waitFor(AwaitedAnswer.JOIN, tickets.getAsLong());
-    endJoining(nowMs);
-    return joined(member.ticket(name));
+    member.beginWait(AwaitedResponse.JOIN, ticketIds.getAsLong());
+    maybeCompleteJoin(nowMs);
+    return pollJoin(member.ticket(name));
   }
 
-  /** Answers a member that waits to join. */
-  ClassicReply<Joined> joined(Ticket ticket) {
-    Optional<ClassicGroupError> refusal = refusal(ticket);
-    if (refusal.isPresent()) {
-      return ClassicReply.refused(refusal.get());
+  /** Returns the current reply to a waiting JoinGroup request. */
+  KafkaGroupReply<JoinResult> pollJoin(Ticket ticket) {
+    Optional<KafkaGroupError> error = validateTicket(ticket);
+    if (error.isPresent()) {
+      return KafkaGroupReply.rejected(error.get());
     }
     ClassicMember member = members.get(ticket.member().memberId());
-    return member.waitsFor(AwaitedAnswer.JOIN)
-        ? new Waiting<>(ticket, joiningMayEndMs())
-        : new Ready<>(member.place().orElseGet(() -> place(member, false)));
+    return member.isAwaiting(AwaitedResponse.JOIN)
+        ? new Waiting<>(ticket, joinDeadlineMs())
+        : new Ready<>(member.joinResult().orElseGet(() -> joinResult(member, false)));
   }
 
-  private Optional<ClassicGroupError> refusal(Ticket ticket) {
+  private Optional<KafkaGroupError> validateTicket(Ticket ticket) {
     return members
-        .refusal(ticket.member())
+        .validateMember(ticket.member())
         .or(
             () ->
-                members.get(ticket.member().memberId()).holds(ticket)
+                members.get(ticket.member().memberId()).isCurrentTicket(ticket)
                     ? Optional.empty()
-                    : Optional.of(ClassicGroupError.REBALANCING));
+                    : Optional.of(KafkaGroupError.REBALANCING));
   }
 
-  private void beginJoining(long nowMs) {
+  private void prepareRebalance(long nowMs) {
     if (phase == Phase.JOINING) {
       return;
     }
     phase = Phase.JOINING;
-    phaseEndsMs = nowMs + members.rebalanceTimeoutMs();
+    phaseDeadlineMs = nowMs + members.rebalanceTimeoutMs();
     for (ClassicMember member : members.all()) {
-      if (member.waitsFor(AwaitedAnswer.SYNC)) {
+      if (member.isAwaiting(AwaitedResponse.SYNC)) {
         wake(member);
         member.endWait(nowMs);
       }
-      member.hasSynced();
+      member.clearPendingSync();
     }
   }
 
-  /** Returns the time at which this phase may end without another request. */
-  private long joiningMayEndMs() {
+  /** Returns when the join phase can complete if no further request arrives. */
+  private long joinDeadlineMs() {
     if (members.isEmpty()) {
       return 0;
     }
     return members.allJoined()
-        ? Math.min(phaseEndsMs, Math.max(quiet.untilMs(), pending.heldUntilMs()))
-        : phaseEndsMs;
+        ? Math.min(
+            phaseDeadlineMs, Math.max(initialDelay.deadlineMs(), pendingIds.graceDeadlineMs()))
+        : phaseDeadlineMs;
   }
 
   /**
-   * Begins the next generation if all members have joined, or if the time is over. Members that
-   * have not joined are out then, except for static ones, whose sessions decide.
+   * Starts the next generation if all members have joined or the rebalance timeout has elapsed.
+   * Dynamic members that have not joined are removed; static members remain until their sessions
+   * expire.
    */
-  private void endJoining(long nowMs) {
-    if (phase != Phase.JOINING || nowMs < joiningMayEndMs()) {
+  private void maybeCompleteJoin(long nowMs) {
+    if (phase != Phase.JOINING || nowMs < joinDeadlineMs()) {
       return;
     }
-    members.removeAbsent();
-    Optional<ClassicMember> first = members.firstJoined();
-    phaseEndsMs = nowMs + members.rebalanceTimeoutMs();
-    if (first.isEmpty() && !members.isEmpty()) {
+    members.removeUnjoinedDynamicMembers();
+    Optional<ClassicMember> firstJoined = members.firstJoined();
+    phaseDeadlineMs = nowMs + members.rebalanceTimeoutMs();
+    if (firstJoined.isEmpty() && !members.isEmpty()) {
       return;
     }
     generation++;
-    changed = true;
-    if (first.isEmpty()) {
+    dirty = true;
+    if (firstJoined.isEmpty()) {
       phase = Phase.EMPTY;
       protocolName = "";
-      leader = "";
+      leaderId = "";
       return;
     }
-    if (member(leader).filter(member -> member.waitsFor(AwaitedAnswer.JOIN)).isEmpty()) {
-      leader = first.get().id();
+    if (member(leaderId).filter(member -> member.isAwaiting(AwaitedResponse.JOIN)).isEmpty()) {
+      leaderId = firstJoined.get().id();
     }
     phase = Phase.SYNCING;
-    protocolName = members.commonProtocol();
+    protocolName = members.selectProtocol();
     for (ClassicMember member : members.all()) {
-      if (member.waitsFor(AwaitedAnswer.JOIN)) {
+      if (member.isAwaiting(AwaitedResponse.JOIN)) {
         wake(member);
         member.endWait(nowMs);
-        member.place(place(member, false));
+        member.completeJoin(joinResult(member, false));
       }
     }
   }
 
-  private Joined place(ClassicMember member, boolean isUnchanged) {
-    return new Joined(
+  private JoinResult joinResult(ClassicMember member, boolean skipAssignment) {
+    return new JoinResult(
         member.id(),
         generation,
         protocolType,
         protocolName,
-        leader,
-        isUnchanged,
-        member.id().equals(leader) ? members.peers(protocolName) : List.of());
+        leaderId,
+        skipAssignment,
+        member.id().equals(leaderId) ? members.memberMetadata(protocolName) : List.of());
   }
 
   /**
-   * Answers a member that asks for its assignment. The leader's request ends the wait of all
-   * others.
+   * Handles a SyncGroup request. The leader's request carries the assignment and completes the
+   * waiting requests of all other members.
    */
-  ClassicReply<Synced> sync(ClassicRequest.Sync request, long nowMs) {
-    Optional<ClassicGroupError> refusal =
-        refusal(request.caller(), request.generation()).or(() -> syncRefusal(request));
-    if (refusal.isPresent()) {
-      return ClassicReply.refused(refusal.get());
+  KafkaGroupReply<SyncResult> sync(ClassicRequest.Sync request, long nowMs) {
+    Optional<KafkaGroupError> error =
+        validateMember(request.member(), request.generation()).or(() -> validateSync(request));
+    if (error.isPresent()) {
+      return KafkaGroupReply.rejected(error.get());
     }
-    ClassicMember member = members.get(request.caller().memberId());
-    member.hasSynced();
+    ClassicMember member = members.get(request.member().memberId());
+    member.clearPendingSync();
     wake(member);
-    member.waitFor(AwaitedAnswer.SYNC, tickets.getAsLong());
-    if (phase == Phase.SYNCING && member.id().equals(leader)) {
+    member.beginWait(AwaitedResponse.SYNC, ticketIds.getAsLong());
+    if (phase == Phase.SYNCING && member.id().equals(leaderId)) {
       phase = Phase.STABLE;
-      changed = true;
-      for (ClassicMember each : members.all()) {
-        each.assign(request.assignments().getOrDefault(each.id(), Assignment.NONE));
-        if (each.waitsFor(AwaitedAnswer.SYNC)) {
-          wake(each);
-          each.endWait(nowMs);
+      dirty = true;
+      for (ClassicMember assignee : members.all()) {
+        assignee.assign(request.assignments().getOrDefault(assignee.id(), Assignment.NONE));
+        if (assignee.isAwaiting(AwaitedResponse.SYNC)) {
+          wake(assignee);
+          assignee.endWait(nowMs);
         }
       }
     }
     if (phase == Phase.STABLE) {
       member.endWait(nowMs);
     }
-    return synced(member.ticket(name));
+    return pollSync(member.ticket(name));
   }
 
-  private Optional<ClassicGroupError> syncRefusal(ClassicRequest.Sync request) {
+  private Optional<KafkaGroupError> validateSync(ClassicRequest.Sync request) {
     if (request.protocolType().filter(type -> !type.equals(protocolType)).isPresent()
-        || request.protocolName().filter(one -> !one.equals(protocolName)).isPresent()) {
-      return Optional.of(ClassicGroupError.INCONSISTENT_PROTOCOL);
+        || request.protocolName().filter(protocol -> !protocol.equals(protocolName)).isPresent()) {
+      return Optional.of(KafkaGroupError.INCONSISTENT_PROTOCOL);
     }
-    return phase == Phase.JOINING ? Optional.of(ClassicGroupError.REBALANCING) : Optional.empty();
+    return phase == Phase.JOINING ? Optional.of(KafkaGroupError.REBALANCING) : Optional.empty();
   }
 
-  /** Answers a member that waits for its assignment. */
-  ClassicReply<Synced> synced(Ticket ticket) {
-    Optional<ClassicGroupError> refusal = refusal(ticket);
-    if (refusal.isPresent()) {
-      return ClassicReply.refused(refusal.get());
+  /** Returns the current reply to a waiting SyncGroup request. */
+  KafkaGroupReply<SyncResult> pollSync(Ticket ticket) {
+    Optional<KafkaGroupError> error = validateTicket(ticket);
+    if (error.isPresent()) {
+      return KafkaGroupReply.rejected(error.get());
     }
     ClassicMember member = members.get(ticket.member().memberId());
     return switch (phase) {
-      case SYNCING -> new Waiting<>(ticket, phaseEndsMs);
+      case SYNCING -> new Waiting<>(ticket, phaseDeadlineMs);
       case STABLE ->
-          new Ready<>(new Synced(protocolType, protocolName, member.assignment().bytes()));
-      case JOINING, EMPTY -> ClassicReply.refused(ClassicGroupError.REBALANCING);
+          new Ready<>(new SyncResult(protocolType, protocolName, member.assignment().bytes()));
+      case JOINING, EMPTY -> KafkaGroupReply.rejected(KafkaGroupError.REBALANCING);
     };
   }
 
-  /** Keeps a member alive; tells it if it has to join again. */
-  ClassicReply<Acknowledged> heartbeat(ClassicRequest.Heartbeat request, long nowMs) {
-    Optional<ClassicGroupError> refusal = refusal(request.caller(), request.generation());
-    if (refusal.isEmpty()) {
-      members.get(request.caller().memberId()).touch(nowMs);
+  /** Keeps a member's session alive. Returns an error if the member must rejoin. */
+  KafkaGroupReply<Acknowledged> heartbeat(ClassicRequest.Heartbeat request, long nowMs) {
+    Optional<KafkaGroupError> error = validateMember(request.member(), request.generation());
+    if (error.isEmpty()) {
+      members.get(request.member().memberId()).touch(nowMs);
     }
-    return refusal.isEmpty() && phase != Phase.JOINING
+    return error.isEmpty() && phase != Phase.JOINING
         ? new Ready<>(new Acknowledged())
-        : ClassicReply.refused(refusal.orElse(ClassicGroupError.REBALANCING));
+        : KafkaGroupReply.rejected(error.orElse(KafkaGroupError.REBALANCING));
   }
 
-  /** Removes a member, or an id that nobody has joined with. Returns a refusal if there is none. */
-  Optional<ClassicGroupError> leave(RequestingMember caller, long nowMs) {
-    if (caller.instanceId().isEmpty() && pending.remove(caller.memberId())) {
+  /** Removes a member or a pending member id. Returns an error if it is unknown or fenced. */
+  Optional<KafkaGroupError> leave(RequestingMember caller, long nowMs) {
+    if (caller.instanceId().isEmpty() && pendingIds.remove(caller.memberId())) {
       return Optional.empty();
     }
-    RequestingMember named =
+    RequestingMember resolved =
         caller.memberId().isEmpty()
             ? caller
                 .instanceId()
-                .flatMap(members::ofInstance)
+                .flatMap(members::findByInstanceId)
                 .map(member -> new RequestingMember(member.id(), member.instanceId()))
                 .orElse(caller)
             : caller;
-    Optional<ClassicGroupError> refusal = members.refusal(named);
-    if (refusal.isEmpty()) {
-      remove(named.memberId(), nowMs);
-      endJoining(nowMs);
+    Optional<KafkaGroupError> error = members.validateMember(resolved);
+    if (error.isEmpty()) {
+      remove(resolved.memberId(), nowMs);
+      maybeCompleteJoin(nowMs);
     }
-    return refusal;
+    return error;
   }
 
-  /** Returns a refusal if the member may not commit now; else the commit is a sign of life. */
-  Optional<ClassicGroupError> commit(RequestingMember caller, int ofGeneration, long nowMs) {
-    Optional<ClassicGroupError> refusal = refusal(caller, ofGeneration);
-    if (refusal.isEmpty()) {
+  /**
+   * Returns an error if the member may not commit now. A commit from a current member also counts
+   * as a heartbeat.
+   */
+  Optional<KafkaGroupError> validateCommit(
+      RequestingMember caller, int requestGeneration, long nowMs) {
+    Optional<KafkaGroupError> error = validateMember(caller, requestGeneration);
+    if (error.isEmpty()) {
       members.get(caller.memberId()).touch(nowMs);
     }
-    return refusal.isEmpty() && phase == Phase.SYNCING
-        ? Optional.of(ClassicGroupError.REBALANCING)
-        : refusal;
+    return error.isEmpty() && phase == Phase.SYNCING
+        ? Optional.of(KafkaGroupError.REBALANCING)
+        : error;
   }
 
   private void remove(String memberId, long nowMs) {
     ClassicMember member = members.remove(memberId);
-    changed = true;
+    dirty = true;
     if (member != null) {
       wake(member);
     }
-    beginJoining(nowMs);
+    prepareRebalance(nowMs);
   }
 
   private void wake(ClassicMember member) {
-    if (!member.waitsFor(AwaitedAnswer.NONE)) {
-      woken.add(member.ticket(name));
+    if (!member.isAwaiting(AwaitedResponse.NONE)) {
+      pendingWakeups.add(member.ticket(name));
     }
   }
 
-  /** Returns an upper estimate of the heap that the group takes. */
+  /** Returns an upper estimate of the group's heap usage. */
   long heapBytes() {
-    return pending.heapBytes() + members.heapBytes();
+    return pendingIds.heapBytes() + members.heapBytes();
   }
 
   /**
-   * Checks what is always true.
+   * Checks the class invariants.
    *
-   * @throws IllegalStateException if it is not
+   * @throws IllegalStateException if one is violated
    */
-  void check() {
+  void checkInvariants() {
     require(members.isEmpty() == (phase == Phase.EMPTY), "members");
-    require(phase == Phase.EMPTY || phase == Phase.JOINING || members.has(leader), "leader");
+    require(phase == Phase.EMPTY || phase == Phase.JOINING || members.contains(leaderId), "leader");
     for (ClassicMember member : members.all()) {
-      require(!member.waitsFor(AwaitedAnswer.JOIN) || phase == Phase.JOINING, "waits to join");
-      require(!member.waitsFor(AwaitedAnswer.SYNC) || phase == Phase.SYNCING, "waits to sync");
+      require(!member.isAwaiting(AwaitedResponse.JOIN) || phase == Phase.JOINING, "awaiting join");
+      require(!member.isAwaiting(AwaitedResponse.SYNC) || phase == Phase.SYNCING, "awaiting sync");
       require(
           phase == Phase.EMPTY || phase == Phase.JOINING || member.supports(protocolName),
           "protocol");
     }
   }
 
-  private void require(boolean isTrue, String what) {
-    if (!isTrue) {
+  private void require(boolean condition, String invariant) {
+    if (!condition) {
       throw new IllegalStateException(
-          "wrong %s: group=%s phase=%s generation=%d".formatted(what, name, phase, generation));
+          "group invariant violated (%s): group=%s phase=%s generation=%d"
+              .formatted(invariant, name, phase, generation));
     }
   }
 
   /**
-   * The ids of clients that have not joined with them yet. Clients do so at once, so a group waits
-   * for them, but not long. Has one owner, the group.
+   * Member ids that have been issued but not yet used to join (KIP-394). Clients normally rejoin
+   * immediately, so a rebalance waits for them briefly. Not thread-safe; owned by the group.
    */
   private static final class PendingIds {
-    /** The time for which a new id keeps the next generation from beginning. */
-    private static final long HOLDS_MS = 1_000;
+    /** How long a newly issued id delays the next generation. */
+    private static final long JOIN_GRACE_MS = 1_000;
 
-    private static final int BYTES = 512;
+    private static final int BYTES_PER_ID = 512;
 
     private final Map<String, PendingId> ids = new HashMap<>();
 
-    private record PendingId(long atMs, long endsMs) {}
+    private record PendingId(long issuedAtMs, long expiresAtMs) {}
 
-    void add(String id, long nowMs, long lifeMs) {
-      ids.put(id, new PendingId(nowMs, nowMs + lifeMs));
+    void add(String id, long nowMs, long timeoutMs) {
+      ids.put(id, new PendingId(nowMs, nowMs + timeoutMs));
     }
 
-    boolean has(String id) {
+    boolean contains(String id) {
       return ids.containsKey(id);
     }
 
-    /** Removes an id; returns whether it was there. */
+    /** Removes an id, and returns whether it was present. */
     boolean remove(String id) {
       return ids.remove(id) != null;
     }
 
     void expire(long nowMs) {
-      ids.values().removeIf(given -> nowMs >= given.endsMs());
+      ids.values().removeIf(pendingId -> nowMs >= pendingId.expiresAtMs());
     }
 
     boolean isEmpty() {
@@ -535,48 +561,53 @@ final class ClassicGroup {
       return ids.size();
     }
 
-    /** Returns the time until which the group waits for the clients of these ids. */
-    long heldUntilMs() {
-      return ids.values().stream().mapToLong(given -> given.atMs() + HOLDS_MS).max().orElse(0);
+    /**
+     * Returns the time until which pending ids delay the next generation, or 0 if there are none.
+     */
+    long graceDeadlineMs() {
+      return ids.values().stream()
+          .mapToLong(pendingId -> pendingId.issuedAtMs() + JOIN_GRACE_MS)
+          .max()
+          .orElse(0);
     }
 
     long heapBytes() {
-      return (long) BYTES * ids.size();
+      return (long) BYTES_PER_ID * ids.size();
     }
   }
 
   /**
-   * The time for which the first members of a group wait for company. So members that start
-   * together get their partitions at once. One owner.
+   * Delays the first rebalance of an empty group, so that members that start together join the same
+   * generation. Corresponds to Kafka's {@code group.initial.rebalance.delay.ms}. Not thread-safe.
    */
-  private static final class QuietTime {
-    /** The time that the first member waits, and each further one. */
-    static final long QUIET_MS = 500;
+  private static final class InitialRebalanceDelay {
+    /** The delay after the latest join. */
+    static final long DELAY_MS = 500;
 
-    /** The longest time for which further members extend the wait. */
-    static final long LONGEST_QUIET_MS = 3_000;
+    /** The maximum total delay, measured from the first join. */
+    static final long MAX_DELAY_MS = 3_000;
 
-    private long untilMs;
-    private long limitMs;
+    private long deadlineMs;
+    private long maxDeadlineMs;
 
-    /** Notes that a member joins. */
-    void joins(boolean isFirst, long nowMs) {
+    /** Starts the delay for the first member, or extends it if it is still running. */
+    void onJoin(boolean isFirst, long nowMs) {
       if (isFirst) {
-        limitMs = nowMs + LONGEST_QUIET_MS;
+        maxDeadlineMs = nowMs + MAX_DELAY_MS;
       }
-      if (isFirst || nowMs < untilMs) {
-        untilMs = Math.min(nowMs + QUIET_MS, limitMs);
+      if (isFirst || nowMs < deadlineMs) {
+        deadlineMs = Math.min(nowMs + DELAY_MS, maxDeadlineMs);
       }
     }
 
-    /** Ends the wait at this time. */
-    void endsAt(long timeMs) {
-      untilMs = timeMs;
+    /** Ends the delay at the given time. */
+    void expireAt(long timeMs) {
+      deadlineMs = timeMs;
     }
 
-    /** Returns the time until which the members wait. */
-    long untilMs() {
-      return untilMs;
+    /** Returns the time at which the delay ends. */
+    long deadlineMs() {
+      return deadlineMs;
     }
   }
 }

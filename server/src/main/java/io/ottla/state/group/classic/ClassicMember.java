@@ -1,32 +1,32 @@
 package io.ottla.state.group.classic;
 
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Ticket;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ticket;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
-/** A member of a classic group, as its coordinator has it in memory. Used by its group only. */
+/** The in-memory state of a classic group member. Not thread-safe; owned by its group. */
 final class ClassicMember {
-  private static final int FIXED_BYTES = 1_024;
+  private static final int OVERHEAD_BYTES = 1_024;
 
   private final String id;
   private final Optional<String> instanceId;
   private JoiningClient client;
   private List<Protocol> protocols;
   private Assignment assignment = Assignment.NONE;
-  private AwaitedAnswer wait = AwaitedAnswer.NONE;
-  private long ticket;
-  private Optional<Joined> place = Optional.empty();
-  private boolean owesSync;
+  private AwaitedResponse awaited = AwaitedResponse.NONE;
+  private long ticketId;
+  private Optional<JoinResult> joinResult = Optional.empty();
+  private boolean isSyncPending;
   private long lastSeenMs;
 
-  /** The answer for which a member waits. */
-  enum AwaitedAnswer {
+  /** The response that a member is waiting for. */
+  enum AwaitedResponse {
     NONE,
     JOIN,
     SYNC
@@ -65,97 +65,104 @@ final class ClassicMember {
     return assignment;
   }
 
-  void assign(Assignment given) {
-    assignment = given;
+  void assign(Assignment newAssignment) {
+    assignment = newAssignment;
   }
 
-  /** Replaces what the member said when it joined before. */
+  /** Replaces the client details and protocols when the member rejoins. */
   void update(JoiningClient newClient, List<Protocol> newProtocols) {
     client = newClient;
     protocols = newProtocols;
   }
 
   boolean supports(String protocol) {
-    return protocols.stream().anyMatch(one -> one.name().equals(protocol));
+    return protocols.stream().anyMatch(candidate -> candidate.name().equals(protocol));
   }
 
-  /** Returns what the member says about a protocol; empty if it does not support it. */
+  /**
+   * Returns the member's metadata for a protocol, or an empty buffer if it does not support the
+   * protocol.
+   */
   ByteBuffer metadata(String protocol) {
-    return find(protocol).map(Protocol::metadata).orElse(Assignment.NONE.bytes());
+    return findProtocol(protocol).map(Protocol::metadata).orElse(Assignment.NONE.bytes());
   }
 
-  /** Returns the topics that the member reads under a protocol. */
+  /** Returns the topics that the member subscribes to under a protocol. */
   List<String> topics(String protocol) {
-    return find(protocol).map(Protocol::topics).orElse(List.of());
+    return findProtocol(protocol).map(Protocol::topics).orElse(List.of());
   }
 
-  private Optional<Protocol> find(String protocol) {
-    return protocols.stream().filter(one -> one.name().equals(protocol)).findFirst();
+  private Optional<Protocol> findProtocol(String protocol) {
+    return protocols.stream().filter(candidate -> candidate.name().equals(protocol)).findFirst();
   }
 
   void touch(long nowMs) {
     lastSeenMs = Math.max(lastSeenMs, nowMs);
   }
 
-  /** Returns the time of the member's last request. A member that waits is seen now. */
+  /** Returns the time of the member's last request, or {@code nowMs} while a request is waiting. */
   long lastSeenMs(long nowMs) {
-    return wait == AwaitedAnswer.NONE ? lastSeenMs : nowMs;
+    return awaited == AwaitedResponse.NONE ? lastSeenMs : nowMs;
   }
 
   /**
-   * Returns whether the member was silent for too long. A member that waits cannot say anything.
+   * Returns whether the session has timed out. A member that is waiting for a response cannot send
+   * heartbeats, so it does not expire.
    */
-  boolean isSilent(long nowMs) {
-    return wait == AwaitedAnswer.NONE && nowMs - lastSeenMs > client.sessionTimeoutMs();
+  boolean isExpired(long nowMs) {
+    return awaited == AwaitedResponse.NONE && nowMs - lastSeenMs > client.sessionTimeoutMs();
   }
 
-  boolean waitsFor(AwaitedAnswer one) {
-    return wait == one;
+  boolean isAwaiting(AwaitedResponse response) {
+    return awaited == response;
   }
 
-  /** Begins a wait, which ends the member's older one. */
-  void waitFor(AwaitedAnswer one, long number) {
-    wait = one;
-    ticket = number;
+  /** Registers a waiting request, superseding the member's previous one. */
+  void beginWait(AwaitedResponse response, long newTicketId) {
+    awaited = response;
+    ticketId = newTicketId;
   }
 
   void endWait(long nowMs) {
-    wait = AwaitedAnswer.NONE;
+    awaited = AwaitedResponse.NONE;
     touch(nowMs);
   }
 
-  boolean holds(Ticket one) {
-    return ticket == one.number();
+  boolean isCurrentTicket(Ticket ticket) {
+    return ticketId == ticket.id();
   }
 
   Ticket ticket(String group) {
-    return new Ticket(group, new RequestingMember(id, instanceId), ticket);
+    return new Ticket(group, new RequestingMember(id, instanceId), ticketId);
   }
 
-  /** The member's place in the generation in which it joined last. */
-  Optional<Joined> place() {
-    return place;
+  /**
+   * Returns the result of the member's last join, or empty once it has synced or another rebalance
+   * has started.
+   */
+  Optional<JoinResult> joinResult() {
+    return joinResult;
   }
 
-  /** Tells the member its place. Until it asks for its assignment, it owes that request. */
-  void place(Joined joined) {
-    place = Optional.of(joined);
-    owesSync = true;
+  /** Stores the result of a join. The member is then expected to send a SyncGroup request. */
+  void completeJoin(JoinResult joined) {
+    joinResult = Optional.of(joined);
+    isSyncPending = true;
   }
 
-  boolean owesSync() {
-    return owesSync;
+  boolean isSyncPending() {
+    return isSyncPending;
   }
 
-  void hasSynced() {
-    owesSync = false;
-    place = Optional.empty();
+  void clearPendingSync() {
+    isSyncPending = false;
+    joinResult = Optional.empty();
   }
 
-  /** Returns an upper estimate of the heap that the member takes. */
+  /** Returns an upper estimate of the member's heap usage. */
   long heapBytes() {
     long bytes =
-        FIXED_BYTES + assignment.bytes().remaining() + 24L * assignment.partitions().size();
+        OVERHEAD_BYTES + assignment.bytes().remaining() + 24L * assignment.partitions().size();
     for (Protocol protocol : protocols) {
       bytes += 128 + protocol.metadata().remaining() + 64L * protocol.topics().size();
     }

@@ -1,8 +1,8 @@
 package io.ottla.state.group.classic;
 
-import io.ottla.state.group.classic.ClassicMember.AwaitedAnswer;
-import io.ottla.state.group.classic.ClassicReply.Peer;
+import io.ottla.state.group.classic.ClassicMember.AwaitedResponse;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
+import io.ottla.state.group.classic.KafkaGroupReply.MemberMetadata;
 import java.util.Collection;
 import java.util.Collections;
 import java.util.LinkedHashMap;
@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The members of a classic group by their ids, and what they have in common. One owner. */
+/** The members of a classic group, keyed by member id and in join order. Not thread-safe. */
 final class ClassicMembers {
   private final Map<String, ClassicMember> byId = new LinkedHashMap<>();
 
@@ -27,7 +27,7 @@ final class ClassicMembers {
     return byId.size();
   }
 
-  boolean has(String id) {
+  boolean contains(String id) {
     return byId.containsKey(id);
   }
 
@@ -35,17 +35,21 @@ final class ClassicMembers {
     return Optional.ofNullable(byId.get(id));
   }
 
-  /** Returns the member with this id, which must be there. */
+  /**
+   * Returns the member with the given id.
+   *
+   * @throws IllegalStateException if there is none
+   */
   ClassicMember get(String id) {
     ClassicMember member = byId.get(id);
     if (member == null) {
-      throw new IllegalStateException("no member " + id);
+      throw new IllegalStateException("unknown member: " + id);
     }
     return member;
   }
 
-  /** Returns the member that has an instance id now. */
-  Optional<ClassicMember> ofInstance(String instanceId) {
+  /** Returns the static member that currently holds the instance id. */
+  Optional<ClassicMember> findByInstanceId(String instanceId) {
     return byId.values().stream()
         .filter(member -> member.instanceId().filter(instanceId::equals).isPresent())
         .findFirst();
@@ -55,69 +59,80 @@ final class ClassicMembers {
     byId.put(member.id(), member);
   }
 
-  /** Removes a member, and returns it; null if there is none. */
+  /** Removes and returns a member, or returns null if there is none. */
   @Nullable ClassicMember remove(String id) {
     return byId.remove(id);
   }
 
-  /** Removes the members that have not joined again, except for static ones. */
-  void removeAbsent() {
-    byId.values().removeIf(m -> !m.waitsFor(AwaitedAnswer.JOIN) && m.instanceId().isEmpty());
+  /** Removes the members that have not rejoined, except for static members. */
+  void removeUnjoinedDynamicMembers() {
+    byId.values()
+        .removeIf(
+            member -> !member.isAwaiting(AwaitedResponse.JOIN) && member.instanceId().isEmpty());
   }
 
-  /** Returns the member that came first of those that wait to join. */
+  /** Returns the oldest member that is waiting for a JoinGroup response. */
   Optional<ClassicMember> firstJoined() {
-    return byId.values().stream().filter(member -> member.waitsFor(AwaitedAnswer.JOIN)).findFirst();
+    return byId.values().stream()
+        .filter(member -> member.isAwaiting(AwaitedResponse.JOIN))
+        .findFirst();
   }
 
   boolean allJoined() {
-    return byId.values().stream().allMatch(member -> member.waitsFor(AwaitedAnswer.JOIN));
+    return byId.values().stream().allMatch(member -> member.isAwaiting(AwaitedResponse.JOIN));
   }
 
-  /** Returns a refusal if the caller is not a member, or no longer the one of its instance id. */
-  Optional<ClassicGroupError> refusal(RequestingMember caller) {
-    Optional<ClassicMember> holder = caller.instanceId().flatMap(this::ofInstance);
-    if (holder.isPresent() && !holder.get().id().equals(caller.memberId())) {
-      return Optional.of(ClassicGroupError.FENCED_INSTANCE);
+  /** Returns an error if the member is unknown, or another member now holds its instance id. */
+  Optional<KafkaGroupError> validateMember(RequestingMember caller) {
+    Optional<ClassicMember> staticMember = caller.instanceId().flatMap(this::findByInstanceId);
+    if (staticMember.isPresent() && !staticMember.get().id().equals(caller.memberId())) {
+      return Optional.of(KafkaGroupError.FENCED_INSTANCE);
     }
-    boolean isKnown = caller.instanceId().isPresent() ? holder.isPresent() : has(caller.memberId());
-    return isKnown ? Optional.empty() : Optional.of(ClassicGroupError.UNKNOWN_MEMBER);
+    boolean isKnown =
+        caller.instanceId().isPresent() ? staticMember.isPresent() : contains(caller.memberId());
+    return isKnown ? Optional.empty() : Optional.of(KafkaGroupError.UNKNOWN_MEMBER);
   }
 
   /**
-   * Returns whether the request has a protocol that all other members support.
+   * Returns whether the request has the group's protocol type and a protocol that all other members
+   * support.
    *
-   * @param type the type of the present members' protocols
+   * @param protocolType the protocol type of the current members
    */
-  boolean agree(ClassicRequest.Join request, String type) {
+  boolean isCompatible(ClassicRequest.Join request, String protocolType) {
     List<ClassicMember> others =
         byId.values().stream()
-            .filter(member -> !member.id().equals(request.caller().memberId()))
+            .filter(member -> !member.id().equals(request.member().memberId()))
             .filter(
                 member ->
                     member.instanceId().isEmpty()
-                        || !member.instanceId().equals(request.caller().instanceId()))
+                        || !member.instanceId().equals(request.member().instanceId()))
             .toList();
     return !request.protocolType().isEmpty()
-        && (others.isEmpty() || request.protocolType().equals(type))
+        && (others.isEmpty() || request.protocolType().equals(protocolType))
         && request.protocols().stream()
-            .anyMatch(one -> others.stream().allMatch(other -> other.supports(one.name())));
+            .anyMatch(
+                protocol -> others.stream().allMatch(other -> other.supports(protocol.name())));
   }
 
-  /** Returns the protocol that all members support and most of them prefer. */
-  String commonProtocol() {
-    List<String> common =
+  /**
+   * Selects the group's protocol by vote. Each member votes for its preferred protocol among those
+   * that all members support.
+   */
+  String selectProtocol() {
+    List<String> candidates =
         byId.values().iterator().next().protocols().stream()
             .map(ClassicRequest.Protocol::name)
-            .filter(one -> byId.values().stream().allMatch(member -> member.supports(one)))
+            .filter(
+                protocol -> byId.values().stream().allMatch(member -> member.supports(protocol)))
             .toList();
     Map<String, Integer> votes = new LinkedHashMap<>();
     for (ClassicMember member : byId.values()) {
       member.protocols().stream()
           .map(ClassicRequest.Protocol::name)
-          .filter(common::contains)
+          .filter(candidates::contains)
           .findFirst()
-          .ifPresent(one -> votes.merge(one, 1, Integer::sum));
+          .ifPresent(protocol -> votes.merge(protocol, 1, Integer::sum));
     }
     return votes.entrySet().stream()
         .max(Map.Entry.comparingByValue())
@@ -125,14 +140,16 @@ final class ClassicMembers {
         .getKey();
   }
 
-  /** Returns all members as the leader gets to know them. */
-  List<Peer> peers(String protocol) {
+  /** Returns the member list for the leader's JoinGroup response. */
+  List<MemberMetadata> memberMetadata(String protocol) {
     return byId.values().stream()
-        .map(member -> new Peer(member.id(), member.instanceId(), member.metadata(protocol)))
+        .map(
+            member ->
+                new MemberMetadata(member.id(), member.instanceId(), member.metadata(protocol)))
         .toList();
   }
 
-  /** Returns the longest time that a member takes to join again, in milliseconds. */
+  /** Returns the maximum rebalance timeout of all members, or 0 if there are none. */
   long rebalanceTimeoutMs() {
     return byId.values().stream()
         .mapToLong(member -> member.client().rebalanceTimeoutMs())

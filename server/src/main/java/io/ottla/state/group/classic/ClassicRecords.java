@@ -2,12 +2,12 @@ package io.ottla.state.group.classic;
 
 import io.ottla.state.group.classic.ClassicDescription.Phase;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
-import io.ottla.state.group.decision.Draft;
 import io.ottla.state.group.decision.ExistingTopics;
 import io.ottla.state.group.decision.ExistingTopics.TopicLayout;
+import io.ottla.state.group.decision.GroupDraft;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupHeader;
 import io.ottla.state.group.model.GroupHeader.GroupTopic;
@@ -34,162 +34,181 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A classic group as records: what a new coordinator needs to go on. The fields {@code metadata} of
- * the records hold what only this protocol has.
+ * Converts between a {@link ClassicGroup} and the records from which a new coordinator restores it.
+ * Protocol-specific state is stored as JSON in the records' {@code metadata} fields. Stateless.
  *
  * <pre>{@code
- * of the group:  {"protocol_type":"consumer","protocol_name":"range","leader":"app-1-<uuid>",
- *                 "complete":true}
- * of a member:   {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a",
- *                 "rebalance_timeout_ms":300000,"assignment":"<base64>",
- *                 "protocols":[{"name":"range","metadata":"<base64>"}]}
+ * group:   {"protocol_type":"consumer","protocol_name":"range","leader":"app-1-<uuid>",
+ *           "complete":true}
+ * member:  {"client_id":"app-1","host":"/127.0.0.1","instance_id":"a",
+ *           "rebalance_timeout_ms":300000,"assignment":"<base64>",
+ *           "protocols":[{"name":"range","metadata":"<base64>"}]}
  * }</pre>
  *
- * All protocols of a member are recorded. Otherwise a member that supports another one of them
- * could not join after a change of the coordinator.
+ * <p>All of a member's protocols are stored, not just the selected one. Otherwise, after a
+ * coordinator change, a new member that supports only one of the others could not join.
  *
- * <p>The group's record has the newest generation that was given out. The members' records are
- * those of the last generation in which the leader has shared out the partitions. The generation is
- * complete if this is the group's, and still has all its members. Else they have to join again.
- * Stateless.
+ * <p>The group record holds the latest generation issued. The member records are from the last
+ * generation for which the leader sent an assignment. {@code complete} is true if these generations
+ * are the same and no member has left since. If it is false, the members must rejoin.
  */
 final class ClassicRecords {
   private static final JsonMapper JSON = new JsonMapper();
 
   private ClassicRecords() {}
 
-  /** Adds to the draft what its group lacks of the group in memory. */
-  static void write(Draft draft, ClassicGroup state, ExistingTopics topics, long nowMs) {
-    Group recorded = draft.group();
+  /** Adds the records that bring the draft up to date with the in-memory group. */
+  static void write(GroupDraft draft, ClassicGroup group, ExistingTopics topics, long nowMs) {
+    Group stored = draft.group();
     List<GroupRecord> records = new ArrayList<>();
-    for (String id : recorded.members().keySet()) {
-      if (state.member(id).isEmpty()) {
-        records.add(new GroupRecord.MemberRemoved(recorded.name(), id));
+    for (String id : stored.members().keySet()) {
+      if (group.member(id).isEmpty()) {
+        records.add(new GroupRecord.MemberRemoved(stored.name(), id));
       }
     }
-    GroupHeader header = header(recorded, state, topics, nowMs);
-    if (!Optional.of(header).equals(recorded.header())) {
-      records.add(new GroupRecord.GroupSet(recorded.name(), header));
+    GroupHeader header = toHeader(stored, group, topics, nowMs);
+    if (!Optional.of(header).equals(stored.header())) {
+      records.add(new GroupRecord.GroupSet(stored.name(), header));
     }
-    if (state.phase() == Phase.STABLE) {
-      for (ClassicMember member : state.members()) {
-        Member next = member(recorded, state, member, topics, nowMs);
-        if (!recorded.member(member.id()).equals(Optional.of(next))) {
-          records.add(new GroupRecord.MemberSet(recorded.name(), next));
+    if (group.phase() == Phase.STABLE) {
+      for (ClassicMember member : group.members()) {
+        Member updated = toStoredMember(stored, group, member, topics, nowMs);
+        if (!stored.member(member.id()).equals(Optional.of(updated))) {
+          records.add(new GroupRecord.MemberSet(stored.name(), updated));
         }
       }
     }
     draft.addAll(records);
   }
 
-  private static GroupHeader header(
-      Group recorded, ClassicGroup state, ExistingTopics topics, long nowMs) {
-    GroupHeader before = recorded.header().orElseGet(() -> GroupHeader.created(nowMs));
-    long emptySinceMs = before.emptySinceMs() == 0 ? nowMs : before.emptySinceMs();
+  private static GroupHeader toHeader(
+      Group stored, ClassicGroup group, ExistingTopics topics, long nowMs) {
+    GroupHeader previous = stored.header().orElseGet(() -> GroupHeader.initial(nowMs));
+    long emptySinceMs = previous.emptySinceMs() == 0 ? nowMs : previous.emptySinceMs();
     ObjectNode metadata = JSON.createObjectNode();
     metadata
-        .put("protocol_type", state.protocolType())
-        .put("protocol_name", state.protocolName())
-        .put("leader", state.leader())
-        .put("complete", state.phase() == Phase.STABLE);
+        .put("protocol_type", group.protocolType())
+        .put("protocol_name", group.protocolName())
+        .put("leader", group.leaderId())
+        .put("complete", group.phase() == Phase.STABLE);
     return new GroupHeader(
         GroupHeader.CLASSIC,
-        state.generation(),
-        before.createdAtMs(),
-        state.members().isEmpty() ? emptySinceMs : 0,
-        state.phase() == Phase.STABLE ? topics(recorded, before, state, topics) : before.topics(),
+        group.generation(),
+        previous.createdAtMs(),
+        group.members().isEmpty() ? emptySinceMs : 0,
+        group.phase() == Phase.STABLE
+            ? updatedTopics(stored, previous, group, topics)
+            : previous.topics(),
         metadata.toString(),
-        before.other());
+        previous.unknownFields());
   }
 
-  /** Returns the group's topics as they are now, with those that its members read. */
-  private static SortedMap<UUID, GroupTopic> topics(
-      Group recorded, GroupHeader before, ClassicGroup state, ExistingTopics topics) {
-    SortedMap<UUID, GroupTopic> known = new TreeMap<>(before.topics());
-    known.keySet().removeIf(id -> topics.certain() && topics.withId(id).isEmpty());
-    state.members().stream()
-        .flatMap(member -> member.topics(state.protocolName()).stream())
+  /**
+   * Returns the group's topics, with deleted topics removed and the subscribed topics added or
+   * refreshed.
+   */
+  private static SortedMap<UUID, GroupTopic> updatedTopics(
+      Group stored, GroupHeader previous, ClassicGroup group, ExistingTopics topics) {
+    SortedMap<UUID, GroupTopic> groupTopics = new TreeMap<>(previous.topics());
+    groupTopics.keySet().removeIf(id -> topics.isAuthoritative() && topics.findById(id).isEmpty());
+    group.members().stream()
+        .flatMap(member -> member.topics(group.protocolName()).stream())
         .distinct()
-        .map(topics::named)
+        .map(topics::findByName)
         .flatMap(Optional::stream)
         .forEach(
-            layout -> known.merge(layout.id(), first(recorded, layout), ClassicRecords::grown));
-    return known;
+            layout ->
+                groupTopics.merge(
+                    layout.id(), toGroupTopic(stored, layout), ClassicRecords::mergeTopic));
+    return groupTopics;
   }
 
-  /** Returns a topic that the group meets now. It is newer than the group if it was awaited. */
-  private static GroupTopic first(Group recorded, TopicLayout layout) {
-    boolean wasAwaited =
-        recorded.members().values().stream()
+  /**
+   * Creates the entry for a topic that is new to the group. If a stored member already subscribed
+   * to its name, the topic was created after the subscription, so its initial partition count is 0.
+   */
+  private static GroupTopic toGroupTopic(Group stored, TopicLayout layout) {
+    boolean alreadySubscribed =
+        stored.members().values().stream()
             .anyMatch(member -> member.subscription().topics().contains(layout.name()));
     return new GroupTopic(
-        layout.id(), layout.name(), layout.partitions(), wasAwaited ? 0 : layout.partitions());
+        layout.id(),
+        layout.name(),
+        layout.partitions(),
+        alreadySubscribed ? 0 : layout.partitions());
   }
 
-  private static GroupTopic grown(GroupTopic old, GroupTopic now) {
-    return new GroupTopic(old.id(), now.name(), now.partitions(), old.firstPartitions());
+  private static GroupTopic mergeTopic(GroupTopic previous, GroupTopic current) {
+    return new GroupTopic(
+        previous.id(), current.name(), current.partitions(), previous.initialPartitionCount());
   }
 
-  private static Member member(
-      Group recorded, ClassicGroup state, ClassicMember member, ExistingTopics topics, long nowMs) {
+  private static Member toStoredMember(
+      Group stored, ClassicGroup group, ClassicMember member, ExistingTopics topics, long nowMs) {
     ObjectNode metadata = JSON.createObjectNode();
     metadata.put("client_id", member.client().clientId()).put("host", member.client().host());
-    member.instanceId().ifPresent(instance -> metadata.put("instance_id", instance));
+    member.instanceId().ifPresent(instanceId -> metadata.put("instance_id", instanceId));
     metadata
         .put("rebalance_timeout_ms", member.client().rebalanceTimeoutMs())
-        .put("assignment", base64(member.assignment().bytes()));
+        .put("assignment", encodeBase64(member.assignment().bytes()));
     ArrayNode protocols = metadata.putArray("protocols");
-    for (Protocol one : member.protocols()) {
-      protocols.addObject().put("name", one.name()).put("metadata", base64(one.metadata()));
+    for (Protocol protocol : member.protocols()) {
+      protocols
+          .addObject()
+          .put("name", protocol.name())
+          .put("metadata", encodeBase64(protocol.metadata()));
     }
     SortedMap<TopicPartition, Ownership> owned = new TreeMap<>();
-    for (CommittedPartition partition : member.assignment().partitions()) {
+    for (NamedTopicPartition partition : member.assignment().partitions()) {
       topics
-          .named(partition.topic())
+          .findByName(partition.topic())
           .filter(layout -> partition.partition() >= 0)
           .filter(layout -> partition.partition() < layout.partitions())
           .ifPresent(
               layout ->
                   owned.put(
                       new TopicPartition(layout.id(), partition.partition()),
-                      new Ownership(layout.name(), state.generation(), false)));
+                      new Ownership(layout.name(), group.generation(), false)));
     }
     return new Member(
         member.id(),
         GroupHeader.CLASSIC,
         new Subscription(
-            member.topics(state.protocolName()),
+            member.topics(group.protocolName()),
             StartFrom.LATEST,
             member.client().sessionTimeoutMs(),
             false),
         true,
-        recorded.member(member.id()).map(Member::sinceMs).orElse(nowMs),
+        stored.member(member.id()).map(Member::sinceMs).orElse(nowMs),
         owned,
         metadata.toString(),
         Map.of());
   }
 
-  /** Returns the group in memory that its records describe. All sessions begin now. */
-  static ClassicGroup read(Group recorded, LongSupplier tickets, long nowMs) {
-    ClassicGroup state = new ClassicGroup(recorded.name(), recorded.generation(), tickets);
-    if (!isClassic(recorded)) {
-      return state;
+  /**
+   * Rebuilds the in-memory group from its stored state. All session timeouts start at {@code
+   * nowMs}.
+   */
+  static ClassicGroup read(Group stored, LongSupplier ticketIds, long nowMs) {
+    ClassicGroup group = new ClassicGroup(stored.name(), stored.generation(), ticketIds);
+    if (!isClassic(stored)) {
+      return group;
     }
-    GroupHeader header = recorded.header().orElseThrow();
-    JsonNode of = parsed(header.metadata());
+    GroupHeader header = stored.header().orElseThrow();
+    JsonNode metadata = parseMetadata(header.metadata());
     List<ClassicMember> members = new ArrayList<>();
-    recorded.members().values().forEach(member -> members.add(member(member, nowMs)));
-    state.resume(
-        of.path("protocol_type").stringValue(""),
-        of.path("protocol_name").stringValue(""),
-        of.path("leader").stringValue(""),
+    stored.members().values().forEach(member -> members.add(toClassicMember(member, nowMs)));
+    group.restore(
+        metadata.path("protocol_type").stringValue(""),
+        metadata.path("protocol_name").stringValue(""),
+        metadata.path("leader").stringValue(""),
         members,
-        of.path("complete").booleanValue(false),
+        metadata.path("complete").booleanValue(false),
         nowMs);
-    return state;
+    return group;
   }
 
-  /** Returns whether the group follows the classic protocol. */
+  /** Returns whether the group uses the classic protocol. */
   static boolean isClassic(Group group) {
     return group
         .header()
@@ -197,9 +216,9 @@ final class ClassicRecords {
         .isPresent();
   }
 
-  private static ClassicMember member(Member recorded, long nowMs) {
-    JsonNode metadata = parsed(recorded.metadata());
-    Subscription subscription = recorded.subscription();
+  private static ClassicMember toClassicMember(Member stored, long nowMs) {
+    JsonNode metadata = parseMetadata(stored.metadata());
+    Subscription subscription = stored.subscription();
     JoiningClient client =
         new JoiningClient(
             metadata.path("client_id").stringValue(""),
@@ -207,36 +226,38 @@ final class ClassicRecords {
             subscription.sessionTimeoutMs(),
             metadata.path("rebalance_timeout_ms").longValue(subscription.sessionTimeoutMs()));
     List<Protocol> protocols = new ArrayList<>();
-    for (JsonNode one : metadata.path("protocols")) {
-      String name = one.path("name").stringValue("");
-      protocols.add(new Protocol(name, bytes(one, "metadata"), subscription.topics()));
+    for (JsonNode protocol : metadata.path("protocols")) {
+      String name = protocol.path("name").stringValue("");
+      protocols.add(new Protocol(name, decodeBase64(protocol, "metadata"), subscription.topics()));
     }
-    Optional<String> instance = Optional.ofNullable(metadata.path("instance_id").stringValue(null));
-    ClassicMember member = new ClassicMember(recorded.id(), instance, client, protocols, nowMs);
-    List<CommittedPartition> partitions = new ArrayList<>();
-    recorded
+    Optional<String> instanceId =
+        Optional.ofNullable(metadata.path("instance_id").stringValue(null));
+    ClassicMember member = new ClassicMember(stored.id(), instanceId, client, protocols, nowMs);
+    List<NamedTopicPartition> partitions = new ArrayList<>();
+    stored
         .owned()
         .forEach(
-            (p, owned) -> partitions.add(new CommittedPartition(owned.topic(), p.partition())));
-    member.assign(new Assignment(bytes(metadata, "assignment"), partitions));
+            (partition, ownership) ->
+                partitions.add(new NamedTopicPartition(ownership.topic(), partition.partition())));
+    member.assign(new Assignment(decodeBase64(metadata, "assignment"), partitions));
     return member;
   }
 
-  private static JsonNode parsed(String metadata) {
+  private static JsonNode parseMetadata(String metadata) {
     try {
       return JSON.readTree(metadata.isEmpty() ? "{}" : metadata);
     } catch (JacksonException e) {
-      throw new IllegalStateException("not a classic group's metadata: " + metadata, e);
+      throw new IllegalStateException("invalid classic group metadata: " + metadata, e);
     }
   }
 
-  private static String base64(ByteBuffer bytes) {
+  private static String encodeBase64(ByteBuffer bytes) {
     byte[] copy = new byte[bytes.remaining()];
     bytes.duplicate().get(copy);
     return Base64.getEncoder().encodeToString(copy);
   }
 
-  private static ByteBuffer bytes(JsonNode metadata, String field) {
+  private static ByteBuffer decodeBase64(JsonNode metadata, String field) {
     return ByteBuffer.wrap(Base64.getDecoder().decode(metadata.path(field).stringValue("")));
   }
 }

@@ -9,38 +9,40 @@ import java.util.Optional;
 import java.util.SortedMap;
 
 /**
- * A request of a client to the coordinator of a classic group. Immutable; nobody changes the
- * buffers or their positions.
+ * A client request to the coordinator of a classic group. Immutable; the contents and positions of
+ * its buffers must not be modified.
  */
 public sealed interface ClassicRequest {
-  /** The generation of a request that belongs to no generation. */
+  /** The generation sent by a client that is not a group member. */
   int NO_GENERATION = -1;
 
   String group();
 
   /**
-   * The member that sends a request.
+   * Identifies the member that a request is from.
    *
-   * @param memberId the id that the coordinator gave it; empty if it has none yet
-   * @param instanceId the name that a static member keeps when it is restarted
+   * @param memberId the id issued by the coordinator; empty if the member has none yet
+   * @param instanceId the {@code group.instance.id} of a static member, which is stable across
+   *     restarts
    */
   record RequestingMember(String memberId, Optional<String> instanceId) {}
 
   /**
-   * The description that a client gives of itself when it joins.
+   * The client details and timeouts of a JoinGroup request.
    *
-   * @param host its address, for people
-   * @param sessionTimeoutMs the time for which it may be silent
-   * @param rebalanceTimeoutMs the time that it may take to join again
+   * @param host the client's address, for display only
+   * @param sessionTimeoutMs the maximum time between heartbeats
+   * @param rebalanceTimeoutMs the maximum time the member may take to rejoin during a rebalance
    */
   record JoiningClient(
       String clientId, String host, long sessionTimeoutMs, long rebalanceTimeoutMs) {}
 
   /**
-   * A way to share out partitions that a member supports.
+   * An assignment protocol that a member supports, such as {@code range}.
    *
-   * @param metadata what the member tells the leader. Only clients understand it
-   * @param topics the topics that the metadata names; empty if it is not a consumer's
+   * @param metadata opaque bytes that are passed to the group leader
+   * @param topics the subscribed topics decoded from the metadata; empty if the member is not a
+   *     consumer
    */
   record Protocol(String name, ByteBuffer metadata, List<String> topics) {
     public Protocol {
@@ -48,17 +50,17 @@ public sealed interface ClassicRequest {
     }
   }
 
-  /** A partition by the name of its topic. */
-  record CommittedPartition(String topic, int partition) {}
+  /** A partition identified by topic name rather than topic id. */
+  record NamedTopicPartition(String topic, int partition) {}
 
   /**
-   * The partitions that the leader gives a member.
+   * The assignment that the group leader computed for a member.
    *
-   * @param bytes the assignment as clients understand it
-   * @param partitions the partitions that it names; empty if it is not a consumer's
+   * @param bytes the serialized assignment, which is passed to the member unchanged
+   * @param partitions the partitions decoded from it; empty if the member is not a consumer
    */
-  record Assignment(ByteBuffer bytes, List<CommittedPartition> partitions) {
-    /** The assignment of a member that the leader gave none. */
+  record Assignment(ByteBuffer bytes, List<NamedTopicPartition> partitions) {
+    /** The empty assignment, for members that the leader omitted. */
     public static final Assignment NONE = new Assignment(ByteBuffer.allocate(0), List.of());
 
     public Assignment {
@@ -67,17 +69,18 @@ public sealed interface ClassicRequest {
   }
 
   /**
-   * Joins the group, or joins it again.
+   * A JoinGroup request from a new or rejoining member.
    *
-   * @param newMemberId the id for a member that has none
-   * @param idFirst whether a new member must learn its id before it is let in
-   * @param protocols the supported protocols, the preferred one first
+   * @param newMemberId the id to issue if the member has none
+   * @param requireKnownMemberId whether a new dynamic member must rejoin with its issued id before
+   *     it is admitted (KIP-394)
+   * @param protocols the supported protocols, in order of preference
    */
   record Join(
       String group,
-      RequestingMember caller,
+      RequestingMember member,
       String newMemberId,
-      boolean idFirst,
+      boolean requireKnownMemberId,
       JoiningClient client,
       String protocolType,
       List<Protocol> protocols)
@@ -88,15 +91,15 @@ public sealed interface ClassicRequest {
   }
 
   /**
-   * Asks for the member's assignment.
+   * A SyncGroup request, which fetches the member's assignment.
    *
-   * @param protocolType empty if the client does not say
-   * @param protocolName empty if the client does not say
-   * @param assignments what the leader gives each member, by member id; empty for all others
+   * @param protocolType empty if the client omitted it
+   * @param protocolName empty if the client omitted it
+   * @param assignments the assignments by member id if the sender is the leader, otherwise empty
    */
   record Sync(
       String group,
-      RequestingMember caller,
+      RequestingMember member,
       int generation,
       Optional<String> protocolType,
       Optional<String> protocolName,
@@ -107,25 +110,25 @@ public sealed interface ClassicRequest {
     }
   }
 
-  /** Keeps the member's session alive. */
-  record Heartbeat(String group, RequestingMember caller, int generation)
+  /** A Heartbeat request, which keeps the member's session alive. */
+  record Heartbeat(String group, RequestingMember member, int generation)
       implements ClassicRequest {}
 
-  /** Removes members. A caller without a member id is found by its instance id. */
-  record Leave(String group, List<RequestingMember> callers) implements ClassicRequest {
+  /** A LeaveGroup request. Members without a member id are looked up by instance id. */
+  record Leave(String group, List<RequestingMember> members) implements ClassicRequest {
     public Leave {
-      callers = List.copyOf(callers);
+      members = List.copyOf(members);
     }
   }
 
   /**
-   * Commits exactly these offsets.
+   * An OffsetCommit request. The offsets may be lower than the committed ones.
    *
-   * @param generation {@link #NO_GENERATION} if the caller is no member
+   * @param generation {@link #NO_GENERATION} if the client is not a group member
    */
   record Commit(
       String group,
-      RequestingMember caller,
+      RequestingMember member,
       int generation,
       SortedMap<TopicPartition, CommittedOffset> offsets)
       implements ClassicRequest {}

@@ -1,7 +1,7 @@
 /**
- * Groups of Kafka's classic protocol: members join and sync, and one of them shares out the
- * partitions. Decides like the coordinator of Ottla's own groups, over the same records. Has no
- * clock and no threads.
+ * The Kafka classic group protocol, in which members send JoinGroup and SyncGroup requests and the
+ * group leader assigns the partitions. Uses the same decision model and record types as the HTTP
+ * group coordinator. Reads no clock and starts no threads.
  */
 @NullMarked
 package io.ottla.state.group.classic;

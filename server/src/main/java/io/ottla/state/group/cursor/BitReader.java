@@ -3,30 +3,30 @@ package io.ottla.state.group.cursor;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 
-/** Reads the output of a {@link BitWriter}. Has one owner at a time. */
+/** Reads a bit stream written by {@link BitWriter}. Not thread-safe. */
 final class BitReader {
   private final ByteBuffer bytes;
-  private int current;
-  private int currentBits;
+  private int currentByte;
+  private int remainingBits;
 
   BitReader(ByteBuffer bytes) {
     this.bytes = bytes;
   }
 
   /**
-   * Returns the next {@code count} bits, 0 to 64, as the lowest bits of the result.
+   * Reads the next {@code count} bits (0 to 64) into the low-order bits of the result.
    *
-   * @throws BufferUnderflowException when there are fewer bits
+   * @throws BufferUnderflowException if fewer bits remain
    */
   long read(int count) {
     long value = 0;
     for (int i = 0; i < count; i++) {
-      if (currentBits == 0) {
-        current = bytes.get();
-        currentBits = Byte.SIZE;
+      if (remainingBits == 0) {
+        currentByte = bytes.get();
+        remainingBits = Byte.SIZE;
       }
-      currentBits--;
-      value = (value << 1) | ((current >>> currentBits) & 1);
+      remainingBits--;
+      value = (value << 1) | ((currentByte >>> remainingBits) & 1);
     }
     return value;
   }

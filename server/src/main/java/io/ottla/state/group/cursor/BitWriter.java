@@ -2,29 +2,29 @@ package io.ottla.state.group.cursor;
 
 import java.io.ByteArrayOutputStream;
 
-/** Writes numbers bit by bit, the highest bit first. Has one owner at a time. */
+/** Writes a bit stream in big-endian bit order. Not thread-safe. */
 final class BitWriter {
   private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-  private int current;
-  private int currentBits;
+  private int currentByte;
+  private int bufferedBits;
 
-  /** Writes the lowest {@code count} bits, 0 to 64. */
+  /** Writes the {@code count} low-order bits (0 to 64) of the value. */
   void write(long value, int count) {
     for (int i = count - 1; i >= 0; i--) {
-      current = (current << 1) | (int) ((value >>> i) & 1);
-      currentBits++;
-      if (currentBits == Byte.SIZE) {
-        bytes.write(current);
-        current = 0;
-        currentBits = 0;
+      currentByte = (currentByte << 1) | (int) ((value >>> i) & 1);
+      bufferedBits++;
+      if (bufferedBits == Byte.SIZE) {
+        bytes.write(currentByte);
+        currentByte = 0;
+        bufferedBits = 0;
       }
     }
   }
 
-  /** Returns all written bits; zeros fill the last byte. */
+  /** Pads the last byte with zeros and returns all bytes written. */
   byte[] toBytes() {
-    if (currentBits > 0) {
-      write(0, Byte.SIZE - currentBits);
+    if (bufferedBits > 0) {
+      write(0, Byte.SIZE - bufferedBits);
     }
     return bytes.toByteArray();
   }

@@ -8,44 +8,47 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * The positions of a member after an answer. {@link CursorFormat} describes its text. Immutable.
+ * A member's positions after a poll response. See {@link CursorFormat} for the encoding. Immutable.
  *
- * @param memberId the member that received the answer
- * @param groupCreatedAtMs the creation time of the group, which tells it from others of the same
- *     name
- * @param places the next offset of each partition
+ * @param memberId the member that received the response
+ * @param groupCreatedAtMs the group's creation time, which distinguishes it from a recreated group
+ *     with the same name
+ * @param positions the position in each partition
  */
 public record Cursor(
-    String memberId, long groupCreatedAtMs, SortedMap<TopicPartition, Place> places) {
+    String memberId, long groupCreatedAtMs, SortedMap<TopicPartition, CursorPosition> positions) {
   public Cursor {
-    places = Collections.unmodifiableSortedMap(new TreeMap<>(places));
+    positions = Collections.unmodifiableSortedMap(new TreeMap<>(positions));
   }
 
   /**
    * The position in one partition.
    *
-   * @param epoch the epoch of the ownership under which the events were delivered
+   * @param epoch the ownership epoch in which the events were delivered
    * @param nextOffset the next offset to read
-   * @param leaderEpoch the leader epoch up to which the partition was read, -1 if not known
+   * @param leaderEpoch the leader epoch up to which the partition was read, or -1 if unknown
    */
-  public record Place(int epoch, long nextOffset, int leaderEpoch) {
-    /** Returns the same place further on, in an answer that was read up to the same epoch. */
-    public Place at(long otherOffset) {
-      return new Place(epoch, otherOffset, leaderEpoch);
+  public record CursorPosition(int epoch, long nextOffset, int leaderEpoch) {
+    /**
+     * Returns a copy with a different offset and the same epochs, for another point within the same
+     * response.
+     */
+    public CursorPosition withOffset(long newOffset) {
+      return new CursorPosition(epoch, newOffset, leaderEpoch);
     }
   }
 
-  /** Returns the same member's cursor with only these places. */
-  public Cursor at(SortedMap<TopicPartition, Place> otherPlaces) {
-    return new Cursor(memberId, groupCreatedAtMs, otherPlaces);
+  /** Returns a copy with its positions replaced by the given ones. */
+  public Cursor withPositions(SortedMap<TopicPartition, CursorPosition> newPositions) {
+    return new Cursor(memberId, groupCreatedAtMs, newPositions);
   }
 
-  /** Returns the cursor as text: letters, digits, {@code -} and {@code _}. */
+  /** Encodes the cursor as a URL-safe string of letters, digits, {@code -} and {@code _}. */
   public String encode() {
-    return new String(new CursorTrail(this).text(), StandardCharsets.US_ASCII);
+    return new String(new CursorEncoder(this).encode(), StandardCharsets.US_ASCII);
   }
 
-  /** Reads a cursor from text; empty if the text is not a valid cursor. */
+  /** Decodes a cursor, or returns empty if the text is not a valid cursor. */
   public static Optional<Cursor> decode(String text) {
     return CursorFormat.decode(text);
   }

@@ -1,6 +1,6 @@
 package io.ottla.state.group.cursor;
 
-import io.ottla.state.group.cursor.Cursor.Place;
+import io.ottla.state.group.cursor.Cursor.CursorPosition;
 import io.ottla.state.group.model.TopicPartition;
 import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
@@ -13,93 +13,99 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * The text form of a cursor. A cursor with many partitions has the form of {@link PackedCursor},
- * whose first byte is 4.
+ * The encoding of a {@link Cursor}. Cursors with many partitions use the {@link PackedCursor}
+ * format instead, which has version 4 or 2. Stateless.
  *
  * <pre>{@code
- * byte version = 3 | varint idBytes, member id in UTF-8 | varlong groupCreatedAtMs | varint topics
+ * byte version = 3 | varint idBytes, member id in UTF-8 | varlong groupCreatedAtMs
+ * varint topics
  * topics × (16 bytes topic id | varint partitions |
- *           partitions × (varint partition, varint epoch, varint leaderEpoch + 1, varlong nextOffset))
- * int crc32c of everything before
+ *           partitions × (varint partition, varint epoch, varint leaderEpoch + 1,
+ *                         varlong nextOffset))
+ * int crc32c of all preceding bytes
  * }</pre>
  *
- * in base64url without padding; varints are unsigned LEB128. The checksum finds garbled cursors,
- * but it is no signature. So the content of a cursor is checked like any other input. Stateless.
+ * <p>Varints are unsigned LEB128, and the bytes are encoded as base64url without padding. The
+ * checksum detects accidental corruption but is not a signature, so the content is validated as
+ * untrusted input.
  */
 final class CursorFormat {
-  static final int LONGEST_VARLONG_BYTES = 9;
+  static final int MAX_VARLONG_BYTES = 9;
 
-  /** The number of bytes that {@link #seal} adds. */
-  static final int TAIL_BYTES = Integer.BYTES;
+  /** The number of bytes that {@link #checksumAndEncode} appends. */
+  static final int CHECKSUM_BYTES = Integer.BYTES;
 
   private static final byte VERSION = 3;
   private static final int MAX_CHARS = 256 * 1024;
-  private static final int TOPIC_BYTES = 16 + LONGEST_VARLONG_BYTES;
+  private static final int MAX_TOPIC_HEADER_BYTES = 16 + MAX_VARLONG_BYTES;
 
   private CursorFormat() {}
 
-  /** Returns the bytes before the first topic. */
-  static byte[] head(Cursor cursor) {
-    return head(cursor, VERSION);
+  /** Encodes the fields that precede the first topic. */
+  static byte[] encodeHeader(Cursor cursor) {
+    return encodeHeader(cursor, VERSION);
   }
 
-  static byte[] head(Cursor cursor, byte version) {
-    byte[] id = cursor.memberId().getBytes(StandardCharsets.UTF_8);
-    ByteBuffer out = ByteBuffer.allocate(1 + id.length + 3 * LONGEST_VARLONG_BYTES);
+  static byte[] encodeHeader(Cursor cursor, byte version) {
+    byte[] memberIdBytes = cursor.memberId().getBytes(StandardCharsets.UTF_8);
+    ByteBuffer out = ByteBuffer.allocate(1 + memberIdBytes.length + 3 * MAX_VARLONG_BYTES);
     out.put(version);
-    putVarlong(out, id.length);
-    out.put(id);
+    putVarlong(out, memberIdBytes.length);
+    out.put(memberIdBytes);
     putVarlong(out, cursor.groupCreatedAtMs());
     putVarlong(
-        out, cursor.places().keySet().stream().map(TopicPartition::topicId).distinct().count());
-    return written(out);
+        out, cursor.positions().keySet().stream().map(TopicPartition::topicId).distinct().count());
+    return writtenBytes(out);
   }
 
   /**
-   * Returns a partition's part, without its next offset.
+   * Encodes a partition's entry up to, but excluding, its next offset.
    *
-   * @param isFirstOfTopic whether the topic's own part comes in front of the partition's part
+   * @param isFirstOfTopic whether to prepend the topic's id and partition count
    */
-  static byte[] place(Cursor cursor, TopicPartition partition, boolean isFirstOfTopic) {
-    ByteBuffer out = ByteBuffer.allocate(TOPIC_BYTES + 3 * LONGEST_VARLONG_BYTES);
+  static byte[] encodePartitionPrefix(
+      Cursor cursor, TopicPartition partition, boolean isFirstOfTopic) {
+    ByteBuffer out = ByteBuffer.allocate(MAX_TOPIC_HEADER_BYTES + 3 * MAX_VARLONG_BYTES);
     if (isFirstOfTopic) {
       UUID topic = partition.topicId();
       out.putLong(topic.getMostSignificantBits()).putLong(topic.getLeastSignificantBits());
       putVarlong(
-          out, cursor.places().keySet().stream().filter(p -> p.topicId().equals(topic)).count());
+          out, cursor.positions().keySet().stream().filter(p -> p.topicId().equals(topic)).count());
     }
     putVarlong(out, partition.partition());
-    Place place = cursor.places().get(partition);
-    putVarlong(out, place.epoch());
-    putVarlong(out, place.leaderEpoch() + 1L);
-    return written(out);
+    CursorPosition position = cursor.positions().get(partition);
+    putVarlong(out, position.epoch());
+    putVarlong(out, position.leaderEpoch() + 1L);
+    return writtenBytes(out);
   }
 
   /**
-   * Adds the checksum, and returns the whole text.
+   * Appends the checksum and returns the buffer's content in base64url.
    *
-   * @param out with {@link #TAIL_BYTES} of room
+   * @param out must have at least {@link #CHECKSUM_BYTES} remaining
    */
-  static byte[] seal(ByteBuffer out) {
-    byte[] content = written(out);
+  static byte[] checksumAndEncode(ByteBuffer out) {
+    byte[] content = writtenBytes(out);
     out.putInt(checksum(content, content.length));
-    return Base64.getUrlEncoder().withoutPadding().encode(written(out));
+    return Base64.getUrlEncoder().withoutPadding().encode(writtenBytes(out));
   }
 
-  static byte[] written(ByteBuffer out) {
+  static byte[] writtenBytes(ByteBuffer out) {
     byte[] bytes = new byte[out.position()];
     out.get(0, bytes);
     return bytes;
   }
 
-  /** Reads a cursor from text; empty if the text is not a valid cursor. */
+  /**
+   * Decodes a cursor in any supported format, or returns empty if the text is not a valid cursor.
+   */
   static Optional<Cursor> decode(String text) {
     if (text.length() > MAX_CHARS) {
       return Optional.empty();
     }
     try {
       byte[] bytes = Base64.getUrlDecoder().decode(text);
-      int contentBytes = bytes.length - TAIL_BYTES;
+      int contentBytes = bytes.length - CHECKSUM_BYTES;
       if (contentBytes < 1
           || ByteBuffer.wrap(bytes).getInt(contentBytes) != checksum(bytes, contentBytes)) {
         return Optional.empty();
@@ -118,45 +124,49 @@ final class CursorFormat {
   }
 
   private static Optional<Cursor> read(ByteBuffer in) {
-    byte[] id = new byte[count(in)];
-    in.get(id);
-    long createdAtMs = varlong(in);
-    SortedMap<TopicPartition, Place> places = new TreeMap<>();
-    for (int topics = count(in); topics > 0; topics--) {
+    byte[] memberIdBytes = new byte[readCount(in)];
+    in.get(memberIdBytes);
+    long createdAtMs = readVarlong(in);
+    SortedMap<TopicPartition, CursorPosition> positions = new TreeMap<>();
+    for (int topics = readCount(in); topics > 0; topics--) {
       UUID topic = new UUID(in.getLong(), in.getLong());
-      for (int partitions = count(in); partitions > 0; partitions--) {
-        TopicPartition partition = new TopicPartition(topic, int32(in));
-        int epoch = int32(in);
-        int leaderEpoch = int32(in) - 1;
-        if (places.put(partition, new Place(epoch, varlong(in), leaderEpoch)) != null) {
+      for (int partitions = readCount(in); partitions > 0; partitions--) {
+        TopicPartition partition = new TopicPartition(topic, readVarint(in));
+        int epoch = readVarint(in);
+        int leaderEpoch = readVarint(in) - 1;
+        if (positions.put(partition, new CursorPosition(epoch, readVarlong(in), leaderEpoch))
+            != null) {
           return Optional.empty();
         }
       }
     }
-    String memberId = new String(id, StandardCharsets.UTF_8);
+    String memberId = new String(memberIdBytes, StandardCharsets.UTF_8);
     return in.hasRemaining()
         ? Optional.empty()
-        : Optional.of(new Cursor(memberId, createdAtMs, places));
+        : Optional.of(new Cursor(memberId, createdAtMs, positions));
   }
 
-  /** Reads a count of items that take at least one byte each. */
-  static int count(ByteBuffer in) {
-    long count = varlong(in);
+  /**
+   * Reads an item count. Every item takes at least one byte, so a count above the remaining bytes
+   * is rejected.
+   */
+  static int readCount(ByteBuffer in) {
+    long count = readVarlong(in);
     if (count > in.remaining()) {
       throw new IllegalArgumentException("count=" + count);
     }
     return (int) count;
   }
 
-  private static int int32(ByteBuffer in) {
-    long value = varlong(in);
+  private static int readVarint(ByteBuffer in) {
+    long value = readVarlong(in);
     if (value > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("value=" + value);
     }
     return (int) value;
   }
 
-  static long varlong(ByteBuffer in) {
+  static long readVarlong(ByteBuffer in) {
     long value = 0;
     for (int shift = 0; shift < 63; shift += 7) {
       byte next = in.get();
@@ -165,16 +175,16 @@ final class CursorFormat {
         return value;
       }
     }
-    throw new IllegalArgumentException("number is too long");
+    throw new IllegalArgumentException("varint is too long");
   }
 
   static void putVarlong(ByteBuffer out, long value) {
-    long rest = value;
-    while (rest > 0x7f) {
-      out.put((byte) ((rest & 0x7f) | 0x80));
-      rest >>>= 7;
+    long remaining = value;
+    while (remaining > 0x7f) {
+      out.put((byte) ((remaining & 0x7f) | 0x80));
+      remaining >>>= 7;
     }
-    out.put((byte) rest);
+    out.put((byte) remaining);
   }
 
   private static int checksum(byte[] bytes, int lengthBytes) {

@@ -1,6 +1,6 @@
 package io.ottla.state.group.cursor;
 
-import io.ottla.state.group.cursor.Cursor.Place;
+import io.ottla.state.group.cursor.Cursor.CursorPosition;
 import io.ottla.state.group.model.TopicPartition;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -14,124 +14,131 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The text form of a cursor with many partitions, which must fit a request's first line.
+ * The compact encoding for cursors with many partitions, which must still fit in an HTTP request
+ * line. Stateless.
  *
  * <pre>{@code
- * byte version = 4 | varint idBytes, member id in UTF-8 | varlong groupCreatedAtMs | varint topics
- * topics × (16 bytes topic id | varint bytes, a bit per partition that is there, partition 0 first)
- * topics × (epochs, next offsets, leader epochs + 1), each a NumberSeries; zeros up to a whole byte
- * int crc32c of everything before
+ * byte version = 4 | varint idBytes, member id in UTF-8 | varlong groupCreatedAtMs
+ * varint topics
+ * topics × (16 bytes topic id | varint bytes, bitmap of the partitions, partition 0 first)
+ * topics × (epochs, next offsets, leader epochs + 1) | zero padding to a byte boundary
+ * int crc32c of all preceding bytes
  * }</pre>
  *
- * in base64url without padding. A cursor with more than 2,000 partitions has version 2, which has
- * no leader epochs. Stateless.
+ * <p>Each list of epochs or offsets is compressed with {@link RiceCodec}, and the bytes are encoded
+ * as base64url without padding. A cursor with more than 2,000 partitions uses version 2, which
+ * omits the leader epochs.
  */
 final class PackedCursor {
   static final byte VERSION = 4;
   static final byte VERSION_WITHOUT_LEADER_EPOCHS = 2;
 
   /**
-   * The number of partitions from which a cursor is packed. A smaller cursor is short in both
-   * forms, and the plain form is faster.
+   * The minimum partition count for packing. Smaller cursors are short in either format, and the
+   * plain format is faster.
    */
-  private static final int LEAST_PARTITIONS = 64;
+  private static final int MIN_PARTITIONS = 64;
 
-  /** The number of partitions up to which there is room for leader epochs in a first line. */
-  private static final int MOST_WITH_LEADER_EPOCHS = 2_000;
+  /** The maximum partition count at which the leader epochs still fit in a request line. */
+  private static final int MAX_PARTITIONS_WITH_LEADER_EPOCHS = 2_000;
 
   private PackedCursor() {}
 
-  /** Returns whether the cursor has so many partitions that it should be packed. */
-  static boolean isWorthwhile(Cursor cursor) {
-    return cursor.places().size() >= LEAST_PARTITIONS;
+  /** Returns whether the cursor has enough partitions to use this format. */
+  static boolean shouldPack(Cursor cursor) {
+    return cursor.positions().size() >= MIN_PARTITIONS;
   }
 
-  static byte[] text(Cursor cursor) {
+  static byte[] encode(Cursor cursor) {
     Map<UUID, BitSet> partitions = new LinkedHashMap<>();
-    Map<UUID, List<Place>> places = new LinkedHashMap<>();
+    Map<UUID, List<CursorPosition>> positions = new LinkedHashMap<>();
     cursor
-        .places()
+        .positions()
         .forEach(
-            (partition, place) -> {
+            (partition, position) -> {
               UUID topic = partition.topicId();
               partitions.computeIfAbsent(topic, _ -> new BitSet()).set(partition.partition());
-              places.computeIfAbsent(topic, _ -> new ArrayList<>()).add(place);
+              positions.computeIfAbsent(topic, _ -> new ArrayList<>()).add(position);
             });
-    boolean hasLeaderEpochs = cursor.places().size() <= MOST_WITH_LEADER_EPOCHS;
-    byte[] head =
-        CursorFormat.head(cursor, hasLeaderEpochs ? VERSION : VERSION_WITHOUT_LEADER_EPOCHS);
-    BitWriter series = new BitWriter();
-    for (List<Place> ofTopic : places.values()) {
-      NumberSeries.write(series, ofTopic.stream().mapToLong(Place::epoch).toArray());
-      NumberSeries.write(series, ofTopic.stream().mapToLong(Place::nextOffset).toArray());
+    boolean hasLeaderEpochs = cursor.positions().size() <= MAX_PARTITIONS_WITH_LEADER_EPOCHS;
+    byte[] header =
+        CursorFormat.encodeHeader(
+            cursor, hasLeaderEpochs ? VERSION : VERSION_WITHOUT_LEADER_EPOCHS);
+    BitWriter writer = new BitWriter();
+    for (List<CursorPosition> topicPositions : positions.values()) {
+      RiceCodec.write(writer, topicPositions.stream().mapToLong(CursorPosition::epoch).toArray());
+      RiceCodec.write(
+          writer, topicPositions.stream().mapToLong(CursorPosition::nextOffset).toArray());
       if (hasLeaderEpochs) {
-        NumberSeries.write(series, ofTopic.stream().mapToLong(p -> p.leaderEpoch() + 1L).toArray());
+        RiceCodec.write(
+            writer, topicPositions.stream().mapToLong(p -> p.leaderEpoch() + 1L).toArray());
       }
     }
-    byte[] numbers = series.toBytes();
-    int sizeBytes = head.length + numbers.length + CursorFormat.TAIL_BYTES;
-    for (BitSet ofTopic : partitions.values()) {
+    byte[] packedPositions = writer.toBytes();
+    int sizeBytes = header.length + packedPositions.length + CursorFormat.CHECKSUM_BYTES;
+    for (BitSet bitmap : partitions.values()) {
       sizeBytes +=
-          2 * Long.BYTES + CursorFormat.LONGEST_VARLONG_BYTES + ofTopic.length() / Byte.SIZE + 1;
+          2 * Long.BYTES + CursorFormat.MAX_VARLONG_BYTES + bitmap.length() / Byte.SIZE + 1;
     }
-    ByteBuffer out = ByteBuffer.allocate(sizeBytes).put(head);
+    ByteBuffer out = ByteBuffer.allocate(sizeBytes).put(header);
     partitions.forEach(
-        (topic, ofTopic) -> {
+        (topic, bitmap) -> {
           out.putLong(topic.getMostSignificantBits()).putLong(topic.getLeastSignificantBits());
-          byte[] bits = ofTopic.toByteArray();
+          byte[] bits = bitmap.toByteArray();
           CursorFormat.putVarlong(out, bits.length);
           out.put(bits);
         });
-    return CursorFormat.seal(out.put(numbers));
+    return CursorFormat.checksumAndEncode(out.put(packedPositions));
   }
 
   /**
-   * Reads the bytes between the version and the checksum.
+   * Decodes the bytes between the version and the checksum.
    *
-   * @throws IllegalArgumentException when the bytes are not a cursor
-   * @throws java.nio.BufferUnderflowException when the bytes end too early
+   * @throws IllegalArgumentException if the bytes are malformed
+   * @throws java.nio.BufferUnderflowException if the bytes are truncated
    */
   static Cursor read(ByteBuffer in, boolean hasLeaderEpochs) {
-    byte[] id = new byte[CursorFormat.count(in)];
-    in.get(id);
-    long createdAtMs = CursorFormat.varlong(in);
+    byte[] memberIdBytes = new byte[CursorFormat.readCount(in)];
+    in.get(memberIdBytes);
+    long createdAtMs = CursorFormat.readVarlong(in);
     Map<UUID, BitSet> partitions = new LinkedHashMap<>();
-    for (int topics = CursorFormat.count(in); topics > 0; topics--) {
+    for (int topics = CursorFormat.readCount(in); topics > 0; topics--) {
       UUID topic = new UUID(in.getLong(), in.getLong());
-      byte[] bits = new byte[CursorFormat.count(in)];
+      byte[] bits = new byte[CursorFormat.readCount(in)];
       in.get(bits);
       if (partitions.put(topic, BitSet.valueOf(bits)) != null) {
-        throw new IllegalArgumentException("given twice: topic=" + topic);
+        throw new IllegalArgumentException("duplicate topic in cursor: topic=" + topic);
       }
     }
-    SortedMap<TopicPartition, Place> places = new TreeMap<>();
-    BitReader series = new BitReader(in);
+    SortedMap<TopicPartition, CursorPosition> positions = new TreeMap<>();
+    BitReader reader = new BitReader(in);
     partitions.forEach(
-        (topic, ofTopic) -> places.putAll(places(series, topic, ofTopic, hasLeaderEpochs)));
+        (topic, bitmap) -> positions.putAll(readPositions(reader, topic, bitmap, hasLeaderEpochs)));
     if (in.hasRemaining()) {
-      throw new IllegalArgumentException("bytes are left over");
+      throw new IllegalArgumentException("trailing bytes in cursor");
     }
-    return new Cursor(new String(id, StandardCharsets.UTF_8), createdAtMs, places);
+    return new Cursor(new String(memberIdBytes, StandardCharsets.UTF_8), createdAtMs, positions);
   }
 
-  private static SortedMap<TopicPartition, Place> places(
-      BitReader series, UUID topic, BitSet partitions, boolean hasLeaderEpochs) {
+  private static SortedMap<TopicPartition, CursorPosition> readPositions(
+      BitReader reader, UUID topic, BitSet partitions, boolean hasLeaderEpochs) {
     int count = partitions.cardinality();
-    long[] epochs = NumberSeries.read(series, count);
-    long[] nextOffsets = NumberSeries.read(series, count);
-    long[] leaderEpochs = hasLeaderEpochs ? NumberSeries.read(series, count) : new long[count];
-    SortedMap<TopicPartition, Place> places = new TreeMap<>();
+    long[] epochs = RiceCodec.read(reader, count);
+    long[] nextOffsets = RiceCodec.read(reader, count);
+    long[] leaderEpochs = hasLeaderEpochs ? RiceCodec.read(reader, count) : new long[count];
+    SortedMap<TopicPartition, CursorPosition> positions = new TreeMap<>();
     int i = 0;
     for (int partition : partitions.stream().toArray()) {
-      places.put(
+      positions.put(
           new TopicPartition(topic, partition),
-          new Place(int32(epochs[i]), nextOffsets[i], int32(leaderEpochs[i]) - 1));
+          new CursorPosition(
+              toIntEpoch(epochs[i]), nextOffsets[i], toIntEpoch(leaderEpochs[i]) - 1));
       i++;
     }
-    return places;
+    return positions;
   }
 
-  private static int int32(long epoch) {
+  private static int toIntEpoch(long epoch) {
     if (epoch > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("epoch=" + epoch);
     }

@@ -1,6 +1,6 @@
 /**
- * Cursors: a member's positions as a short text that clients carry. This package uses no I/O and no
- * clock.
+ * Cursors, which encode a group member's positions as a compact string that the client sends back
+ * in later requests. This package does no I/O and reads no clock.
  */
 @NullMarked
 package io.ottla.state.group.cursor;

@@ -4,29 +4,29 @@ import io.ottla.state.group.model.GroupRecord;
 import java.util.List;
 
 /**
- * The coordinator's decision: records to append, and the answer to give once they are applied.
- * Immutable.
+ * A group coordinator's output for one request: the records to append, and the outcome to return
+ * once they are applied. Until then the decision is <em>pending</em>. Immutable.
  *
- * @param records to be appended in this order; often none
- * @param sequence the answer is valid only when all decisions up to this sequence are applied; 0
- *     when it waits for nothing
+ * @param records the records to append, in order; often empty
+ * @param sequence the outcome is valid only once all decisions up to this sequence are applied; 0
+ *     if it is valid immediately
  */
-public record Decision<T>(List<GroupRecord> records, long sequence, Ruling<T> outcome) {
+public record Decision<T>(List<GroupRecord> records, long sequence, Outcome<T> outcome) {
   public Decision {
     records = List.copyOf(records);
   }
 
-  /** The answer of a decision. */
-  public sealed interface Ruling<T> {}
+  /** The result or error of a request. */
+  public sealed interface Outcome<T> {}
 
-  /** A granted request, with a value. */
-  public record Granted<T>(T value) implements Ruling<T> {}
+  /** A successful request and its result. */
+  public record Granted<T>(T value) implements Outcome<T> {}
 
-  /** A refused request; there are no records. */
-  public record Denied<T>(GroupError refusal) implements Ruling<T> {}
+  /** A rejected request, which produces no records. */
+  public record Denied<T>(GroupError error) implements Outcome<T> {}
 
-  /** Returns the decision to refuse a request. */
-  public static <T> Decision<T> denied(GroupError refusal) {
-    return new Decision<>(List.of(), 0, new Denied<>(refusal));
+  /** Returns a decision that rejects the request. */
+  public static <T> Decision<T> denied(GroupError error) {
+    return new Decision<>(List.of(), 0, new Denied<>(error));
   }
 }

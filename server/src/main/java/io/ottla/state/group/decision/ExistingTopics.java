@@ -3,20 +3,23 @@ package io.ottla.state.group.decision;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A snapshot of the existing topics, for one decision. Immutable. */
+/** A snapshot of the topic metadata, used for one decision. Immutable. */
 public interface ExistingTopics {
-  /** Returns the topic with this name. */
-  Optional<TopicLayout> named(String name);
+  /** Returns the topic with the given name, or empty if it is not in the snapshot. */
+  Optional<TopicLayout> findByName(String name);
 
-  /** Returns the topic with this id; empty when it was deleted, or when the snapshot lags. */
-  Optional<TopicLayout> withId(UUID id);
+  /** Returns the topic with the given id, or empty if it was deleted or the snapshot is stale. */
+  Optional<TopicLayout> findById(UUID id);
 
-  /** The version of the topics, which changes with every change of a topic. */
+  /** Returns the metadata version, which changes whenever any topic changes. */
   long version();
 
-  /** Returns whether an absent topic is certainly deleted. Only then are its commits dropped. */
-  boolean certain();
+  /**
+   * Returns whether a topic missing from this snapshot is known to be deleted. Only then may its
+   * committed offsets be removed.
+   */
+  boolean isAuthoritative();
 
-  /** The id, the name and the number of partitions of one topic. */
+  /** The id, name and partition count of a topic. */
   record TopicLayout(UUID id, String name, int partitions) {}
 }

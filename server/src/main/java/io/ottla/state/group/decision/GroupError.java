@@ -3,43 +3,48 @@ package io.ottla.state.group.decision;
 import io.ottla.state.group.model.TopicPartition;
 
 /**
- * The reason why the coordinator refuses a request. A refused request changes nothing. Immutable.
+ * The reason a group coordinator rejected a request. A rejected request does not change the group.
+ * Immutable.
  */
 public sealed interface GroupError {
-  /** The group follows another protocol. */
-  record OtherProtocol(String protocol) implements GroupError {}
+  /** The group uses a different protocol. */
+  record ProtocolMismatch(String protocol) implements GroupError {}
 
-  /** The member does not exist: it never subscribed, has left, or was forgotten. */
+  /** The member never subscribed, has left or was removed for inactivity. */
   record UnknownMember(String memberId) implements GroupError {}
 
-  /** The member has left, or was forgotten, during its poll. */
+  /** The member left or was removed during its poll. */
   record MemberLeft(String memberId) implements GroupError {}
 
   /** The group does not exist. */
   record UnknownGroup(String group) implements GroupError {}
 
-  /** The member does not own the partition, or no longer owns it. */
+  /** The member does not currently own the partition. */
   record NotAssigned(TopicPartition partition) implements GroupError {}
 
-  /** The coordinator is new, and has not given the member any events yet. */
+  /**
+   * The member's positions were lost in a coordinator change, and the new coordinator has not
+   * delivered any events to it yet.
+   */
   record PositionLost() implements GroupError {}
 
-  /** A newer poll of the same member has begun. */
+  /** The member has started a newer poll. */
   record PollSuperseded() implements GroupError {}
 
-  /** The offset lies beyond the partition's end. */
-  record BeyondEnd(TopicPartition partition, long offset, long endOffset) implements GroupError {}
+  /** The offset exceeds the partition's end offset. */
+  record OffsetBeyondEnd(TopicPartition partition, long offset, long endOffset)
+      implements GroupError {}
 
-  /** The partition has no leader, so its end is not known. */
+  /** The partition has no leader, so its end offset is unknown. */
   record NoLeader(TopicPartition partition) implements GroupError {}
 
-  /** The cursor belongs to another consumer, or to an older group of that name. */
+  /** The cursor belongs to another consumer, or to an earlier group with the same name. */
   record ForeignCursor(String memberId) implements GroupError {}
 
-  /** There is no memory for the request's additions to the group. */
-  record NoRoom() implements GroupError {}
+  /** The request would exceed the {@link GroupMemoryLimit}. */
+  record MemoryLimitExceeded() implements GroupError {}
 
-  /** The record of a member's partitions would be too long. */
+  /** A member's assignment would exceed the record size limit. */
   record AssignmentTooLarge() implements GroupError {}
 
   /** The group has active members. */

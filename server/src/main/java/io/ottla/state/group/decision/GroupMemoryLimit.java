@@ -2,37 +2,41 @@ package io.ottla.state.group.decision;
 
 import io.ottla.state.group.model.GroupSize;
 
-/** The heap that all groups of a process may take together. Thread-safe. */
+/** Limits the total heap usage of all consumer groups in a process. Thread-safe. */
 public interface GroupMemoryLimit {
-  /** The size of one partition in a group that reads it: its ownership and a commit. */
+  /**
+   * The estimated heap usage per partition that a group consumes: one ownership and one committed
+   * offset.
+   */
   int PARTITION_BYTES = GroupSize.OWNERSHIP_BYTES + GroupSize.COMMIT_BYTES;
 
-  /** A room without a bound. */
-  GroupMemoryLimit ENDLESS =
+  /** A limit that is never reached. */
+  GroupMemoryLimit UNLIMITED =
       new GroupMemoryLimit() {
         @Override
-        public boolean hasRoomFor(long bytes) {
+        public boolean hasCapacityFor(long bytes) {
           return true;
         }
 
         @Override
-        public void decided(long bytes) {}
+        public void addPendingBytes(long bytes) {}
 
         @Override
-        public boolean isCrowded() {
+        public boolean isUnderPressure() {
           return false;
         }
       };
 
-  /** Returns whether each replica of a group may hold this many additional bytes. */
-  boolean hasRoomFor(long bytes);
+  /** Returns whether every replica of a group can grow by the given number of bytes. */
+  boolean hasCapacityFor(long bytes);
 
   /**
-   * Adds to the bytes that unapplied decisions will take on each replica. The number is negative if
-   * a decision frees memory, or when its bytes no longer count as unapplied.
+   * Adjusts the heap reserved on each replica for decisions that are not yet applied.
+   *
+   * @param bytes the change; negative if a decision frees memory or is no longer pending
    */
-  void decided(long bytes);
+  void addPendingBytes(long bytes);
 
-  /** Returns whether so much memory is taken that unused consumers should be forgotten early. */
-  boolean isCrowded();
+  /** Returns whether memory usage is high enough that unused consumers should be removed early. */
+  boolean isUnderPressure();
 }

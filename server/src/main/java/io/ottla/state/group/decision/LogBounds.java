@@ -6,53 +6,58 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The offsets that the partitions hold. Implementations must answer from memory.
+ * Provides the offset ranges and leader epochs of partitions. Implementations must serve all calls
+ * from memory.
  *
- * <p>A partition that was recovered without its last records gives their offsets to new ones. So an
- * offset alone does not say which record it means. Together with a leader epoch it does: whoever
- * keeps a position also keeps {@link #epochBefore}, and {@link #stillIs} says later whether the log
- * has lost what was read. Kafka does the same since KIP-320.
+ * <p>If a recovery truncates a partition, new records reuse the lost offsets, so only an offset
+ * together with a leader epoch identifies a record. Every stored position therefore includes {@link
+ * #epochBefore}, which {@link #validatedOffset} later uses to detect truncation, as in KIP-320.
  */
 @FunctionalInterface
 public interface LogBounds {
-  /** The leader epoch of a position whose epoch is not known. */
+  /** The sentinel for an unknown leader epoch. */
   int UNKNOWN_EPOCH = -1;
 
-  /** Returns the partition's bounds; empty while the partition has no leader. */
+  /** Returns the partition's offset range, or empty if it has no leader. */
   Optional<Bounds> of(TopicPartition partition);
 
   /**
-   * Returns the leader epoch that appended the record before an offset. Returns {@link
-   * #UNKNOWN_EPOCH} if there is no such record, or while the partition has no leader.
+   * Returns the leader epoch of the record preceding the offset, or {@link #UNKNOWN_EPOCH} if there
+   * is no such record or the partition has no leader.
    */
   default int epochBefore(TopicPartition partition, long offset) {
     return UNKNOWN_EPOCH;
   }
 
   /**
-   * Returns the offset behind the last record of this or an earlier leader epoch; empty while the
-   * partition has no leader.
+   * Returns the offset after the last record of the given or any earlier leader epoch, or empty if
+   * the partition has no leader.
    */
-  default OptionalLong endOfEpoch(TopicPartition partition, int leaderEpoch) {
+  default OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
     return OptionalLong.empty();
   }
 
   /**
-   * Returns what has become of a position: the offset itself, or a lower one if the log has lost
-   * records before it. While the partition has no leader, the offset is returned unchecked.
+   * Validates a position against log truncation.
    *
-   * @param leaderEpoch the epoch of the last record before the offset, or any later epoch of the
-   *     time at which the position was taken
+   * @param leaderEpoch the epoch of the record preceding the offset, or any later epoch that
+   *     existed when the position was recorded
+   * @return the offset at which the log diverged if records before {@code offset} were lost,
+   *     otherwise {@code offset}; it is returned unchecked if the epoch is unknown or the partition
+   *     has no leader
    */
-  default long stillIs(TopicPartition partition, long offset, int leaderEpoch) {
+  default long validatedOffset(TopicPartition partition, long offset, int leaderEpoch) {
     return leaderEpoch == UNKNOWN_EPOCH
         ? offset
-        : Math.min(offset, endOfEpoch(partition, leaderEpoch).orElse(offset));
+        : Math.min(offset, endOffsetForEpoch(partition, leaderEpoch).orElse(offset));
   }
 
-  /** Returns what has become of a commit; see {@link #stillIs(TopicPartition, long, int)}. */
-  default long stillIs(TopicPartition partition, CommittedOffset commit) {
-    return stillIs(partition, commit.offset(), commit.leaderEpoch());
+  /**
+   * Validates a committed offset against log truncation; see {@link
+   * #validatedOffset(TopicPartition, long, int)}.
+   */
+  default long validatedOffset(TopicPartition partition, CommittedOffset commit) {
+    return validatedOffset(partition, commit.offset(), commit.leaderEpoch());
   }
 
   /**

@@ -13,71 +13,78 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Changes of a group's members and their ownerships. Stateless. */
+/**
+ * Operations that change a group's members and their partitions in a {@link GroupDraft}. Stateless.
+ */
 public final class Memberships {
   private Memberships() {}
 
-  /** Creates the group if it does not exist, and marks it as used. */
-  public static void create(Draft draft, long nowMs) {
-    GroupHeader header = draft.group().header().orElseGet(() -> GroupHeader.created(nowMs));
-    GroupHeader used = header.withEmptySince(0);
-    if (!Optional.of(used).equals(draft.group().header())) {
-      draft.add(new GroupRecord.GroupSet(draft.group().name(), used));
+  /** Creates the group if it does not exist, and clears its empty-since timestamp. */
+  public static void ensureGroup(GroupDraft draft, long nowMs) {
+    GroupHeader header = draft.group().header().orElseGet(() -> GroupHeader.initial(nowMs));
+    GroupHeader updated = header.withEmptySince(0);
+    if (!Optional.of(updated).equals(draft.group().header())) {
+      draft.add(new GroupRecord.GroupSet(draft.group().name(), updated));
     }
   }
 
-  /** Returns the member without these partitions. */
-  public static Member without(Member member, Iterable<TopicPartition> partitions) {
+  /** Returns a copy of the member that does not own the given partitions. */
+  public static Member withoutPartitions(Member member, Iterable<TopicPartition> partitions) {
     Map<TopicPartition, Ownership> owned = new HashMap<>(member.owned());
     partitions.forEach(owned::remove);
     return member.withOwned(new TreeMap<>(owned));
   }
 
   /**
-   * Takes these partitions from the group's silent members, whose positions there must not outlive
-   * new commits.
+   * Unassigns the partitions from their owners, which must be inactive, so that their old positions
+   * cannot override newly committed offsets.
    */
-  public static void release(Draft draft, Iterable<TopicPartition> partitions) {
+  public static void releasePartitions(GroupDraft draft, Iterable<TopicPartition> partitions) {
     for (Member member : List.copyOf(draft.group().members().values())) {
-      Member without = without(member, partitions);
-      if (!without.equals(member)) {
-        draft.put(without);
+      Member updated = withoutPartitions(member, partitions);
+      if (!updated.equals(member)) {
+        draft.putMember(updated);
       }
     }
   }
 
-  /** Makes a group without active members one of another protocol. Its commits stay. */
-  public static void takeOver(Draft draft, String protocol, long nowMs) {
+  /**
+   * Switches a group without active members to another protocol. Removes the inactive members,
+   * increments the generation and keeps the committed offsets.
+   */
+  public static void switchProtocol(GroupDraft draft, String protocol, long nowMs) {
     Group group = draft.group();
     List<GroupRecord> records = new ArrayList<>();
     group
         .members()
         .keySet()
         .forEach(id -> records.add(new GroupRecord.MemberRemoved(group.name(), id)));
-    GroupHeader before = group.header().orElseGet(() -> GroupHeader.created(nowMs));
-    GroupHeader next =
+    GroupHeader previous = group.header().orElseGet(() -> GroupHeader.initial(nowMs));
+    GroupHeader updated =
         new GroupHeader(
             protocol,
-            before.generation() + 1,
-            before.createdAtMs(),
-            before.topics(),
+            previous.generation() + 1,
+            previous.createdAtMs(),
+            previous.topics(),
             "",
-            before.other());
-    records.add(new GroupRecord.GroupSet(group.name(), next));
+            previous.unknownFields());
+    records.add(new GroupRecord.GroupSet(group.name(), updated));
     draft.addAll(records);
   }
 
-  /** Removes the member. Also removes its group if only this member could ever use it. */
-  public static void remove(Draft draft, String memberId) {
-    if (draft.group().name().equals(Group.LONE_PREFIX + memberId)) {
-      removeAll(draft);
+  /**
+   * Removes the member. If the group is that member's implicit group, deletes the group as well.
+   */
+  public static void removeMember(GroupDraft draft, String memberId) {
+    if (draft.group().name().equals(Group.IMPLICIT_PREFIX + memberId)) {
+      deleteGroup(draft);
     } else {
       draft.add(new GroupRecord.MemberRemoved(draft.group().name(), memberId));
     }
   }
 
-  /** Removes the group, with every member and commit. */
-  public static void removeAll(Draft draft) {
+  /** Deletes the group with all its members and committed offsets. */
+  public static void deleteGroup(GroupDraft draft) {
     Group group = draft.group();
     List<GroupRecord> records = new ArrayList<>();
     group

@@ -1,6 +1,7 @@
 /**
- * Decisions of the coordinators of all protocols, with the groups as decided and the cluster as a
- * decision sees it. Has no clock and no threads.
+ * Types common to the group coordinators of all protocols: decisions (records to append, plus a
+ * result), the overlay of pending decisions on the applied state, and the views of topics and logs
+ * that decisions are based on. Reads no clock and starts no threads.
  */
 @NullMarked
 package io.ottla.state.group.decision;

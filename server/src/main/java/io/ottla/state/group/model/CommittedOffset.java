@@ -3,40 +3,41 @@ package io.ottla.state.group.model;
 import java.util.Map;
 
 /**
- * A group's commit in one partition. Immutable.
+ * A group's committed offset for one partition. Immutable.
  *
- * @param topic the topic's name
- * @param offset the next offset to read. A negative one has a meaning only for the client of
- *     Kafka's that has committed it
- * @param leaderEpoch the leader epoch of the last record read, -1 if not known
- * @param isUnfit whether offset and epoch did not fit the log even when a client of Kafka's
- *     committed them. Such clients get them back as they came, and compare them with the log by
- *     themselves
- * @param metadata the caller's own text; empty if there is none
- * @param committedAtMs milliseconds since the epoch
- * @param other fields of a newer version, name to JSON text, kept as they are
+ * @param topic the topic name
+ * @param offset the next offset to read; a negative value is meaningful only to the Kafka client
+ *     that committed it
+ * @param leaderEpoch the leader epoch of the last record read, or -1 if unknown
+ * @param isDivergent whether the offset and epoch already diverged from the log when a Kafka client
+ *     committed them; if so, they are returned unchanged to Kafka clients, which validate them
+ *     against the log themselves
+ * @param metadata an opaque string from the client; empty if there is none
+ * @param committedAtMs the commit time, in milliseconds since the epoch
+ * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record CommittedOffset(
     String topic,
     long offset,
     int leaderEpoch,
-    boolean isUnfit,
+    boolean isDivergent,
     String metadata,
     long committedAtMs,
-    Map<String, String> other) {
+    Map<String, String> unknownFields) {
   public CommittedOffset {
-    other = ImmutableSortedMaps.copyOf(other);
+    unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
   }
 
-  /** Returns the same commit at another offset. */
-  public CommittedOffset at(long otherOffset) {
+  /** Returns a copy with a different offset. */
+  public CommittedOffset withOffset(long newOffset) {
     return new CommittedOffset(
-        topic, otherOffset, leaderEpoch, isUnfit, metadata, committedAtMs, other);
+        topic, newOffset, leaderEpoch, isDivergent, metadata, committedAtMs, unknownFields);
   }
 
-  /** Returns the same commit, noted as one that did not fit the log. */
-  public CommittedOffset asUnfit() {
-    return new CommittedOffset(topic, offset, leaderEpoch, true, metadata, committedAtMs, other);
+  /** Returns a copy marked as having diverged from the log at commit time. */
+  public CommittedOffset asDivergent() {
+    return new CommittedOffset(
+        topic, offset, leaderEpoch, true, metadata, committedAtMs, unknownFields);
   }
 
   public static CommittedOffset of(

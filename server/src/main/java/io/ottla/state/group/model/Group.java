@@ -6,11 +6,12 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * A consumer group: the result of its records, applied in order. Immutable.
+ * The state of a consumer group, produced by applying its records in order. Immutable.
  *
- * @param header empty if only commits or members of the group are known
- * @param members by id
- * @param offsets the group's commits, including the negative ones of Kafka's clients
+ * @param header the group-level state; empty if there is no group record, although there may be
+ *     members or offsets
+ * @param members the members by id
+ * @param offsets the committed offsets, including negative ones committed by Kafka clients
  */
 public record Group(
     String name,
@@ -18,14 +19,15 @@ public record Group(
     SortedMap<String, Member> members,
     SortedMap<TopicPartition, CommittedOffset> offsets) {
   /**
-   * The prefix of the group name of a consumer that names no group; the consumer's id follows. No
-   * other consumer can use such a group.
+   * The name prefix of an <em>implicit group</em>, which is created for a consumer that specifies
+   * no group. The prefix is followed by the consumer's id, and no other consumer can join the
+   * group.
    */
-  public static final String LONE_PREFIX = "consumer-";
+  public static final String IMPLICIT_PREFIX = "consumer-";
 
   public Group {
-    members = ImmutableSortedMaps.of(members);
-    offsets = ImmutableSortedMaps.of(offsets);
+    members = ImmutableSortedMaps.wrap(members);
+    offsets = ImmutableSortedMaps.wrap(offsets);
   }
 
   /** Returns a group without any records. */
@@ -33,33 +35,31 @@ public record Group(
     return new Group(name, Optional.empty(), new TreeMap<>(), new TreeMap<>());
   }
 
-  /** Returns whether this is the group of a consumer that named no group. */
-  public boolean isOfOneAlone() {
-    return isOfOneAlone(name);
+  /** Returns whether this is an implicit group; see {@link #IMPLICIT_PREFIX}. */
+  public boolean isImplicit() {
+    return isImplicit(name);
+  }
+
+  /** Returns whether the name is that of an implicit group; see {@link #IMPLICIT_PREFIX}. */
+  public static boolean isImplicit(String name) {
+    return name.startsWith(IMPLICIT_PREFIX)
+        && name.substring(IMPLICIT_PREFIX.length()).chars().allMatch(c -> c >= '0' && c <= '9');
   }
 
   /**
-   * Returns whether this is the name of such a group, which belongs to a consumer that named no
-   * group.
+   * Returns whether this is an implicit group whose consumer no longer exists. Such a group cannot
+   * be joined, and a later consumer with the same id must not inherit its offsets.
    */
-  public static boolean isOfOneAlone(String name) {
-    return name.startsWith(LONE_PREFIX)
-        && name.substring(LONE_PREFIX.length()).chars().allMatch(c -> c >= '0' && c <= '9');
+  public boolean isOrphaned() {
+    return members.isEmpty() && isImplicit();
   }
 
-  /**
-   * Returns whether this is the group of a lone consumer that is gone. Nobody can join such a
-   * group. A later consumer with the same number must not find its commits.
-   */
-  public boolean isOfNobody() {
-    return members.isEmpty() && isOfOneAlone();
-  }
-
-  /** Returns whether the group has no header, no members and no commits. */
+  /** Returns whether the group has no header, no members and no committed offsets. */
   public boolean isEmpty() {
     return header.isEmpty() && members.isEmpty() && offsets.isEmpty();
   }
 
+  /** Returns the current generation, or 0 if the group has no header. */
   public int generation() {
     return header.map(GroupHeader::generation).orElse(0);
   }
@@ -68,7 +68,10 @@ public record Group(
     return Optional.ofNullable(members.get(id));
   }
 
-  /** Returns the commit from which the group continues. A negative one is none. */
+  /**
+   * Returns the committed offset from which the group resumes, or empty if it is absent or
+   * negative.
+   */
   public Optional<CommittedOffset> offset(TopicPartition partition) {
     return Optional.ofNullable(offsets.get(partition)).filter(commit -> commit.offset() >= 0);
   }
@@ -78,31 +81,30 @@ public record Group(
   }
 
   /**
-   * Returns the milliseconds since the last recorded use: a commit, or the end of a session. It is
-   * 0 while a member is active, and until the coordinator notes that the last one has left.
+   * Returns the time since the last recorded activity, such as a commit or the end of a session.
+   * Returns 0 while a member is active, or if the group has no members but the coordinator has not
+   * yet marked it as empty.
    */
   public long idleMs(long nowMs) {
-    long usedAtMs = header.map(GroupHeader::emptySinceMs).orElse(0L);
-    if (hasActiveMembers() || (members.isEmpty() && usedAtMs == 0)) {
+    long lastUsedMs = header.map(GroupHeader::emptySinceMs).orElse(0L);
+    if (hasActiveMembers() || (members.isEmpty() && lastUsedMs == 0)) {
       return 0;
     }
     for (Member member : members.values()) {
-      usedAtMs = Math.max(usedAtMs, member.sinceMs());
+      lastUsedMs = Math.max(lastUsedMs, member.sinceMs());
     }
     for (CommittedOffset offset : offsets.values()) {
-      usedAtMs = Math.max(usedAtMs, offset.committedAtMs());
+      lastUsedMs = Math.max(lastUsedMs, offset.committedAtMs());
     }
-    return Math.max(0, nowMs - usedAtMs);
+    return Math.max(0, nowMs - lastUsedMs);
   }
 
-  /** Returns the group after one more record. */
+  /** Returns a copy with the record applied. */
   public Group with(GroupRecord record) {
     return with(List.of(record));
   }
 
-  /**
-   * Returns the group after more records, in their order; records of other groups change nothing.
-   */
+  /** Returns a copy with the records applied in order. Records of other groups are ignored. */
   public Group with(List<? extends GroupRecord> records) {
     Optional<GroupHeader> newHeader = header;
     SortedMap<String, Member> newMembers = members;
@@ -115,19 +117,19 @@ public record Group(
         case GroupRecord.GroupSet set -> newHeader = Optional.of(set.header());
         case GroupRecord.GroupRemoved _ -> newHeader = Optional.empty();
         case GroupRecord.MemberSet set -> {
-          newMembers = own(newMembers, members);
+          newMembers = copyOnWrite(newMembers, members);
           newMembers.put(set.member().id(), set.member());
         }
         case GroupRecord.MemberRemoved removed -> {
-          newMembers = own(newMembers, members);
+          newMembers = copyOnWrite(newMembers, members);
           newMembers.remove(removed.memberId());
         }
         case GroupRecord.OffsetSet set -> {
-          newOffsets = own(newOffsets, offsets);
+          newOffsets = copyOnWrite(newOffsets, offsets);
           newOffsets.put(set.partition(), set.offset());
         }
         case GroupRecord.OffsetRemoved removed -> {
-          newOffsets = own(newOffsets, offsets);
+          newOffsets = copyOnWrite(newOffsets, offsets);
           newOffsets.remove(removed.partition());
         }
         case GroupRecord.Unknown _ -> {}
@@ -137,11 +139,12 @@ public record Group(
   }
 
   /**
-   * Returns a copy that may be changed. Identity shows whether this call of {@link #with(List)} has
-   * already made the copy.
+   * Returns a mutable map, copying {@code original} on the first write. Reference equality shows
+   * whether this call of {@link #with(List)} has already made the copy.
    */
   @SuppressWarnings("ReferenceEquality")
-  private static <K, V> SortedMap<K, V> own(SortedMap<K, V> current, SortedMap<K, V> shared) {
-    return current == shared ? new TreeMap<>(shared) : current;
+  private static <K, V> SortedMap<K, V> copyOnWrite(
+      SortedMap<K, V> current, SortedMap<K, V> original) {
+    return current == original ? new TreeMap<>(original) : current;
   }
 }

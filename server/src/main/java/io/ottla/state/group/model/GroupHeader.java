@@ -6,17 +6,17 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * The content of a group's own record. Immutable.
+ * The group-level state of a consumer group, excluding its members and offsets. Immutable.
  *
- * @param protocol the protocol that the group follows
- * @param generation counts the group's assignments, from 1; never decreases
- * @param createdAtMs milliseconds since the epoch; distinguishes a group from a later one of the
- *     same name
- * @param emptySinceMs the time at which the group was first seen without members; 0 if it has
- *     members or was not checked yet
- * @param topics the known topics to which the group's members subscribed
- * @param metadata opaque, for other protocols; empty for Ottla's own
- * @param other fields of a newer version, name to JSON text, kept as they are
+ * @param protocol the group protocol in use
+ * @param generation incremented for each new assignment, the first of which is 1; never decreases
+ * @param createdAtMs the creation time in milliseconds since the epoch, which distinguishes the
+ *     group from a recreated one with the same name
+ * @param emptySinceMs when the group was first found without members; 0 if it has members or has
+ *     not been checked yet
+ * @param topics the resolved topics that members have subscribed to, by id
+ * @param metadata opaque protocol-specific state; empty for the HTTP protocol
+ * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record GroupHeader(
     String protocol,
@@ -25,60 +25,67 @@ public record GroupHeader(
     long emptySinceMs,
     SortedMap<UUID, GroupTopic> topics,
     String metadata,
-    Map<String, String> other) {
-  /** Ottla's own protocol: members poll, the server assigns. */
+    Map<String, String> unknownFields) {
+  /** Ottla's HTTP protocol: members poll, and the server assigns partitions. */
   public static final String OTTLA = "ottla";
 
-  /** Kafka's classic protocol: members join and sync, one of them assigns. */
+  /** The Kafka classic protocol: members join and sync, and the group leader assigns partitions. */
   public static final String CLASSIC = "classic";
 
-  /** Kafka's consumer protocol: members send heartbeats, the server assigns. */
+  /**
+   * The Kafka consumer protocol (KIP-848): members send heartbeats, and the server assigns
+   * partitions.
+   */
   public static final String CONSUMER = "consumer";
 
   public GroupHeader {
     topics = ImmutableSortedMaps.copyOf(topics);
-    other = ImmutableSortedMaps.copyOf(other);
+    unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
   }
 
-  /** Returns whether this version knows the group's protocol. */
-  public boolean isKnown() {
+  /** Returns whether this server version supports the group's protocol. */
+  public boolean hasKnownProtocol() {
     return protocol.equals(OTTLA) || protocol.equals(CLASSIC) || protocol.equals(CONSUMER);
   }
 
-  /** Creates the header of a group with members. */
+  /** Creates a header that is not marked as empty. */
   public GroupHeader(
       String protocol,
       int generation,
       long createdAtMs,
       SortedMap<UUID, GroupTopic> topics,
       String metadata,
-      Map<String, String> other) {
-    this(protocol, generation, createdAtMs, 0, topics, metadata, other);
+      Map<String, String> unknownFields) {
+    this(protocol, generation, createdAtMs, 0, topics, metadata, unknownFields);
   }
 
-  public static GroupHeader created(long nowMs) {
+  /** Returns the header of a new HTTP group, at generation 0. */
+  public static GroupHeader initial(long nowMs) {
     return new GroupHeader(OTTLA, 0, nowMs, new TreeMap<>(), "", Map.of());
   }
 
-  public GroupHeader withGeneration(int next) {
-    return new GroupHeader(protocol, next, createdAtMs, emptySinceMs, topics, metadata, other);
+  public GroupHeader withGeneration(int newGeneration) {
+    return new GroupHeader(
+        protocol, newGeneration, createdAtMs, emptySinceMs, topics, metadata, unknownFields);
   }
 
-  public GroupHeader withTopics(SortedMap<UUID, GroupTopic> known) {
-    return new GroupHeader(protocol, generation, createdAtMs, emptySinceMs, known, metadata, other);
+  public GroupHeader withTopics(SortedMap<UUID, GroupTopic> newTopics) {
+    return new GroupHeader(
+        protocol, generation, createdAtMs, emptySinceMs, newTopics, metadata, unknownFields);
   }
 
   public GroupHeader withEmptySince(long sinceMs) {
-    return new GroupHeader(protocol, generation, createdAtMs, sinceMs, topics, metadata, other);
+    return new GroupHeader(
+        protocol, generation, createdAtMs, sinceMs, topics, metadata, unknownFields);
   }
 
   /**
-   * A topic as a group knows it. Immutable.
+   * A subscribed topic as recorded in the group. Immutable.
    *
-   * @param partitions the topic's number of partitions when the group last checked
-   * @param firstPartitions the number of partitions when the group first subscribed; 0 if the topic
-   *     was created later. Partitions added since are read from their first event, wherever the
-   *     group started
+   * @param partitions the partition count at the last rebalance
+   * @param initialPartitionCount the partition count when the group first subscribed, or 0 if the
+   *     topic was created later; partitions added since are read from the beginning, regardless of
+   *     the subscription's start position
    */
-  public record GroupTopic(UUID id, String name, int partitions, int firstPartitions) {}
+  public record GroupTopic(UUID id, String name, int partitions, int initialPartitionCount) {}
 }

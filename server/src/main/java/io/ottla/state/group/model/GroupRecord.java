@@ -4,39 +4,40 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * One record of {@code __consumer_offsets}: the only thing that changes a group. A later record
- * replaces earlier ones of the same key, and a {@code …Removed} is a tombstone. {@link
- * GroupRecordJson} describes the bytes. Immutable.
+ * A record in {@code __consumer_offsets}. Group state changes only by applying these records. A
+ * record replaces earlier ones with the same key, and the {@code *Removed} types are tombstones.
+ * See {@link GroupRecordJson} for the format. Immutable.
  */
 public sealed interface GroupRecord {
-  /** The name of the group that the record changes; empty for {@link Unknown}. */
+  /** Returns the name of the affected group, or an empty string for {@link Unknown}. */
   String group();
 
-  /** The group's own state. */
+  /** Creates or replaces a group's header. */
   record GroupSet(String group, GroupHeader header) implements GroupRecord {}
 
-  /** The tombstone of the group's own state; its members and offsets have their own tombstones. */
+  /** The tombstone for a group's header. Members and offsets have separate tombstones. */
   record GroupRemoved(String group) implements GroupRecord {}
 
-  /** A member's whole state. */
+  /** Creates a member or replaces its entire state. */
   record MemberSet(String group, Member member) implements GroupRecord {}
 
-  /** The tombstone of a member that has left or was forgotten. */
+  /** The tombstone for a member that left or expired. */
   record MemberRemoved(String group, String memberId) implements GroupRecord {}
 
-  /** A commit. */
+  /** Sets the committed offset of a partition. */
   record OffsetSet(String group, TopicPartition partition, CommittedOffset offset)
       implements GroupRecord {}
 
   /**
-   * The tombstone of a commit whose topic or group was removed.
+   * The tombstone for a committed offset, written when the offset, its topic or its group is
+   * deleted.
    *
-   * @param topic the topic's name in the commit's key
+   * @param topic the topic name in the key of the offset's record
    */
   record OffsetRemoved(String group, TopicPartition partition, String topic)
       implements GroupRecord {}
 
-  /** A record of a type that only a newer version knows; kept byte for byte. */
+  /** A record of a type introduced by a newer version, preserved byte for byte. */
   record Unknown(ByteBuffer key, Optional<ByteBuffer> value) implements GroupRecord {
     @Override
     public String group() {

@@ -3,17 +3,17 @@ package io.ottla.state.group.model;
 import java.io.IOException;
 
 /**
- * Signals a record of {@code __consumer_offsets} that this version must not use. A newer version
- * wrote it, or it is not a group record.
+ * Thrown when a {@code __consumer_offsets} record or a group table snapshot is malformed or has an
+ * unsupported version.
  */
 public final class GroupRecordException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  GroupRecordException(String fact) {
-    super(fact);
+  GroupRecordException(String message) {
+    super(message);
   }
 
-  GroupRecordException(String fact, Throwable cause) {
-    super(fact, cause);
+  GroupRecordException(String message, Throwable cause) {
+    super(message, cause);
   }
 }

@@ -18,24 +18,28 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Group records as bytes: one JSON object as key and one as value, in UTF-8. A key's fields are
- * always in this order, so that equal keys are equal bytes.
+ * Serializes group records. The key and the value are each a JSON object in UTF-8. Key fields are
+ * always written in the order shown, so that equal keys have equal bytes. Each key below is
+ * followed by its value.
  *
  * <pre>{@code
  * {"type":"group","group":"g1"}
  *   {"version":1,"protocol":"ottla","generation":3,"created_at":<ms>,["empty_since":<ms>,]
- *    "topics":[{"topic":"liked","topic_id":"<uuid>","partitions":3,"first_partitions":3}],"metadata":""}
+ *    "topics":[{"topic":"liked","topic_id":"<uuid>","partitions":3,"first_partitions":3}],
+ *    "metadata":""}
  * {"type":"member","group":"g1","member_id":"7"}
  *   {"version":1,"protocol":"ottla","topics":["liked"],"from":"earliest"|"latest"|<ms>,
  *    "session_timeout_ms":45000,"auto_commit":true,"active":true,"since":<ms>,
- *    "assignment":[{"topic":"liked","topic_id":"<uuid>","partition":0,"epoch":3,"revoking":false}],"metadata":""}
+ *    "assignment":[{"topic":"liked","topic_id":"<uuid>","partition":0,"epoch":3,
+ *                   "revoking":false}],"metadata":""}
  * {"type":"offset","group":"g1","topic":"liked","topic_id":"<uuid>","partition":0}
- *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_at":<ms>[,"unfit":true]}
+ *   {"version":1,"offset":18,"leader_epoch":-1,"metadata":"","committed_at":<ms>
+ *    [,"unfit":true]}
  * }</pre>
  *
- * Unknown fields of a value are kept and written again. A record of an unknown type is a {@link
- * GroupRecord.Unknown}. A higher version is refused, since the meaning of its fields may have
- * changed. A record without a value is a tombstone.
+ * <p>Unknown fields in a value are preserved and written back. A record of an unknown type decodes
+ * to {@link GroupRecord.Unknown}. A higher version is rejected, because the meaning of its fields
+ * may have changed. A record without a value is a tombstone.
  */
 public final class GroupRecordJson {
   private static final int VERSION = 1;
@@ -61,7 +65,7 @@ public final class GroupRecordJson {
 
   private GroupRecordJson() {}
 
-  /** Returns the record's key. */
+  /** Serializes the record's key. */
   public static ByteBuffer key(GroupRecord record) {
     return switch (record) {
       case GroupRecord.GroupSet set -> groupKey(set.group());
@@ -76,12 +80,12 @@ public final class GroupRecordJson {
     };
   }
 
-  /** Returns the record's value; empty for a tombstone. */
+  /** Serializes the record's value, or returns empty for a tombstone. */
   public static Optional<ByteBuffer> value(GroupRecord record) {
     return switch (record) {
-      case GroupRecord.GroupSet set -> Optional.of(bytes(groupValue(set.header())));
-      case GroupRecord.MemberSet set -> Optional.of(bytes(memberValue(set.member())));
-      case GroupRecord.OffsetSet set -> Optional.of(bytes(offsetValue(set.offset())));
+      case GroupRecord.GroupSet set -> Optional.of(serialize(groupValue(set.header())));
+      case GroupRecord.MemberSet set -> Optional.of(serialize(memberValue(set.member())));
+      case GroupRecord.OffsetSet set -> Optional.of(serialize(offsetValue(set.offset())));
       case GroupRecord.GroupRemoved _, GroupRecord.MemberRemoved _, GroupRecord.OffsetRemoved _ ->
           Optional.empty();
       case GroupRecord.Unknown unknown -> unknown.value().map(ByteBuffer::duplicate);
@@ -89,70 +93,70 @@ public final class GroupRecordJson {
   }
 
   /**
-   * Decodes a record.
+   * Decodes a record without changing the positions of the buffers.
    *
    * @param value null for a tombstone
-   * @throws GroupRecordException when the bytes are not a group record, or have a higher version
+   * @throws GroupRecordException if the record is malformed or has an unsupported version
    */
   public static GroupRecord decode(ByteBuffer key, @Nullable ByteBuffer value)
       throws GroupRecordException {
     try {
-      JsonNode keyNode = JSON.readTree(copy(key));
+      JsonNode keyNode = JSON.readTree(toArray(key));
       String type = keyNode.required("type").stringValue();
       return switch (type) {
         case "group", "member", "offset" -> decodeKnown(type, keyNode, value);
         default ->
             new GroupRecord.Unknown(
-                ByteBuffer.wrap(copy(key)),
-                Optional.ofNullable(value).map(bytes -> ByteBuffer.wrap(copy(bytes))));
+                ByteBuffer.wrap(toArray(key)),
+                Optional.ofNullable(value).map(bytes -> ByteBuffer.wrap(toArray(bytes))));
       };
     } catch (JacksonException | IllegalArgumentException e) {
-      throw new GroupRecordException("not a group record: " + e.getMessage(), e);
+      throw new GroupRecordException("malformed group record: " + e.getMessage(), e);
     }
   }
 
   private static GroupRecord decodeKnown(String type, JsonNode key, @Nullable ByteBuffer value)
       throws GroupRecordException {
     String group = key.required("group").stringValue();
-    JsonNode node = value == null ? null : JSON.readTree(copy(value));
+    JsonNode node = value == null ? null : JSON.readTree(toArray(value));
     if (node != null && node.required("version").intValue() > VERSION) {
       throw new GroupRecordException(
-          "group record of a newer version: type=%s group=%s version=%d"
+          "group record was written by a newer version: type=%s group=%s version=%d"
               .formatted(type, group, node.required("version").intValue()));
     }
     return switch (type) {
       case "group" ->
           node == null
               ? new GroupRecord.GroupRemoved(group)
-              : new GroupRecord.GroupSet(group, header(node));
+              : new GroupRecord.GroupSet(group, parseHeader(node));
       case "member" -> {
         String memberId = key.required("member_id").stringValue();
         yield node == null
             ? new GroupRecord.MemberRemoved(group, memberId)
-            : new GroupRecord.MemberSet(group, member(memberId, node));
+            : new GroupRecord.MemberSet(group, parseMember(memberId, node));
       }
       default -> {
-        String topic = shared(key.required("topic"));
-        TopicPartition partition = partition(key);
+        String topic = internedString(key.required("topic"));
+        TopicPartition partition = parsePartition(key);
         yield node == null
             ? new GroupRecord.OffsetRemoved(group, partition, topic)
-            : new GroupRecord.OffsetSet(group, partition, offset(topic, node));
+            : new GroupRecord.OffsetSet(group, partition, parseOffset(topic, node));
       }
     };
   }
 
   private static ByteBuffer groupKey(String group) {
-    return bytes(JSON.createObjectNode().put("type", "group").put("group", group));
+    return serialize(JSON.createObjectNode().put("type", "group").put("group", group));
   }
 
   private static ByteBuffer memberKey(String group, String memberId) {
     ObjectNode key = JSON.createObjectNode().put("type", "member").put("group", group);
-    return bytes(key.put("member_id", memberId));
+    return serialize(key.put("member_id", memberId));
   }
 
   private static ByteBuffer offsetKey(String group, String topic, TopicPartition partition) {
     ObjectNode key = JSON.createObjectNode().put("type", "offset").put("group", group);
-    return bytes(
+    return serialize(
         key.put("topic", topic)
             .put("topic_id", partition.topicId().toString())
             .put("partition", partition.partition()));
@@ -173,27 +177,30 @@ public final class GroupRecordJson {
           .put("topic", topic.name())
           .put("topic_id", topic.id().toString())
           .put("partitions", topic.partitions())
-          .put("first_partitions", topic.firstPartitions());
+          .put("first_partitions", topic.initialPartitionCount());
     }
-    return withOther(node.put("metadata", header.metadata()), header.other());
+    return putUnknownFields(node.put("metadata", header.metadata()), header.unknownFields());
   }
 
-  private static GroupHeader header(JsonNode node) {
+  private static GroupHeader parseHeader(JsonNode node) {
     SortedMap<UUID, GroupTopic> topics = new TreeMap<>();
-    for (JsonNode each : node.required("topics")) {
-      UUID id = UUID.fromString(each.required("topic_id").stringValue());
-      int partitions = each.required("partitions").intValue();
-      int first = each.required("first_partitions").intValue();
-      topics.put(id, new GroupTopic(id, shared(each.required("topic")), partitions, first));
+    for (JsonNode entry : node.required("topics")) {
+      UUID id = UUID.fromString(entry.required("topic_id").stringValue());
+      int partitions = entry.required("partitions").intValue();
+      int initialPartitionCount = entry.required("first_partitions").intValue();
+      topics.put(
+          id,
+          new GroupTopic(
+              id, internedString(entry.required("topic")), partitions, initialPartitionCount));
     }
     return new GroupHeader(
-        shared(node.required("protocol")),
+        internedString(node.required("protocol")),
         node.required("generation").intValue(),
         node.required("created_at").longValue(),
         node.path("empty_since").longValue(0),
         topics,
         node.required("metadata").stringValue(),
-        other(node, GROUP_FIELDS));
+        unknownFields(node, GROUP_FIELDS));
   }
 
   private static ObjectNode memberValue(Member member) {
@@ -223,42 +230,42 @@ public final class GroupRecordJson {
                     .put("partition", partition.partition())
                     .put("epoch", ownership.epoch())
                     .put("revoking", ownership.revoking()));
-    return withOther(node.put("metadata", member.metadata()), member.other());
+    return putUnknownFields(node.put("metadata", member.metadata()), member.unknownFields());
   }
 
-  private static Member member(String id, JsonNode node) {
+  private static Member parseMember(String id, JsonNode node) {
     SortedMap<TopicPartition, Ownership> owned = new TreeMap<>();
-    for (JsonNode each : node.required("assignment")) {
+    for (JsonNode entry : node.required("assignment")) {
       owned.put(
-          partition(each),
+          parsePartition(entry),
           new Ownership(
-              shared(each.required("topic")),
-              each.required("epoch").intValue(),
-              each.required("revoking").booleanValue()));
+              internedString(entry.required("topic")),
+              entry.required("epoch").intValue(),
+              entry.required("revoking").booleanValue()));
     }
     Subscription subscription =
         new Subscription(
-            node.required("topics").valueStream().map(GroupRecordJson::shared).toList(),
-            from(node.required("from")),
+            node.required("topics").valueStream().map(GroupRecordJson::internedString).toList(),
+            parseStartFrom(node.required("from")),
             node.required("session_timeout_ms").longValue(),
             node.required("auto_commit").booleanValue());
     return new Member(
         id,
-        shared(node.required("protocol")),
+        internedString(node.required("protocol")),
         subscription,
         node.required("active").booleanValue(),
         node.required("since").longValue(),
         owned,
         node.required("metadata").stringValue(),
-        other(node, MEMBER_FIELDS));
+        unknownFields(node, MEMBER_FIELDS));
   }
 
-  /** Returns a text that many records contain; equal texts share one string. */
-  private static String shared(JsonNode node) {
+  /** Interns a string that occurs in many records, to save memory. */
+  private static String internedString(JsonNode node) {
     return node.stringValue().intern();
   }
 
-  private static StartFrom from(JsonNode node) {
+  private static StartFrom parseStartFrom(JsonNode node) {
     if (node.isIntegralNumber()) {
       return new StartFrom.At(node.longValue());
     }
@@ -275,13 +282,13 @@ public final class GroupRecordJson {
         .put("leader_epoch", offset.leaderEpoch())
         .put("metadata", offset.metadata())
         .put("committed_at", offset.committedAtMs());
-    if (offset.isUnfit()) {
+    if (offset.isDivergent()) {
       node.put("unfit", true);
     }
-    return withOther(node, offset.other());
+    return putUnknownFields(node, offset.unknownFields());
   }
 
-  private static CommittedOffset offset(String topic, JsonNode node) {
+  private static CommittedOffset parseOffset(String topic, JsonNode node) {
     return new CommittedOffset(
         topic,
         node.required("offset").longValue(),
@@ -289,33 +296,33 @@ public final class GroupRecordJson {
         node.path("unfit").asBoolean(false),
         node.required("metadata").stringValue(),
         node.required("committed_at").longValue(),
-        other(node, OFFSET_FIELDS));
+        unknownFields(node, OFFSET_FIELDS));
   }
 
-  private static TopicPartition partition(JsonNode node) {
+  private static TopicPartition parsePartition(JsonNode node) {
     return new TopicPartition(
         UUID.fromString(node.required("topic_id").stringValue()),
         node.required("partition").intValue());
   }
 
-  private static Map<String, String> other(JsonNode node, Set<String> known) {
-    Map<String, String> other = new TreeMap<>();
+  private static Map<String, String> unknownFields(JsonNode node, Set<String> knownFields) {
+    Map<String, String> unknownFields = new TreeMap<>();
     node.properties().stream()
-        .filter(field -> !known.contains(field.getKey()))
-        .forEach(field -> other.put(field.getKey(), field.getValue().toString()));
-    return other;
+        .filter(field -> !knownFields.contains(field.getKey()))
+        .forEach(field -> unknownFields.put(field.getKey(), field.getValue().toString()));
+    return unknownFields;
   }
 
-  private static ObjectNode withOther(ObjectNode node, Map<String, String> other) {
-    other.forEach((name, json) -> node.set(name, JSON.readTree(json)));
+  private static ObjectNode putUnknownFields(ObjectNode node, Map<String, String> unknownFields) {
+    unknownFields.forEach((name, json) -> node.set(name, JSON.readTree(json)));
     return node;
   }
 
-  private static ByteBuffer bytes(ObjectNode node) {
+  private static ByteBuffer serialize(ObjectNode node) {
     return ByteBuffer.wrap(JSON.writeValueAsBytes(node));
   }
 
-  private static byte[] copy(ByteBuffer buffer) {
+  private static byte[] toArray(ByteBuffer buffer) {
     byte[] bytes = new byte[buffer.remaining()];
     buffer.duplicate().get(bytes);
     return bytes;

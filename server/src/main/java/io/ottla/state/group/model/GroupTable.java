@@ -22,81 +22,82 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of one partition of {@code __consumer_offsets}: its records, applied.
+ * The consumer groups of one partition of {@code __consumer_offsets}, built by applying its
+ * records.
  *
- * <h2>In a checkpoint</h2>
+ * <h2>Checkpoint format</h2>
  *
  * <pre>{@code
  * int version = 1 | int count | count × (int keyBytes, key, int valueBytes, value)
- *
  * }</pre>
  *
- * These are the records that make up the state, as they are in the topic. Their order is fixed, so
- * the bytes are the same on every replica. The caller that stores them adds the checksum.
+ * <p>The entries are the live records, serialized as in the topic. Their order is deterministic, so
+ * the bytes are identical on every replica. The caller adds a checksum when storing them.
  *
  * <h2>Threads</h2>
  *
- * One thread applies, loads and captures; any thread may read.
+ * <p>A single thread calls {@link #apply}, {@link #load} and {@link #capture}. Any thread may read.
  */
 public final class GroupTable implements GroupView {
   private static final int VERSION = 1;
 
   private final Map<String, Group> groups = new ConcurrentHashMap<>();
 
-  /** Records of types that only a newer version knows, by key. Used by the applying thread only. */
-  private final Map<ByteBuffer, ByteBuffer> unknown = new TreeMap<>();
+  /** Records of types introduced by a newer version, by key. Confined to the apply thread. */
+  private final Map<ByteBuffer, ByteBuffer> unknownRecords = new TreeMap<>();
 
-  /** The heap that the groups take, in bytes. */
+  /** The estimated heap usage of all groups. */
   private final AtomicLong heapBytes = new AtomicLong();
 
   /**
-   * A record as it is stored.
+   * A serialized record.
    *
-   * @param key null if the record has none; such a record is ignored
+   * @param key null if the record has no key, in which case it is ignored
    * @param value null for a tombstone
    */
   public record KeyValue(@Nullable ByteBuffer key, @Nullable ByteBuffer value) {}
 
   /**
-   * Applies the records of a batch in their order.
+   * Applies a batch of records in order.
    *
-   * @throws GroupRecordException when a record is not a group record, or has a known type but a
-   *     newer version. The table does not change then
+   * @throws GroupRecordException if a record is malformed, or has a known type but an unsupported
+   *     version; the table is left unchanged
    */
   public void apply(List<KeyValue> records) throws GroupRecordException {
     Map<String, List<GroupRecord>> byGroup = new LinkedHashMap<>();
-    List<GroupRecord.Unknown> foreign = new ArrayList<>();
+    List<GroupRecord.Unknown> unrecognized = new ArrayList<>();
     for (KeyValue record : records) {
       if (record.key() == null) {
         continue;
       }
       GroupRecord decoded = GroupRecordJson.decode(record.key(), record.value());
-      if (decoded instanceof GroupRecord.Unknown other) {
-        foreign.add(other);
+      if (decoded instanceof GroupRecord.Unknown unknown) {
+        unrecognized.add(unknown);
       } else {
         byGroup.computeIfAbsent(decoded.group(), _ -> new ArrayList<>()).add(decoded);
       }
     }
-    byGroup.forEach(this::applyTo);
-    foreign.forEach(this::keep);
+    byGroup.forEach(this::applyToGroup);
+    unrecognized.forEach(this::applyUnknown);
   }
 
-  private void applyTo(String name, List<GroupRecord> records) {
-    Group before = groups.getOrDefault(name, Group.empty(name));
-    Group next = before.with(records);
-    heapBytes.addAndGet(GroupSize.heapBytes(next) - GroupSize.heapBytes(before));
-    if (next.isEmpty()) {
+  private void applyToGroup(String name, List<GroupRecord> records) {
+    Group previous = groups.getOrDefault(name, Group.empty(name));
+    Group updated = previous.with(records);
+    heapBytes.addAndGet(GroupSize.heapBytes(updated) - GroupSize.heapBytes(previous));
+    if (updated.isEmpty()) {
       groups.remove(name);
     } else {
-      groups.put(name, next);
+      groups.put(name, updated);
     }
   }
 
-  private void keep(GroupRecord.Unknown record) {
+  private void applyUnknown(GroupRecord.Unknown record) {
     record
         .value()
         .ifPresentOrElse(
-            value -> unknown.put(record.key(), value), () -> unknown.remove(record.key()));
+            value -> unknownRecords.put(record.key(), value),
+            () -> unknownRecords.remove(record.key()));
   }
 
   @Override
@@ -114,20 +115,27 @@ public final class GroupTable implements GroupView {
     return heapBytes.get();
   }
 
-  /** Returns the table at this moment; cheap. */
+  /**
+   * Returns a point-in-time snapshot. This is a cheap shallow copy, because groups are immutable.
+   */
   public Snapshot capture() {
-    return new Snapshot(List.copyOf(groups.values()), new TreeMap<>(unknown));
+    return new Snapshot(List.copyOf(groups.values()), new TreeMap<>(unknownRecords));
   }
 
-  /** Replaces the table's content with the output of {@link Snapshot#toBytes}. */
+  /**
+   * Replaces the table's content with the output of {@link Snapshot#toBytes}.
+   *
+   * @throws IOException if the bytes are corrupt or have an unsupported version
+   */
   public void load(byte[] bytes) throws IOException {
     DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes));
     int version = in.readInt();
     if (version != VERSION) {
-      throw new GroupRecordException("group table of a newer version: version=" + version);
+      throw new GroupRecordException(
+          "group table was written by a newer version: version=" + version);
     }
     groups.clear();
-    unknown.clear();
+    unknownRecords.clear();
     heapBytes.set(0);
     int count = in.readInt();
     List<KeyValue> records = new ArrayList<>(Math.min(count, 1 << 16));
@@ -140,28 +148,28 @@ public final class GroupTable implements GroupView {
   private static ByteBuffer readBytes(DataInputStream in) throws IOException {
     int sizeBytes = in.readInt();
     if (sizeBytes < 0 || sizeBytes > in.available()) {
-      throw new GroupRecordException("group table is damaged: sizeBytes=" + sizeBytes);
+      throw new GroupRecordException("group table is corrupt: sizeBytes=" + sizeBytes);
     }
     return ByteBuffer.wrap(in.readNBytes(sizeBytes));
   }
 
-  /** The table at one moment. Immutable; {@link #toBytes} may run on any thread. */
+  /** A point-in-time copy of the table. Immutable, so {@link #toBytes} may run on any thread. */
   public static final class Snapshot {
     private final List<Group> groups;
-    private final Map<ByteBuffer, ByteBuffer> unknown;
+    private final Map<ByteBuffer, ByteBuffer> unknownRecords;
 
-    private Snapshot(List<Group> groups, Map<ByteBuffer, ByteBuffer> unknown) {
+    private Snapshot(List<Group> groups, Map<ByteBuffer, ByteBuffer> unknownRecords) {
       this.groups = groups;
-      this.unknown = unknown;
+      this.unknownRecords = unknownRecords;
     }
 
-    /** Returns the bytes for a checkpoint, in the format that {@link GroupTable} describes. */
+    /** Serializes the snapshot in the checkpoint format described in {@link GroupTable}. */
     public byte[] toBytes() {
       List<Map.Entry<ByteBuffer, ByteBuffer>> records = new ArrayList<>();
       groups.stream()
           .sorted(Comparator.comparing(Group::name))
-          .forEach(group -> recordsOf(group).forEach(record -> records.add(stored(record))));
-      records.addAll(unknown.entrySet());
+          .forEach(group -> recordsOf(group).forEach(record -> records.add(serialize(record))));
+      records.addAll(unknownRecords.entrySet());
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       DataOutputStream out = new DataOutputStream(bytes);
       try {
@@ -179,17 +187,21 @@ public final class GroupTable implements GroupView {
 
     private static List<GroupRecord> recordsOf(Group group) {
       List<GroupRecord> records = new ArrayList<>();
-      group.header().ifPresent(h -> records.add(new GroupRecord.GroupSet(group.name(), h)));
+      group
+          .header()
+          .ifPresent(header -> records.add(new GroupRecord.GroupSet(group.name(), header)));
       group.members().values().stream()
           .map(member -> new GroupRecord.MemberSet(group.name(), member))
           .forEach(records::add);
       group
           .offsets()
-          .forEach((p, offset) -> records.add(new GroupRecord.OffsetSet(group.name(), p, offset)));
+          .forEach(
+              (partition, offset) ->
+                  records.add(new GroupRecord.OffsetSet(group.name(), partition, offset)));
       return records;
     }
 
-    private static Map.Entry<ByteBuffer, ByteBuffer> stored(GroupRecord record) {
+    private static Map.Entry<ByteBuffer, ByteBuffer> serialize(GroupRecord record) {
       return Map.entry(GroupRecordJson.key(record), GroupRecordJson.value(record).orElseThrow());
     }
 

@@ -3,15 +3,21 @@ package io.ottla.state.group.model;
 import java.util.Collection;
 import java.util.Optional;
 
-/** The groups of one partition of {@code __consumer_offsets}, for reading. Thread-safe. */
+/**
+ * A read-only view of the groups in one partition of {@code __consumer_offsets}. Thread-safe unless
+ * an implementation states otherwise.
+ */
 public interface GroupView {
-  /** Returns the group as it is now. */
+  /** Returns the group's current state, or empty if it does not exist. */
   Optional<Group> group(String name);
 
-  /** Returns all groups, each as it was at some moment during the call. */
+  /**
+   * Returns all groups. The result is not an atomic snapshot: each group reflects some point during
+   * the call.
+   */
   Collection<Group> groups();
 
-  /** An upper estimate of the heap that the groups take, in bytes; 0 if it is not counted. */
+  /** Returns an upper estimate of the groups' heap usage, or 0 if it is not tracked. */
   default long heapBytes() {
     return 0;
   }

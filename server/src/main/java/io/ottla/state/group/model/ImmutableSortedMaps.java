@@ -6,8 +6,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Sorted maps that no longer change. An empty map takes no memory: most groups have one consumer,
- * and most of their maps are empty. Stateless.
+ * Factories for unmodifiable sorted maps. All empty maps are the same instance, which saves memory
+ * because a typical group has one consumer and mainly empty maps. Stateless.
  */
 final class ImmutableSortedMaps {
   private ImmutableSortedMaps() {}
@@ -19,8 +19,10 @@ final class ImmutableSortedMaps {
         : Collections.unmodifiableSortedMap(new TreeMap<>(map));
   }
 
-  /** Returns a view of the map itself, which its owner must not change afterwards. */
-  static <K, V> SortedMap<K, V> of(SortedMap<K, V> map) {
+  /**
+   * Returns an unmodifiable view without copying. The caller must not modify the map afterwards.
+   */
+  static <K, V> SortedMap<K, V> wrap(SortedMap<K, V> map) {
     return map.isEmpty() ? Collections.emptySortedMap() : Collections.unmodifiableSortedMap(map);
   }
 }

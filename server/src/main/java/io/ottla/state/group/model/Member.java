@@ -7,16 +7,18 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * One member of a group, as in its record. Immutable.
+ * The persisted state of a group member. Immutable.
  *
- * @param id for Ottla's own consumers the consumer id in decimal
- * @param protocol the protocol that the member follows: {@link GroupHeader#OTTLA}, later Kafka's
- * @param active whether the member's session is running. An inactive member keeps its partitions
- *     until another member takes them
- * @param sinceMs the time at which {@code active} took its value, milliseconds since the epoch
- * @param owned the partitions that the member owns
- * @param metadata JSON with its {@link MemberClient} and the fields of its protocol; may be empty
- * @param other fields of a newer version, name to JSON text, kept as they are
+ * @param id the member id; for an HTTP consumer, its consumer id in decimal
+ * @param protocol {@link GroupHeader#OTTLA}, {@link GroupHeader#CLASSIC} or {@link
+ *     GroupHeader#CONSUMER}
+ * @param active whether the member has a live session; an inactive member keeps its partitions
+ *     until they are assigned to another member
+ * @param sinceMs when {@code active} last changed, in milliseconds since the epoch
+ * @param owned the partitions that the member owns, including those being revoked
+ * @param metadata JSON containing the {@link MemberClient} and protocol-specific fields; may be
+ *     empty
+ * @param unknownFields fields written by a newer version, preserved as JSON text by field name
  */
 public record Member(
     String id,
@@ -26,14 +28,14 @@ public record Member(
     long sinceMs,
     SortedMap<TopicPartition, Ownership> owned,
     String metadata,
-    Map<String, String> other) {
+    Map<String, String> unknownFields) {
   public Member {
     owned = ImmutableSortedMaps.copyOf(owned);
-    other = ImmutableSortedMaps.copyOf(other);
+    unknownFields = ImmutableSortedMaps.copyOf(unknownFields);
   }
 
-  /** Returns a member of Ottla's own protocol that owns nothing yet. */
-  public static Member joining(
+  /** Creates an active HTTP member that owns no partitions. */
+  public static Member newHttpMember(
       String id, Subscription subscription, MemberClient client, long nowMs) {
     return new Member(
         id,
@@ -46,59 +48,66 @@ public record Member(
         Map.of());
   }
 
-  /** Returns whether the member owns the partition under exactly this epoch. */
+  /** Returns whether the member owns the partition with exactly the given ownership epoch. */
   public boolean owns(TopicPartition partition, int epoch) {
     Ownership ownership = owned.get(partition);
     return ownership != null && ownership.epoch() == epoch;
   }
 
-  public Member withSubscription(Subscription wanted) {
-    return new Member(id, protocol, wanted, active, sinceMs, owned, metadata, other);
+  public Member withSubscription(Subscription newSubscription) {
+    return new Member(
+        id, protocol, newSubscription, active, sinceMs, owned, metadata, unknownFields);
   }
 
-  public Member withMetadata(String text) {
-    return new Member(id, protocol, subscription, active, sinceMs, owned, text, other);
+  public Member withMetadata(String newMetadata) {
+    return new Member(
+        id, protocol, subscription, active, sinceMs, owned, newMetadata, unknownFields);
   }
 
   public Member withActive(boolean isActive, long nowMs) {
-    return new Member(id, protocol, subscription, isActive, nowMs, owned, metadata, other);
+    return new Member(id, protocol, subscription, isActive, nowMs, owned, metadata, unknownFields);
   }
 
-  public Member withOwned(SortedMap<TopicPartition, Ownership> nowOwned) {
-    return new Member(id, protocol, subscription, active, sinceMs, nowOwned, metadata, other);
+  public Member withOwned(SortedMap<TopicPartition, Ownership> newOwned) {
+    return new Member(
+        id, protocol, subscription, active, sinceMs, newOwned, metadata, unknownFields);
   }
 
-  /** Returns the member without its subscriptions and partitions of all other topics. */
-  public Member withOnly(Predicate<String> topics) {
-    SortedMap<TopicPartition, Ownership> kept = new TreeMap<>(owned);
-    kept.values().removeIf(ownership -> !topics.test(ownership.topic()));
-    return withOwned(kept)
-        .withSubscription(subscription.to(subscription.topics().stream().filter(topics).toList()));
+  /**
+   * Returns a copy whose subscription and partitions are restricted to the topics that match the
+   * filter.
+   */
+  public Member filterTopics(Predicate<String> topicFilter) {
+    SortedMap<TopicPartition, Ownership> retained = new TreeMap<>(owned);
+    retained.values().removeIf(ownership -> !topicFilter.test(ownership.topic()));
+    return withOwned(retained)
+        .withSubscription(
+            subscription.withTopics(subscription.topics().stream().filter(topicFilter).toList()));
   }
 
   /**
    * A member's ownership of a partition. Immutable.
    *
-   * @param topic the topic's name when the partition was assigned
-   * @param epoch the group's generation when the partition was assigned. Every new ownership has
-   *     another epoch, even if a former owner returns
-   * @param revoking whether the partition must move: the owner may still commit, but gets no
-   *     further events
+   * @param topic the topic name at the time of assignment
+   * @param epoch the group's generation at the time of assignment; every reassignment has a new
+   *     epoch, even if the partition returns to a previous owner
+   * @param revoking whether the partition is being revoked; the owner may still commit, but
+   *     receives no further events
    */
   public record Ownership(String topic, int epoch, boolean revoking) {
-    public Ownership revoked(boolean isRevoking) {
+    public Ownership withRevoking(boolean isRevoking) {
       return new Ownership(topic, epoch, isRevoking);
     }
   }
 
   /**
-   * The topics that a member reads, and its settings. Immutable.
+   * A member's subscribed topics and consumer settings. Immutable.
    *
-   * @param topics the topics' names, sorted, each once
-   * @param from the position at which partitions without a commit start
-   * @param sessionTimeoutMs the time that the member may be silent before other members get its
-   *     partitions
-   * @param autoCommit whether a poll commits the events of earlier answers
+   * @param topics the topic names, sorted and distinct
+   * @param from where to start in partitions without a committed offset
+   * @param sessionTimeoutMs how long the member may go without a request before its partitions are
+   *     reassigned
+   * @param autoCommit whether a poll commits the events delivered in earlier responses
    */
   public record Subscription(
       List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
@@ -106,9 +115,9 @@ public record Member(
       topics = topics.stream().distinct().sorted().toList();
     }
 
-    /** Returns a subscription to other topics with the same settings. */
-    public Subscription to(List<String> otherTopics) {
-      return new Subscription(otherTopics, from, sessionTimeoutMs, autoCommit);
+    /** Returns a copy with different topics and the same settings. */
+    public Subscription withTopics(List<String> newTopics) {
+      return new Subscription(newTopics, from, sessionTimeoutMs, autoCommit);
     }
   }
 }

@@ -6,19 +6,21 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The program behind a member, as people recognize it. No decision depends on it. Immutable.
+ * The client id and address of a group member. Informational only: no coordinator logic depends on
+ * them. Immutable.
  *
- * <p>All protocols keep it in the member's metadata: {@code {"client_id":"a","host":"/10.0.0.7"}}.
+ * <p>All group protocols store them in the member's metadata: {@code
+ * {"client_id":"a","host":"/10.0.0.7"}}.
  *
- * @param id the name that the client gave itself
- * @param address the IP address from which it joined
+ * @param id the client id, if the client sent one
+ * @param address the IP address from which the member joined, if known
  */
 public record MemberClient(Optional<String> id, Optional<String> address) {
   public static final MemberClient UNKNOWN = new MemberClient(Optional.empty(), Optional.empty());
 
   private static final JsonMapper JSON = new JsonMapper();
 
-  /** Returns the client of a member of any protocol. */
+  /** Parses the client information from the metadata of a member of any group protocol. */
   public static MemberClient of(Member member) {
     JsonNode node = JSON.readTree(member.metadata());
     return new MemberClient(
@@ -26,9 +28,12 @@ public record MemberClient(Optional<String> id, Optional<String> address) {
         node.path("host").stringValueOpt().map(host -> host.replaceFirst("^/", "")));
   }
 
-  /** Returns the address in the form that Kafka's tools show; empty if it is not known. */
+  /**
+   * Returns the address as Kafka tools display it ({@code /10.0.0.7}), or an empty string if it is
+   * unknown.
+   */
   public String host() {
-    return address.map(known -> "/" + known).orElse("");
+    return address.map(ip -> "/" + ip).orElse("");
   }
 
   String toMetadata() {

@@ -1,16 +1,20 @@
 package io.ottla.state.group.model;
 
 /**
- * The position at which reading starts in a partition, as for a group without a commit. Immutable.
+ * The initial read position in a partition, for example for a group without a committed offset.
+ * Immutable.
  */
 public sealed interface StartFrom {
-  /** The first event that still exists. */
+  /** Starts at the oldest retained event. */
   record Earliest() implements StartFrom {}
 
-  /** The end, behind the last event. */
+  /** Starts at the end of the partition, after the last event. */
   record Latest() implements StartFrom {}
 
-  /** The first event whose timestamp, milliseconds since the epoch, is this one or later. */
+  /**
+   * Starts at the first event with a timestamp at or after {@code timestampMs}, in epoch
+   * milliseconds.
+   */
   record At(long timestampMs) implements StartFrom {}
 
   StartFrom EARLIEST = new Earliest();

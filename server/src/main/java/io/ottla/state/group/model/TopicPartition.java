@@ -4,8 +4,8 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import java.util.UUID;
 
 /**
- * One partition of one topic. The topic's id identifies it, so that a topic created again under an
- * old name is a different one. Immutable.
+ * Identifies a partition by topic id and partition number. A topic that is recreated under the same
+ * name has a new id, so its partitions are distinct from the old ones. Immutable.
  */
 public record TopicPartition(
     @JsonProperty("topicId") UUID topicId, @JsonProperty("partition") int partition)

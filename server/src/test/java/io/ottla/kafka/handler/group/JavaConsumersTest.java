@@ -15,7 +15,7 @@ import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.OffsetsRequest;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.MemberClient;
@@ -262,7 +262,7 @@ class JavaConsumersTest {
   @Test
   void aNegativeCommitIsKeptForKafkasClientsAndIsNoneOverHttp() {
     GroupOffsets offsets = served.uses.groupOffsets(Permissions.ALL);
-    var first = new CommittedPartition("t", 0);
+    var first = new NamedTopicPartition("t", 0);
     var nobody = new RequestingMember("", Optional.empty());
     for (long offset : new long[] {7, -1, -2}) {
       var commits = List.of(new GroupOffsets.KafkaCommit(first, offset, -1, ""));

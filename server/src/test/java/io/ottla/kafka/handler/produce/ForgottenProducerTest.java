@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.handler.fetch.ServedTopics;
 import io.ottla.state.metadata.Topic;
-import io.ottla.state.partition.DataCommand.ForgetKafkaProducers;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import java.io.IOException;
@@ -38,7 +38,7 @@ class ForgottenProducerTest {
         served
             .group(topic, 0)
             .accumulator()
-            .submitAndAwait(List.of(new ForgetKafkaProducers(Long.MAX_VALUE)));
+            .submitAndAwait(List.of(new ExpireKafkaProducers(Long.MAX_VALUE)));
 
         for (int i = 3; i < 6; i++) {
           assertThat(producer.send(new ProducerRecord<>("t", "v")).get().offset()).isEqualTo(i);

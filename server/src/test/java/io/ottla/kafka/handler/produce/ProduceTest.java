@@ -259,7 +259,9 @@ class ProduceTest {
                 topics
                     .group(topic, 0)
                     .ledHere()
-                    .filter(led -> led.configs().get(new PartitionId(topic.id(), 0)).stamped())
+                    .filter(
+                        led ->
+                            led.configs().get(new PartitionId(topic.id(), 0)).usesLogAppendTime())
                     .isPresent());
     long id = newProducer();
     long beforeMs = topics.cluster().clock().millis();

@@ -260,7 +260,7 @@ class SettingsTest {
         "leader.replication.throttled.replicas=0:1",
         "follower.replication.throttled.replicas=");
 
-    assertThat(config("exported")).isEqualTo(TopicConfig.withRetention(168));
+    assertThat(config("exported")).isEqualTo(TopicConfig.defaults(168));
   }
 
   @Test
@@ -351,7 +351,7 @@ class SettingsTest {
       assertThat(answer.responses())
           .extracting(each -> Errors.forCode(each.errorCode()))
           .containsExactly(Errors.NONE, Errors.INVALID_CONFIG);
-      assertThat(config("replaced")).isEqualTo(TopicConfig.withRetention(1));
+      assertThat(config("replaced")).isEqualTo(TopicConfig.defaults(1));
     }
   }
 

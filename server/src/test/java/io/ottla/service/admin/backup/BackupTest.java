@@ -15,7 +15,7 @@ import io.ottla.service.admin.backup.BackupScene.At;
 import io.ottla.service.consumer.kafka.GroupOffsets;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.service.produce.ProducerSequence;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.TimestampType;
@@ -159,7 +159,7 @@ class BackupTest {
       trim(scene, "t", 7);
       trim(scene, "empty", 20);
       scene.commit("c1", "g", "t", 0, 20);
-      var earliest = new GroupOffsets.KafkaCommit(new CommittedPartition("empty", 0), -2, -1, "");
+      var earliest = new GroupOffsets.KafkaCommit(new NamedTopicPartition("empty", 0), -2, -1, "");
       var nobody = new RequestingMember("", Optional.empty());
       var negative = new GroupOffsets.KafkaCommitRequest("g", nobody, -1, List.of(earliest));
       value(scene.use.groupOffsets(Permissions.ALL).commit(scene.cluster("c1"), negative));
@@ -250,7 +250,8 @@ class BackupTest {
       value(scene.restore(scene.backup("c1"), "c2"));
 
       assertThat(scene.firstAppendTimeMs("c2", "t")).isPositive().isEqualTo(timeMs);
-      assertThat(scene.cluster("c2").view().topic("t").orElseThrow().config().stamped()).isTrue();
+      assertThat(scene.cluster("c2").view().topic("t").orElseThrow().config().usesLogAppendTime())
+          .isTrue();
     }
   }
 

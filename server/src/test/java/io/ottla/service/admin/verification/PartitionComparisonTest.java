@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** What a comparison says of replicas whose disks fail while they are read. */
 class PartitionComparisonTest {
   private static final Topic TOPIC =
-      new Topic(UUID.randomUUID(), "t", List.of(1), TopicConfig.withRetention(1), 0);
+      new Topic(UUID.randomUUID(), "t", List.of(1), TopicConfig.defaults(1), 0);
   private static final SegmentSummary SEGMENT = new SegmentSummary(0, 0, 300, 0, 0, 0);
 
   private interface Digests {

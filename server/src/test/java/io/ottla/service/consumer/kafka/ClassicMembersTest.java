@@ -26,21 +26,21 @@ import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.ReadLimits;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
-import io.ottla.state.group.classic.ClassicGroupError;
-import io.ottla.state.group.classic.ClassicReply;
-import io.ottla.state.group.classic.ClassicReply.Joined;
-import io.ottla.state.group.classic.ClassicReply.Ready;
-import io.ottla.state.group.classic.ClassicReply.Refused;
-import io.ottla.state.group.classic.ClassicReply.Synced;
 import io.ottla.state.group.classic.ClassicRequest.Assignment;
-import io.ottla.state.group.classic.ClassicRequest.CommittedPartition;
 import io.ottla.state.group.classic.ClassicRequest.Heartbeat;
 import io.ottla.state.group.classic.ClassicRequest.Join;
 import io.ottla.state.group.classic.ClassicRequest.JoiningClient;
 import io.ottla.state.group.classic.ClassicRequest.Leave;
+import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.Protocol;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.group.classic.ClassicRequest.Sync;
+import io.ottla.state.group.classic.KafkaGroupError;
+import io.ottla.state.group.classic.KafkaGroupReply;
+import io.ottla.state.group.classic.KafkaGroupReply.JoinResult;
+import io.ottla.state.group.classic.KafkaGroupReply.Ready;
+import io.ottla.state.group.classic.KafkaGroupReply.Rejected;
+import io.ottla.state.group.classic.KafkaGroupReply.SyncResult;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import java.io.IOException;
@@ -123,7 +123,7 @@ class ClassicMembersTest {
 
     member.leave();
     long consumer = value(createConsumer("g")).consumerId();
-    assertThat(refused(member.join())).isEqualTo(ClassicGroupError.INCONSISTENT_PROTOCOL);
+    assertThat(refused(member.join())).isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
     assertThat(value(uses.groupOffsets(Permissions.ALL).fetch(cluster(), "g"))).hasSize(1);
     value(uses.consumers(Permissions.ALL).delete(consumer));
     value(uses.coordinatedGroups(Permissions.ALL).delete(cluster(), "g"));
@@ -212,7 +212,7 @@ class ClassicMembersTest {
     var stored = value(uses.groupOffsets(Permissions.ALL).fetch(cluster(), group));
     committed.forEach(
         (partition, offset) ->
-            assertThat(stored.get(new CommittedPartition(TOPIC, partition)).offset())
+            assertThat(stored.get(new NamedTopicPartition(TOPIC, partition)).offset())
                 .as("commit of partition %d", partition)
                 .isGreaterThanOrEqualTo(offset));
   }
@@ -230,8 +230,8 @@ class ClassicMembersTest {
     return deployment.deployment().clusters().getFirst();
   }
 
-  private static ClassicGroupError refused(ClassicReply<?> reply) {
-    return ((Refused<?>) reply).refusal();
+  private static KafkaGroupError refused(KafkaGroupReply<?> reply) {
+    return ((Rejected<?>) reply).error();
   }
 
   /** A client that follows the protocol. */
@@ -252,7 +252,7 @@ class ClassicMembersTest {
       return new RequestingMember(id, Optional.empty());
     }
 
-    ClassicReply<Joined> join() throws InterruptedException {
+    KafkaGroupReply<JoinResult> join() throws InterruptedException {
       ids++;
       return answered(
           uses.groupMembership(Permissions.ALL)
@@ -269,24 +269,24 @@ class ClassicMembersTest {
     }
 
     /** Returns the reply; a member of which the coordinator has changed joins again. */
-    private static <T> ClassicReply<T> answered(ServiceResult<ClassicReply<T>> answer) {
-      return answer instanceof ServiceResult.Ok<ClassicReply<T>>(ClassicReply<T> reply)
+    private static <T> KafkaGroupReply<T> answered(ServiceResult<KafkaGroupReply<T>> answer) {
+      return answer instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply)
           ? reply
-          : ClassicReply.refused(ClassicGroupError.REBALANCING);
+          : KafkaGroupReply.rejected(KafkaGroupError.REBALANCING);
     }
 
     /** Joins and gets partitions, or returns false if another attempt is needed. */
     private boolean tryToEnter() throws InterruptedException {
-      ClassicReply<Joined> reply = join();
-      if (!(reply instanceof Ready<Joined>(Joined place))) {
-        id = refused(reply) == ClassicGroupError.REBALANCING ? id : "";
+      KafkaGroupReply<JoinResult> reply = join();
+      if (!(reply instanceof Ready<JoinResult>(JoinResult place))) {
+        id = refused(reply) == KafkaGroupError.REBALANCING ? id : "";
         return false;
       }
       id = place.memberId();
-      Map<String, List<CommittedPartition>> dealt = new HashMap<>();
+      Map<String, List<NamedTopicPartition>> dealt = new HashMap<>();
       for (int i = 0; i < PARTITIONS && !place.members().isEmpty(); i++) {
         String owner = place.members().get(i % place.members().size()).memberId();
-        dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new CommittedPartition(TOPIC, i));
+        dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new NamedTopicPartition(TOPIC, i));
       }
       Map<String, Assignment> assignments = new HashMap<>();
       dealt.forEach(
@@ -296,7 +296,7 @@ class ClassicMembersTest {
                   new Assignment(
                       bytes(String.join(",", own.stream().map(p -> "" + p.partition()).toList())),
                       own)));
-      ClassicReply<Synced> synced =
+      KafkaGroupReply<SyncResult> synced =
           answered(
               uses.groupMembership(Permissions.ALL)
                   .sync(
@@ -308,8 +308,8 @@ class ClassicMembersTest {
                           Optional.empty(),
                           Optional.empty(),
                           assignments)));
-      if (!(synced instanceof Ready<Synced>(Synced given))) {
-        id = refused(synced) == ClassicGroupError.REBALANCING ? id : "";
+      if (!(synced instanceof Ready<SyncResult>(SyncResult given))) {
+        id = refused(synced) == KafkaGroupError.REBALANCING ? id : "";
         return false;
       }
       generation = place.generation();
@@ -327,7 +327,7 @@ class ClassicMembersTest {
 
     boolean commit(int partition, long offset) {
       KafkaCommit commit =
-          new KafkaCommit(new CommittedPartition(TOPIC, partition), offset, -1, "");
+          new KafkaCommit(new NamedTopicPartition(TOPIC, partition), offset, -1, "");
       ServiceResult<CommitOutcome> answer =
           uses.groupOffsets(Permissions.ALL)
               .commit(

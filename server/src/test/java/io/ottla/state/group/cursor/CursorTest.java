@@ -22,12 +22,12 @@ class CursorTest {
           1_732_000_000_000L,
           new TreeMap<>(
               Map.of(
-                  new TopicPartition(new UUID(1, 2), 0), new Cursor.Place(3, 1L << 40, 7),
-                  new TopicPartition(new UUID(1, 2), 9), new Cursor.Place(4, 0, -1),
-                  new TopicPartition(new UUID(-5, 2), 1), new Cursor.Place(5, 17, 0))));
+                  new TopicPartition(new UUID(1, 2), 0), new Cursor.CursorPosition(3, 1L << 40, 7),
+                  new TopicPartition(new UUID(1, 2), 9), new Cursor.CursorPosition(4, 0, -1),
+                  new TopicPartition(new UUID(-5, 2), 1), new Cursor.CursorPosition(5, 17, 0))));
 
   @Test
-  void aCursorComesBackAsItWasAndFitsAUrl() {
+  void cursorRoundTripsAndIsUrlSafe() {
     String text = SAMPLE.encode();
 
     assertThat(text).matches("[A-Za-z0-9_-]+");
@@ -35,105 +35,111 @@ class CursorTest {
   }
 
   @Test
-  void aPackedCursorWithoutLeaderEpochsIsRead() {
+  void decodesPackedCursorWithoutLeaderEpochs() {
 
-    TreeMap<TopicPartition, Cursor.Place> many = new TreeMap<>();
+    TreeMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
     for (int i = 0; i < 64; i++) {
-      many.put(new TopicPartition(new UUID(7, 0), i), new Cursor.Place(3, 5, -1));
+      positions.put(new TopicPartition(new UUID(7, 0), i), new Cursor.CursorPosition(3, 5, -1));
     }
     assertThat(
             Cursor.decode(
                 "Ago0Mjk0OTY3Mjk3gND6mbQyAQAAAAAAAAAHAAAAAAAAAAAI__________8LAAAAAAAAAAAAOgAAAAAA"
                     + "AAAAANpU-go"))
-        .contains(new Cursor("4294967297", 1_732_000_000_000L, many));
+        .contains(new Cursor("4294967297", 1_732_000_000_000L, positions));
   }
 
   @Test
-  void aTrailNamesTheCursorAfterEachStep() {
-    CursorTrail trail = new CursorTrail(SAMPLE);
-    TreeMap<TopicPartition, Cursor.Place> places = new TreeMap<>(SAMPLE.places());
+  void encoderReflectsEachPositionUpdate() {
+    CursorEncoder encoder = new CursorEncoder(SAMPLE);
+    TreeMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>(SAMPLE.positions());
 
-    assertThat(new String(trail.text(), US_ASCII)).isEqualTo(SAMPLE.encode());
-    for (TopicPartition partition : SAMPLE.places().keySet()) {
-      trail.moveTo(partition, 1L << 50);
-      places.put(partition, places.get(partition).at(1L << 50));
-      assertThat(Cursor.decode(new String(trail.text(), US_ASCII))).contains(SAMPLE.at(places));
+    assertThat(new String(encoder.encode(), US_ASCII)).isEqualTo(SAMPLE.encode());
+    for (TopicPartition partition : SAMPLE.positions().keySet()) {
+      encoder.moveTo(partition, 1L << 50);
+      positions.put(partition, positions.get(partition).withOffset(1L << 50));
+      assertThat(Cursor.decode(new String(encoder.encode(), US_ASCII)))
+          .contains(SAMPLE.withPositions(positions));
     }
-    trail.moveTo(new TopicPartition(new UUID(9, 9), 0), 5);
-    assertThat(Cursor.decode(new String(trail.text(), US_ASCII))).contains(SAMPLE.at(places));
+    encoder.moveTo(new TopicPartition(new UUID(9, 9), 0), 5);
+    assertThat(Cursor.decode(new String(encoder.encode(), US_ASCII)))
+        .contains(SAMPLE.withPositions(positions));
   }
 
-  /** A request's first line may have 16 KiB. There is no room for leader epochs. */
+  /**
+   * An HTTP request line is limited to 16 KiB, so a cursor of this size omits the leader epochs.
+   */
   @Test
-  void aCursorOfFourThousandPartitionsFitsAUrl() {
+  void cursorWithFourThousandPartitionsFitsInUrl() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    for (long most : new long[] {1, 300, 20_000, 1_000_000}) {
-      long smallest = most == 1 ? 0 : random.nextLong(1L << 40);
-      Cursor cursor = of(4_000, () -> smallest + random.nextLong(most));
+    for (long offsetRange : new long[] {1, 300, 20_000, 1_000_000}) {
+      long minOffset = offsetRange == 1 ? 0 : random.nextLong(1L << 40);
+      Cursor cursor = cursorWith(4_000, () -> minOffset + random.nextLong(offsetRange));
       String text = cursor.encode();
 
       assertThat(text).as("seed %d", seed).matches("[A-Za-z0-9_-]+").hasSizeLessThan(16_000);
-      TreeMap<TopicPartition, Cursor.Place> read = new TreeMap<>(cursor.places());
-      read.replaceAll((_, place) -> new Cursor.Place(place.epoch(), place.nextOffset(), -1));
-      assertThat(Cursor.decode(text)).as("seed %d", seed).contains(cursor.at(read));
+      TreeMap<TopicPartition, Cursor.CursorPosition> expected = new TreeMap<>(cursor.positions());
+      expected.replaceAll(
+          (_, position) -> new Cursor.CursorPosition(position.epoch(), position.nextOffset(), -1));
+      assertThat(Cursor.decode(text)).as("seed %d", seed).contains(cursor.withPositions(expected));
     }
   }
 
   @Test
-  void offsetsOfEverySizeComeBack() {
+  void offsetsOfAnyMagnitudeRoundTrip() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int i = 0; i < 300; i++) {
       Cursor cursor =
-          of(1 + random.nextInt(200), () -> random.nextLong() >>> (1 + random.nextInt(63)));
+          cursorWith(1 + random.nextInt(200), () -> random.nextLong() >>> (1 + random.nextInt(63)));
       assertThat(Cursor.decode(cursor.encode())).as("seed %d", seed).contains(cursor);
 
-      CursorTrail trail = new CursorTrail(cursor);
-      TopicPartition first = cursor.places().firstKey();
-      trail.moveTo(first, Long.MAX_VALUE);
-      Cursor moved = Cursor.decode(new String(trail.text(), US_ASCII)).orElseThrow();
-      assertThat(moved.places().get(first).nextOffset()).isEqualTo(Long.MAX_VALUE);
-      assertThat(moved.places()).hasSize(cursor.places().size());
+      CursorEncoder encoder = new CursorEncoder(cursor);
+      TopicPartition first = cursor.positions().firstKey();
+      encoder.moveTo(first, Long.MAX_VALUE);
+      Cursor moved = Cursor.decode(new String(encoder.encode(), US_ASCII)).orElseThrow();
+      assertThat(moved.positions().get(first).nextOffset()).isEqualTo(Long.MAX_VALUE);
+      assertThat(moved.positions()).hasSize(cursor.positions().size());
     }
   }
 
-  /** Topics of a thousand partitions at most. */
-  private static Cursor of(int partitions, LongSupplier offsets) {
-    TreeMap<TopicPartition, Cursor.Place> places = new TreeMap<>();
+  /** Creates a cursor with the given total number of partitions, at most 1,000 per topic. */
+  private static Cursor cursorWith(int partitions, LongSupplier offsets) {
+    TreeMap<TopicPartition, Cursor.CursorPosition> positions = new TreeMap<>();
     for (int i = 0; i < partitions; i++) {
       TopicPartition partition = new TopicPartition(new UUID(7, -i / 1_000), i % 1_000);
-      places.put(partition, new Cursor.Place(3 + i / 2_000, offsets.getAsLong(), 2 + i % 3));
+      positions.put(
+          partition, new Cursor.CursorPosition(3 + i / 2_000, offsets.getAsLong(), 2 + i % 3));
     }
-    return new Cursor("4294967297", 1_732_000_000_000L, places);
+    return new Cursor("4294967297", 1_732_000_000_000L, positions);
   }
 
   @Test
-  void aGarbledCursorIsNoCursor() {
-    isNoCursorGarbled(SAMPLE);
-    isNoCursorGarbled(of(70, () -> 5));
+  void rejectsCorruptOrTruncatedCursor() {
+    assertCorruptionIsDetected(SAMPLE);
+    assertCorruptionIsDetected(cursorWith(70, () -> 5));
   }
 
-  private static void isNoCursorGarbled(Cursor cursor) {
+  private static void assertCorruptionIsDetected(Cursor cursor) {
     byte[] bytes = Base64.getUrlDecoder().decode(cursor.encode());
     for (int bit = 0; bit < bytes.length * 8; bit++) {
       byte[] flipped = bytes.clone();
       flipped[bit / 8] ^= (byte) (1 << (bit % 8));
-      assertThat(Cursor.decode(text(flipped))).as("bit %d", bit).isEmpty();
+      assertThat(Cursor.decode(base64Url(flipped))).as("bit %d", bit).isEmpty();
     }
-    for (int cut = 0; cut < bytes.length; cut++) {
-      assertThat(Cursor.decode(text(Arrays.copyOf(bytes, cut)))).isEmpty();
+    for (int length = 0; length < bytes.length; length++) {
+      assertThat(Cursor.decode(base64Url(Arrays.copyOf(bytes, length)))).isEmpty();
     }
   }
 
   @Test
-  void whateverTextItIsDecodingAnswersAndTakesLittle() {
+  void decodingArbitraryTextReturnsEmpty() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
       byte[] bytes = new byte[random.nextInt(60)];
       random.nextBytes(bytes);
-      assertThat(Cursor.decode(text(bytes))).as("seed %d", seed).isEmpty();
+      assertThat(Cursor.decode(base64Url(bytes))).as("seed %d", seed).isEmpty();
     }
     assertThat(Cursor.decode("")).isEmpty();
     assertThat(Cursor.decode("ä ö=")).isEmpty();
@@ -141,28 +147,28 @@ class CursorTest {
   }
 
   @Test
-  void aWellSummedLieIsNoCursorEither() {
-    byte[][] lies = {
-      {1, 0x7f, 0, 0}, // an id longer than the cursor
-      {1, 1, '7', 0, 5}, // topics that are not there
-      {1, 1, '7', 0, 0, 9}, // something behind the end
-      {1, 1, '7', -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, 1, 0}, // an endless number
-      {3, 1, '7', 0, 5}, // the same with leader epochs
-      {5, 1, '7', 0, 0}, // another version
-      {2, 1, '7', 0, 0, 9}, // packed, and something behind the end
-      {2, 1, '7', 0, 5}, // packed, and topics that are not there
-      {4, 1, '7', 0, 0, 9}, // packed with leader epochs, and something behind the end
+  void rejectsMalformedCursorWithValidChecksum() {
+    byte[][] malformedPayloads = {
+      {1, 0x7f, 0, 0}, // member id longer than the payload
+      {1, 1, '7', 0, 5}, // missing topics
+      {1, 1, '7', 0, 0, 9}, // trailing byte
+      {1, 1, '7', -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, 1, 0}, // overlong varint
+      {3, 1, '7', 0, 5}, // with leader epochs, missing topics
+      {5, 1, '7', 0, 0}, // unknown version
+      {2, 1, '7', 0, 0, 9}, // packed, trailing byte
+      {2, 1, '7', 0, 5}, // packed, missing topics
+      {4, 1, '7', 0, 0, 9}, // packed with leader epochs, trailing byte
     };
-    for (byte[] lie : lies) {
+    for (byte[] payload : malformedPayloads) {
       CRC32C crc = new CRC32C();
-      crc.update(lie);
-      byte[] summed =
-          ByteBuffer.allocate(lie.length + 4).put(lie).putInt((int) crc.getValue()).array();
-      assertThat(Cursor.decode(text(summed))).isEmpty();
+      crc.update(payload);
+      byte[] checksummed =
+          ByteBuffer.allocate(payload.length + 4).put(payload).putInt((int) crc.getValue()).array();
+      assertThat(Cursor.decode(base64Url(checksummed))).isEmpty();
     }
   }
 
-  private static String text(byte[] bytes) {
+  private static String base64Url(byte[] bytes) {
     return Base64.getUrlEncoder().withoutPadding().encodeToString(bytes);
   }
 }

@@ -16,13 +16,13 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class GroupRecordJsonTest {
-  private static final UUID LIKED = UUID.fromString("11111111-2222-3333-4444-555555555555");
-  private static final TopicPartition LIKED_1 = new TopicPartition(LIKED, 1);
+  private static final UUID TOPIC_ID = UUID.fromString("11111111-2222-3333-4444-555555555555");
+  private static final TopicPartition PARTITION = new TopicPartition(TOPIC_ID, 1);
 
   @Test
-  void aCommitIsPlainJsonWithAKeyInFixedOrder() {
+  void encodesOffsetCommitAsJsonWithFixedFieldOrder() {
     GroupRecord commit =
-        new GroupRecord.OffsetSet("g1", LIKED_1, CommittedOffset.of("liked", 18, -1, "note", 5));
+        new GroupRecord.OffsetSet("g1", PARTITION, CommittedOffset.of("liked", 18, -1, "note", 5));
 
     assertThat(text(GroupRecordJson.key(commit)))
         .isEqualTo(
@@ -35,7 +35,7 @@ class GroupRecordJsonTest {
   }
 
   @Test
-  void groupAndMemberHaveTheKeysOfTheContract() {
+  void groupAndMemberKeysHaveDocumentedFormat() {
     assertThat(text(GroupRecordJson.key(new GroupRecord.GroupRemoved("g1"))))
         .isEqualTo("{\"type\":\"group\",\"group\":\"g1\"}");
     assertThat(text(GroupRecordJson.key(new GroupRecord.MemberRemoved("g1", "7"))))
@@ -43,18 +43,18 @@ class GroupRecordJsonTest {
   }
 
   @Test
-  void everyRecordComesBackAsItWas() throws Exception {
+  void allRecordTypesRoundTrip() throws Exception {
     for (GroupRecord record : samples()) {
-      GroupRecord back =
+      GroupRecord decoded =
           GroupRecordJson.decode(
               GroupRecordJson.key(record), GroupRecordJson.value(record).orElse(null));
 
-      assertThat(back).isEqualTo(record);
+      assertThat(decoded).isEqualTo(record);
     }
   }
 
   @Test
-  void fieldsOfANewerVersionAreKept() throws Exception {
+  void preservesUnknownFields() throws Exception {
     ByteBuffer key = json("{\"type\":\"group\",\"group\":\"g1\"}");
     ByteBuffer value =
         json(
@@ -67,7 +67,7 @@ class GroupRecordJsonTest {
   }
 
   @Test
-  void anUnknownTypeIsKeptByteForByteAndSurvivesTheCheckpoint() throws Exception {
+  void preservesUnknownRecordTypeAcrossCheckpoint() throws Exception {
     ByteBuffer key = json("{\"type\":\"share\",\"group\":\"g1\"}");
     GroupTable table = new GroupTable();
     table.apply(List.of(new GroupTable.KeyValue(key, json("{\"x\": 1}"))));
@@ -82,7 +82,7 @@ class GroupRecordJsonTest {
   }
 
   @Test
-  void aHigherVersionOfAKnownTypeIsRefused() {
+  void rejectsNewerVersionOfKnownType() {
     assertThatThrownBy(
             () ->
                 GroupRecordJson.decode(
@@ -92,7 +92,7 @@ class GroupRecordJsonTest {
   }
 
   @Test
-  void whatIsNoGroupRecordIsRefused() {
+  void rejectsMalformedKey() {
     for (String key : List.of("", "[]", "{}", "{\"type\":5}", "{\"type\":\"group\"}", "{\"ty")) {
       assertThatThrownBy(() -> GroupRecordJson.decode(json(key), json("{\"version\":1}")))
           .isInstanceOf(GroupRecordException.class);
@@ -107,7 +107,7 @@ class GroupRecordJsonTest {
             new Subscription(List.of("liked", "a"), new StartFrom.At(12), 45_000, true),
             true,
             3,
-            new TreeMap<>(Map.of(LIKED_1, new Ownership("liked", 4, true))),
+            new TreeMap<>(Map.of(PARTITION, new Ownership("liked", 4, true))),
             "bWV0YQ==",
             Map.of("rack", "\"r1\""));
     GroupHeader header =
@@ -115,7 +115,7 @@ class GroupRecordJsonTest {
             "kafka",
             4,
             1,
-            new TreeMap<>(Map.of(LIKED, new GroupTopic(LIKED, "liked", 6, 3))),
+            new TreeMap<>(Map.of(TOPIC_ID, new GroupTopic(TOPIC_ID, "liked", 6, 3))),
             "opaque",
             Map.of());
     return List.of(
@@ -124,8 +124,8 @@ class GroupRecordJsonTest {
         new GroupRecord.MemberSet("g1", member),
         new GroupRecord.MemberRemoved("g1", "7"),
         new GroupRecord.OffsetSet(
-            "g1", LIKED_1, CommittedOffset.of("liked", 1L << 40, -1, "\u00e9\n", 5)),
-        new GroupRecord.OffsetRemoved("g1", LIKED_1, "liked"),
+            "g1", PARTITION, CommittedOffset.of("liked", 1L << 40, -1, "\u00e9\n", 5)),
+        new GroupRecord.OffsetRemoved("g1", PARTITION, "liked"),
         new GroupRecord.Unknown(json("{\"type\":\"x\"}"), Optional.of(json("1"))));
   }
 

@@ -1,0 +1,130 @@
+package io.ottla.state.partition;
+
+import io.ottla.platform.disk.Disk;
+import io.ottla.replication.api.FileCheck;
+import io.ottla.replication.api.ReplicatedState.PinnedFile;
+import io.ottla.state.partition.PartitionDirectories.OwnedDirectory;
+import io.ottla.storage.log.LogRepair.ScrubResult;
+import io.ottla.storage.log.OfflineSegments;
+import io.ottla.storage.log.RepairSource;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Verifies every batch in the segments that a replica rebuild copies from another broker. Not
+ * thread-safe; each rebuild uses its own instance.
+ *
+ * <p>A corrupt batch is repaired from this replica's old files or from another replica. If there is
+ * no intact copy, the batch is kept and a warning is logged: a replica with the same corruption as
+ * all others is better than no replica, and reads of the batch still fail their checksum.
+ */
+final class CopiedFileVerifier implements FileCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(CopiedFileVerifier.class);
+
+  private final DataGroupStateMachine stateMachine;
+  private final Disk disk;
+  private final List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints;
+  private final OtherReplicas otherReplicas;
+  private final List<OwnedDirectory> oldDirectories;
+
+  /**
+   * Creates a verifier for the files that a checkpoint references.
+   *
+   * @param stateMachine the state machine of the replica being rebuilt
+   * @param oldDirectories the group's existing partition directories on this broker
+   */
+  CopiedFileVerifier(
+      DataGroupStateMachine stateMachine,
+      Disk disk,
+      List<DataGroupCheckpoint.PartitionCheckpoint> checkpoints,
+      OtherReplicas otherReplicas,
+      List<OwnedDirectory> oldDirectories) {
+    this.stateMachine = stateMachine;
+    this.disk = disk;
+    this.checkpoints = checkpoints;
+    this.otherReplicas = otherReplicas;
+    this.oldDirectories = oldDirectories;
+  }
+
+  @Override
+  public void verifyCopy(PinnedFile file, Path copy) throws IOException {
+    if (copy.getFileName().toString().equals(PartitionMetadata.FILE_NAME)) {
+      if (PartitionMetadata.read(disk, copy.getParent()).isEmpty()) {
+        LOG.warn("copied file is corrupt: file={} reason=invalid partition metadata", file.path());
+      }
+      return;
+    }
+    Optional<DataGroupCheckpoint.PartitionCheckpoint> checkpoint = findCheckpoint(copy.getParent());
+    if (checkpoint.isEmpty()) {
+      LOG.warn(
+          "copied file was not verified: file={} reason=no matching partition in the checkpoint",
+          file.path());
+      return;
+    }
+    UUID topicId = checkpoint.get().metadata().topicId();
+    int partition = checkpoint.get().metadata().partition();
+    RepairSource replicaSource =
+        new PeerRepairSource(stateMachine, otherReplicas, topicId, partition);
+    List<RepairSource> repairSources = new ArrayList<>();
+    for (OwnedDirectory oldDirectory : oldDirectories) {
+      if (oldDirectory.metadata().equals(checkpoint.get().metadata())) {
+        Path directory = stateMachine.directories().path(oldDirectory.name());
+        repairSources.add(OfflineSegments.asRepairSource(disk, directory, checkpoint.get().log()));
+      }
+    }
+    repairSources.add(replicaSource);
+    ScrubResult result =
+        OfflineSegments.verifyAndRepair(
+            disk, copy, checkpoint.get().log(), RepairSource.anyOf(repairSources));
+    if (result.corruptCount() > result.repairedCount()) {
+      LOG.warn(
+          "copied file is corrupt: file={} corrupt={} repaired={}",
+          file.path(),
+          result.corruptCount(),
+          result.repairedCount());
+    }
+  }
+
+  /**
+   * Returns the destination of a copied directory. It keeps its name, unless another group on this
+   * broker uses that name, in which case it gets a qualified one. A directory that matches no
+   * partition in the checkpoint is never renamed.
+   */
+  @Override
+  public Path targetDirectory(Path directory) throws IOException {
+    String name = directory.getFileName().toString();
+    for (DataGroupCheckpoint.PartitionCheckpoint checkpoint : checkpoints) {
+      if (PartitionDirectories.possibleNames(checkpoint.metadata()).contains(name)) {
+        return stateMachine.directories().reserveForCopy(name, checkpoint.metadata());
+      }
+    }
+    return directory;
+  }
+
+  /**
+   * Returns the checkpoint of the partition that owns a directory. Relies on the metadata file
+   * being copied before the segments.
+   */
+  private Optional<DataGroupCheckpoint.PartitionCheckpoint> findCheckpoint(Path directory)
+      throws IOException {
+    Optional<PartitionMetadata> metadata = PartitionMetadata.read(disk, directory);
+    String name = directory.getFileName().toString();
+    for (DataGroupCheckpoint.PartitionCheckpoint checkpoint : checkpoints) {
+      PartitionMetadata expected = checkpoint.metadata();
+      boolean matches =
+          metadata.isPresent()
+              ? metadata.get().id().equals(expected.id())
+              : PartitionDirectories.possibleNames(expected).contains(name);
+      if (matches) {
+        return Optional.of(checkpoint);
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,223 @@
+package io.ottla.state.partition;
+
+import io.ottla.state.partition.DataCommand.EvictSequences;
+import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
+import io.ottla.state.partition.DataCommand.ExpireProducers;
+import io.ottla.state.producer.BatchSequence;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.ExpiredProducerIds;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.SequenceCheckResult;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.storage.record.RecordBatch;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Validates dedup tokens against the producer state of a data group's partitions, and maintains
+ * that state. Results depend only on the applied entries, so they are identical on all replicas.
+ *
+ * <p>Confined to the group's apply thread, except that any thread may call {@link
+ * #checkTransaction}, {@link #hasTransactionSequences}, {@link #ids}, {@link #lastUsedMs}, {@code
+ * wouldEvict} and {@code wouldExpire}.
+ */
+final class DataGroupProducers {
+  private final Collection<PartitionReplica> partitions;
+  private final ProducerMemory.Account memory;
+  private ExpiredProducerIds expired = new ExpiredProducerIds();
+
+  /**
+   * The sequence numbers of the HTTP transactions that this group has committed as coordinator.
+   * Changes to them and to the expired HTTP producers are guarded by {@code this}.
+   */
+  private volatile PartitionProducers transactionSequences;
+
+  /**
+   * Creates an instance without any producer state.
+   *
+   * @param partitions a live view of the group's partitions
+   */
+  DataGroupProducers(Collection<PartitionReplica> partitions, ProducerMemory.Account memory) {
+    this.memory = memory;
+    this.transactionSequences = new PartitionProducers(memory);
+    this.partitions = partitions;
+  }
+
+  /** Restores the expired producers from a checkpoint. */
+  void restore(ExpiredProducerIds saved) {
+    expired = saved;
+  }
+
+  /** Returns a copy of the expired producers. */
+  ExpiredProducerIds expired() {
+    return expired.copy();
+  }
+
+  /**
+   * Validates a batch against its dedup token.
+   *
+   * @param nowMs the append time of the entry
+   * @return null if the batch may be appended, otherwise the result to return instead
+   */
+  @Nullable CommandResult checkAppend(
+      PartitionReplica replica, Optional<DedupToken> token, RecordBatch batch, long nowMs) {
+    return switch (token.orElse(null)) {
+      case null -> null;
+      case IdDedupToken idToken ->
+          idToken.events().size() == batch.recordCount() ? null : CommandResult.INVALID_BATCH;
+      case SequenceDedupToken sequenceToken ->
+          expired.http().contains(sequenceToken.producer().producerId())
+              ? CommandResult.PRODUCER_EXPIRED
+              : replica.producers().checkAppend(sequenceToken, nowMs);
+      case DedupToken.OfBatch(boolean isOldest, _) ->
+          BatchSequence.isPresentIn(batch)
+              ? checkAppend(replica, BatchSequence.of(batch), isOldest)
+              : CommandResult.INVALID_BATCH;
+    };
+  }
+
+  private @Nullable CommandResult checkAppend(
+      PartitionReplica replica, BatchSequence sequence, boolean isOldest) {
+    return switch (replica.kafkaProducers().checkSequence(sequence, isOldest, expired.kafka())) {
+      case SequenceCheckResult.InOrder() -> null;
+      case SequenceCheckResult.Duplicate(long baseOffset) ->
+          new CommandResult.Duplicate(baseOffset);
+      case SequenceCheckResult.OldDuplicate() -> CommandResult.APPENDED_BEFORE;
+      case SequenceCheckResult.Gap() -> CommandResult.SEQUENCE_GAP;
+      case SequenceCheckResult.Fenced() -> CommandResult.PRODUCER_FENCED;
+      case SequenceCheckResult.Expired() -> CommandResult.PRODUCER_EXPIRED;
+    };
+  }
+
+  /** Records the append of a batch that passed {@link #checkAppend}. */
+  void recordAppend(
+      PartitionReplica replica,
+      Optional<DedupToken> token,
+      RecordBatch batch,
+      long baseOffset,
+      long nowMs) {
+    switch (token.orElse(null)) {
+      case null -> {}
+      case IdDedupToken _ -> {} // recorded by EventIdTracker
+
+      case SequenceDedupToken sequenceToken ->
+          replica
+              .producers()
+              .recordAppend(
+                  replica.config().usesLogAppendTime()
+                      ? sequenceToken.withTimestamp(nowMs)
+                      : sequenceToken,
+                  baseOffset,
+                  batch.recordCount(),
+                  nowMs);
+      case DedupToken.OfBatch _ ->
+          replica.kafkaProducers().recordAppend(BatchSequence.of(batch), baseOffset, nowMs);
+    }
+  }
+
+  synchronized TransactionResult checkTransaction(SequenceDedupToken token) {
+    return expired.http().contains(token.producer().producerId())
+        ? TransactionResult.SEQUENCE_TOO_OLD
+        : transactionSequences.checkTransaction(token);
+  }
+
+  boolean hasTransactionSequences(ProducerKey producer) {
+    return transactionSequences.contains(producer);
+  }
+
+  synchronized void recordTransaction(SequenceDedupToken token, long nowMs) {
+    transactionSequences.recordAppend(token, 0, 1, nowMs);
+  }
+
+  synchronized ByteBuffer saveTransactionSequences() {
+    var bytes = new ByteArrayOutputStream();
+    try {
+      transactionSequences.snapshot().writeTo(new DataOutputStream(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return ByteBuffer.wrap(bytes.toByteArray());
+  }
+
+  void restoreTransactionSequences(ByteBuffer saved) throws IOException {
+    if (saved.hasRemaining()) {
+      byte[] bytes = new byte[saved.remaining()];
+      saved.get(bytes);
+      transactionSequences =
+          new PartitionProducers(
+              PartitionProducers.Snapshot.readFrom(
+                  new DataInputStream(new ByteArrayInputStream(bytes))),
+              memory);
+    }
+  }
+
+  synchronized CommandResult expire(ExpireProducers command) {
+    transactionSequences.remove(command.producerIds());
+    for (PartitionReplica replica : partitions) {
+      replica.producers().remove(command.producerIds());
+    }
+    command.producerIds().forEach(expired.http()::add);
+    return CommandResult.DONE;
+  }
+
+  synchronized CommandResult evictSequences(EvictSequences command) {
+    transactionSequences.evictSequences(command.idleBeforeMs(), command.keepCount());
+    for (PartitionReplica replica : partitions) {
+      replica.producers().evictSequences(command.idleBeforeMs(), command.keepCount());
+    }
+    return CommandResult.DONE;
+  }
+
+  CommandResult expireKafkaProducers(ExpireKafkaProducers command) {
+    for (PartitionReplica replica : partitions) {
+      expired.addKafka(replica.kafkaProducers().expireIdle(command.idleBeforeMs()));
+    }
+    return CommandResult.DONE;
+  }
+
+  boolean wouldEvict(EvictSequences command) {
+    return transactionSequences.wouldEvict(command.idleBeforeMs(), command.keepCount())
+        || partitions.stream()
+            .anyMatch(
+                replica ->
+                    replica.producers().wouldEvict(command.idleBeforeMs(), command.keepCount()));
+  }
+
+  boolean wouldExpire(ExpireKafkaProducers command) {
+    return partitions.stream()
+        .anyMatch(replica -> replica.kafkaProducers().hasIdle(command.idleBeforeMs()));
+  }
+
+  /** Returns the ids of all tracked producers, possibly with duplicates. */
+  LongStream ids() {
+    return Stream.concat(
+            lastUsedMs().keySet().stream(),
+            partitions.stream().flatMap(replica -> replica.kafkaProducers().ids()))
+        .mapToLong(Long::longValue);
+  }
+
+  /** Returns the time at which each tracked HTTP producer was last active, by producer id. */
+  Map<Long, Long> lastUsedMs() {
+    Map<Long, Long> latest = new HashMap<>();
+    transactionSequences.collectLastUsedMs(latest);
+    for (PartitionReplica replica : partitions) {
+      replica.producers().collectLastUsedMs(latest);
+    }
+    return latest;
+  }
+}

@@ -1,0 +1,430 @@
+package io.ottla.state.partition;
+
+import static io.ottla.state.transaction.TransactionResult.BUSY;
+import static io.ottla.state.transaction.TransactionResult.DONE;
+
+import com.fasterxml.jackson.annotation.JsonProperty;
+import io.ottla.replication.api.Entry;
+import io.ottla.state.partition.DataCommand.OfQueue;
+import io.ottla.state.partition.DataCommand.OfTransaction;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.state.transaction.OpenTransactions;
+import io.ottla.state.transaction.OpenTransactions.FirstWrite;
+import io.ottla.state.transaction.OpenTransactions.OpenTransaction;
+import io.ottla.state.transaction.OpenTransactions.OpenTransactionsSnapshot;
+import io.ottla.state.transaction.OpenTransactions.PendingOffsets;
+import io.ottla.state.transaction.TransactionCodec;
+import io.ottla.state.transaction.TransactionCommand;
+import io.ottla.state.transaction.TransactionCommand.AcknowledgeParts;
+import io.ottla.state.transaction.TransactionCommand.ApplyParts;
+import io.ottla.state.transaction.TransactionCommand.ApplyStep;
+import io.ottla.state.transaction.TransactionCommand.CommitTransaction;
+import io.ottla.state.transaction.TransactionCommand.EndTransaction;
+import io.ottla.state.transaction.TransactionCommand.ExpireIdle;
+import io.ottla.state.transaction.TransactionCommand.PauseCommits;
+import io.ottla.state.transaction.TransactionCommand.StageOffsets;
+import io.ottla.state.transaction.TransactionOutbox;
+import io.ottla.state.transaction.TransactionOutbox.OutboxEntry;
+import io.ottla.state.transaction.TransactionOutbox.OutboxSnapshot;
+import io.ottla.state.transaction.TransactionOutbox.TransactionPart;
+import io.ottla.state.transaction.TransactionResult;
+import io.ottla.state.transaction.TransactionStep.EndTxn;
+import io.ottla.state.transaction.TransactionTable;
+import io.ottla.state.transaction.TransactionalId;
+import io.ottla.storage.record.RecordBatch;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies {@link TransactionCommand}s to a store. Only the apply thread calls the package-private
+ * methods and those of {@link StateComponent}. Any thread may call the others.
+ *
+ * <p>Always true: what comes for a partition that a split has given away is promised on to the
+ * children. It counts as kept only when they have it.
+ */
+public final class DataGroupTransactions implements StateComponent {
+  private static final int ABORTED_RANGE_BYTES = 80;
+  private static final CommandResult PREVIOUS_TRANSACTION_OPEN =
+      new CommandResult.NotAppended(
+          CommandResult.Reason.OVERLOADED,
+          "the producer's previous transaction is still completing");
+
+  private final int group;
+  private final DataGroupStateMachine stateMachine;
+  private final ProducerMemory.Account memory;
+  private final TransactionOutbox outbox = new TransactionOutbox();
+  private final TransactionTable table = new TransactionTable();
+  private final OpenTransactions openTransactions = new OpenTransactions();
+
+  /**
+   * Maps each child of this group to the cluster's data group count after the split that created
+   * it.
+   */
+  private final SortedMap<Integer, Integer> groupCountByChild = new TreeMap<>();
+
+  private final DataGroupProducers producers;
+  private volatile boolean isUsed;
+  private volatile long pausedUntilMs;
+  private long abortedRanges;
+  private long chargedBytes;
+
+  /** The transaction section of a checkpoint. */
+  record Snapshot(
+      @JsonProperty("promises") OutboxSnapshot outbox,
+      @JsonProperty("ids") List<TransactionalId> ids,
+      @JsonProperty("open") OpenTransactionsSnapshot openTransactions,
+      @JsonProperty("children") SortedMap<Integer, Integer> groupCountByChild,
+      @JsonProperty("pausedUntilMs") long pausedUntilMs,
+      @JsonProperty("sequences") ByteBuffer sequences) {}
+
+  DataGroupTransactions(
+      int group,
+      DataGroupStateMachine stateMachine,
+      DataGroupProducers producers,
+      ProducerMemory.Account memory) {
+    this.group = group;
+    this.stateMachine = stateMachine;
+    this.producers = producers;
+    this.memory = memory;
+  }
+
+  public TransactionOutbox outbox() {
+    return outbox;
+  }
+
+  /** Returns the transactional ids that this group coordinates. */
+  public TransactionTable table() {
+    return table;
+  }
+
+  /** Returns the open Kafka transactions that have written to this group. */
+  public OpenTransactions openTransactions() {
+    return openTransactions;
+  }
+
+  /**
+   * Returns whether the group has ever had a transaction or a split. If not, its files are still
+   * readable by older versions.
+   */
+  public boolean isUsed() {
+    return isUsed;
+  }
+
+  /** Returns whether the memory budget allows new transaction state. */
+  public boolean hasMemory() {
+    return !memory.isFull();
+  }
+
+  /** Returns whether the memory budget allows this HTTP producer to commit a transaction. */
+  public boolean hasMemoryFor(ProducerKey producer) {
+    return hasMemory() || producers.hasTransactionSequences(producer);
+  }
+
+  /**
+   * Checks whether a commit with this dedup token would be accepted at the given time, without
+   * considering its parts. Has no side effects.
+   */
+  public TransactionResult checkCommit(Optional<SequenceDedupToken> token, long nowMs) {
+    TransactionResult result = token.map(producers::checkTransaction).orElse(DONE);
+    return result == DONE && nowMs < pausedUntilMs ? BUSY : result;
+  }
+
+  CommandResult apply(OfTransaction command, Entry entry) throws IOException {
+    isUsed = true;
+    CommandResult result = CommandResult.DONE;
+    switch (TransactionCodec.read(command.payload(), TransactionCommand.class)) {
+      case CommitTransaction commit ->
+          result = new CommandResult.TransactionOutcome(commit(commit, entry));
+      case ApplyParts delivery -> result = applyParts(delivery, entry);
+      case AcknowledgeParts ack -> outbox.acknowledge(ack.group(), ack.upTo());
+      case PauseCommits pause ->
+          pausedUntilMs = pause.durationMs() == 0 ? 0 : entry.appendTimeMs() + pause.durationMs();
+      case ApplyStep step -> result = applyStep(step, entry);
+      case StageOffsets stage -> result = stageOffsets(stage);
+      case EndTransaction end -> endTransaction(end, entry);
+      case ExpireIdle expire -> {
+        table.expireIdle(expire.beforeMs());
+        openTransactions.expireFences(expire.beforeMs());
+      }
+    }
+    updateMemoryUsage();
+    return result;
+  }
+
+  private TransactionResult commit(CommitTransaction commit, Entry entry) throws IOException {
+    TransactionResult result = checkCommit(commit.dedupToken(), entry.appendTimeMs());
+    for (TransactionPart part : commit.parts()) {
+      if (result == DONE
+          && part.group() == group
+          && DataEntryCodec.decode(part.commands()).getFirst() instanceof OfQueue queueCommand) {
+        result = checkLeases(queueCommand);
+      }
+    }
+    if (result == DONE) {
+      commit
+          .dedupToken()
+          .ifPresent(token -> producers.recordTransaction(token, entry.appendTimeMs()));
+      for (TransactionPart part : commit.parts()) {
+        applyOrEnqueue(part, entry);
+      }
+    }
+    return result;
+  }
+
+  /** Checks that all events that a transaction acknowledges are still held by their leases. */
+  private TransactionResult checkLeases(OfQueue queueCommand) throws IOException {
+    var request = (QueueCommand.AckAndTake) QueueCommand.read(queueCommand.payload());
+    return stateMachine
+        .queryQueue(
+            new QueueKey(queueCommand.topicId(), queueCommand.partition(), queueCommand.sourceId()),
+            request.rules(),
+            0,
+            state -> {
+              if (request.acks().stream().allMatch(state::leaseHoldsAll)) {
+                return DONE;
+              }
+              return request.acks().stream().allMatch(state::isFinished)
+                  ? TransactionResult.ALREADY_COMMITTED
+                  : TransactionResult.LEASE_LOST;
+            })
+        .orElse(BUSY);
+  }
+
+  private CommandResult applyParts(ApplyParts delivery, Entry entry) throws IOException {
+    for (OutboxEntry outboxEntry : delivery.parts()) {
+      if (outbox.markApplied(delivery.coordinatorGroup(), outboxEntry.sequence())) {
+        applyOrEnqueue(outboxEntry.part(), entry);
+      }
+    }
+    return outbox.hasPendingForwards()
+        ? new CommandResult.TransactionOutcome(BUSY)
+        : CommandResult.DONE;
+  }
+
+  private void applyOrEnqueue(TransactionPart part, Entry entry) throws IOException {
+    if (part.group() != group) {
+      outbox.enqueue(part, entry, false);
+      return;
+    }
+    List<DataCommand> unapplied = new ArrayList<>();
+    for (DataCommand command : DataEntryCodec.decode(part.commands())) {
+      if (stateMachine.apply(command, entry, 0).equals(CommandResult.NO_SUCH_PARTITION)) {
+        unapplied.add(command);
+      }
+    }
+    forwardToChildren(unapplied, part.groupCount(), entry);
+  }
+
+  /**
+   * Enqueues commands for each child created since the cluster had {@code groupCount} data groups.
+   * Commands for a deleted topic have no effect in any child.
+   */
+  private void forwardToChildren(List<DataCommand> commands, int groupCount, Entry entry) {
+    groupCountByChild.forEach(
+        (child, groupCountAfterSplit) -> {
+          if (groupCountAfterSplit > groupCount && !commands.isEmpty()) {
+            outbox.enqueue(
+                new TransactionPart(child, groupCountAfterSplit, DataEntryCodec.encode(commands)),
+                entry,
+                true);
+          }
+        });
+  }
+
+  private CommandResult applyStep(ApplyStep command, Entry entry) throws IOException {
+    boolean isCommit = command.step() instanceof EndTxn endTxn && endTxn.commit();
+    if (isCommit && entry.appendTimeMs() < pausedUntilMs) {
+      return new CommandResult.TransactionOutcome(BUSY);
+    }
+    TransactionalId before = table.find(command.transactionalId()).orElse(null);
+    TransactionResult result = table.apply(command, entry.appendTimeMs());
+    Optional<TransactionalId> after = table.find(command.transactionalId());
+    if (before != null
+        && before.hasOpenTransaction()
+        && !after.orElseThrow().hasOpenTransaction()) {
+      ByteBuffer end =
+          DataEntryCodec.encode(
+              List.of(
+                  OfTransaction.of(
+                      new EndTransaction(
+                          before.producer().producerId(), before.transactionNumber(), isCommit))));
+      for (int participant : before.participantGroups()) {
+        applyOrEnqueue(
+            new TransactionPart(participant, TransactionPart.ANY_GROUP_COUNT, end), entry);
+      }
+    }
+    return new CommandResult.TransactionOutcome(result, after);
+  }
+
+  /**
+   * Adds a batch to a transaction, immediately before the batch is appended.
+   *
+   * @return null if the batch may be appended, otherwise the error
+   */
+  @Nullable CommandResult addToTransaction(
+      PartitionReplica replica, RecordBatch batch, long transactionNumber) {
+    isUsed = true;
+    TransactionResult result = openTransactions.checkWrite(batch.producerId(), transactionNumber);
+    if (result != DONE) {
+      return result == BUSY ? PREVIOUS_TRANSACTION_OPEN : CommandResult.PRODUCER_FENCED;
+    }
+    if (replica.log().transactions().begin(batch.producerId(), replica.endOffset())) {
+      openTransactions.put(
+          findOrCreate(
+                  new ProducerKey(batch.producerId(), batch.producerEpoch()), transactionNumber)
+              .with(new FirstWrite(replica.topicId(), replica.partition(), replica.endOffset())));
+    }
+    return null;
+  }
+
+  private CommandResult stageOffsets(StageOffsets command) {
+    TransactionResult result =
+        openTransactions.checkWrite(command.producer().producerId(), command.transactionNumber());
+    if (result != DONE) {
+      return new CommandResult.TransactionOutcome(result);
+    }
+    openTransactions.put(
+        findOrCreate(command.producer(), command.transactionNumber()).with(command.offsets()));
+    return CommandResult.DONE;
+  }
+
+  private OpenTransaction findOrCreate(ProducerKey producer, long transactionNumber) {
+    return openTransactions
+        .find(producer.producerId())
+        .orElseGet(
+            () ->
+                new OpenTransaction(
+                    producer,
+                    transactionNumber,
+                    stateMachine.splitCheckpoints().groupCount(),
+                    List.of(),
+                    List.of()));
+  }
+
+  /**
+   * Commits or aborts a transaction in this group. Pending offset commits are appended before they
+   * stop being pending, so that no reader treats the previous offsets as stable.
+   */
+  private void endTransaction(EndTransaction end, Entry entry) throws IOException {
+    OpenTransaction transaction = openTransactions.find(end.producerId()).orElse(null);
+    if (transaction != null && transaction.transactionNumber() == end.transactionNumber()) {
+      transaction
+          .writes()
+          .forEach(write -> stateMachine.endTransaction(write.topicId(), write.partition(), end));
+      for (PendingOffsets offsets :
+          end.commit() ? transaction.pendingOffsets() : List.<PendingOffsets>of()) {
+        applyOrEnqueue(
+            new TransactionPart(group, TransactionPart.ANY_GROUP_COUNT, offsets.commands()), entry);
+      }
+      forwardToChildren(List.of(OfTransaction.of(end)), transaction.groupCount(), entry);
+    }
+    openTransactions.end(end.producerId(), end.transactionNumber(), entry.appendTimeMs());
+  }
+
+  @Override
+  public Tag tag() {
+    return Tag.TRANSACTIONS;
+  }
+
+  /**
+   * Registers a child group, and returns the transaction section of its initial checkpoint. The
+   * child inherits the open transactions, but not their pending offset commits.
+   */
+  @Override
+  public byte[] split(int child, int groupCount, Set<PartitionId> moved) {
+    isUsed = true;
+    groupCountByChild.put(child, groupCount);
+    var inherited =
+        openTransactions.all().stream()
+            .map(
+                one ->
+                    new OpenTransaction(
+                        one.producer(),
+                        one.transactionNumber(),
+                        groupCount,
+                        one.writes(),
+                        List.of()))
+            .toList();
+    return TransactionCodec.write(
+        new Snapshot(
+            new TransactionOutbox().snapshot(),
+            List.of(),
+            new OpenTransactionsSnapshot(inherited, new TreeMap<>()),
+            new TreeMap<>(),
+            pausedUntilMs,
+            ByteBuffer.allocate(0)));
+  }
+
+  /**
+   * Captures the transaction section of a checkpoint. The supplier may be called on another thread.
+   * The section is empty unless {@link #isUsed} is true.
+   */
+  @Override
+  public Supplier<byte[]> capture() {
+    if (!isUsed) {
+      return () -> new byte[0];
+    }
+    abortedRanges =
+        stateMachine.partitions().stream()
+            .mapToLong(replica -> replica.log().transactions().abortedCount())
+            .sum();
+    updateMemoryUsage();
+    var snapshot =
+        new Snapshot(
+            outbox.snapshot(),
+            table.all(),
+            openTransactions.snapshot(),
+            new TreeMap<>(groupCountByChild),
+            pausedUntilMs,
+            producers.saveTransactionSequences());
+    return () -> TransactionCodec.write(snapshot);
+  }
+
+  @Override
+  public void restore(byte[] section) throws IOException {
+    isUsed = section.length > 0;
+    if (isUsed) {
+      Snapshot snapshot = TransactionCodec.read(ByteBuffer.wrap(section), Snapshot.class);
+      outbox.restore(snapshot.outbox());
+      table.restore(snapshot.ids());
+      openTransactions.restore(snapshot.openTransactions());
+      groupCountByChild.putAll(snapshot.groupCountByChild());
+      pausedUntilMs = snapshot.pausedUntilMs();
+      producers.restoreTransactionSequences(snapshot.sequences());
+      updateMemoryUsage();
+    }
+  }
+
+  @Override
+  public void dropPartition(PartitionId partition) {
+    // The transaction stays open for its other partitions. Ending it skips the missing ones.
+  }
+
+  @Override
+  public void trim(PartitionId partition, long startOffset) {
+    // The offset ranges of transactions belong to the partition's log.
+  }
+
+  @Override
+  public long heapBytes() {
+    return table.heapBytes() + openTransactions.heapBytes() + abortedRanges * ABORTED_RANGE_BYTES;
+  }
+
+  private void updateMemoryUsage() {
+    long bytes = heapBytes();
+    memory.add(bytes - chargedBytes);
+    chargedBytes = bytes;
+  }
+}

@@ -1,0 +1,196 @@
+package io.ottla.state.partition;
+
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
+import io.ottla.state.producer.IdWindow;
+import io.ottla.state.producer.IdWindow.IdEntry;
+import io.ottla.state.producer.ProducerMemory;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+
+/**
+ * Tracks the recent event ids of a data group's partitions, to deduplicate appends. See decision
+ * 46.
+ *
+ * <h2>Invariants</h2>
+ *
+ * A partition retains every id appended within {@link #windowMs}. The state is deterministic,
+ * because both the time and the size limit come from the applied entries. No window is empty.
+ *
+ * <h2>Threads</h2>
+ *
+ * Modified only by the apply thread. Backups call {@link #snapshot} from another thread, so all
+ * modifications of the windows are synchronized.
+ */
+final class EventIdTracker {
+  static final long WINDOW_MS = Duration.ofHours(24).toMillis();
+
+  /** How long expired ids may linger, so that they are evicted in bulk. */
+  static final long GRACE_MS = Duration.ofMinutes(1).toMillis();
+
+  /**
+   * The heap overhead of a window in addition to its ids: its objects and partially filled chunks.
+   */
+  private static final int WINDOW_OVERHEAD_BYTES = 1024;
+
+  private final Map<PartitionId, IdWindow> windows = new HashMap<>();
+  private final ProducerMemory.Account memory;
+  private long idCount;
+  private long chargedBytes;
+
+  /** The earliest append time of any window's oldest id. */
+  private long oldestMs = Long.MAX_VALUE;
+
+  EventIdTracker(ProducerMemory.Account memory) {
+    this.memory = memory;
+  }
+
+  /** Evicts the ids that have expired as of an entry's append time. */
+  void expire(long nowMs) {
+    if (oldestMs < nowMs - WINDOW_MS - GRACE_MS) {
+      evict(window -> window.evictBefore(nowMs - WINDOW_MS));
+    }
+  }
+
+  /** Returns the original event for each duplicate id, keyed by the id's index in the token. */
+  Map<Integer, IdEntry> findDuplicates(PartitionId partition, IdDedupToken token) {
+    IdWindow window = windows.get(partition);
+    Map<Integer, IdEntry> duplicates = new HashMap<>();
+    for (int i = 0; window != null && i < token.events().size(); i++) {
+      IdEntry original = window.find(token.events().get(i).idHash());
+      if (original != null) {
+        duplicates.put(i, original);
+      }
+    }
+    return duplicates;
+  }
+
+  /**
+   * Records the ids of an appended batch, for which {@link #findDuplicates} found no duplicates.
+   */
+  synchronized void recordAppend(
+      PartitionId partition, IdDedupToken token, CommandResult.Appended batch, long nowMs) {
+    long offset = batch.baseOffset();
+    for (Fingerprint event : token.events()) {
+      add(
+          partition,
+          new IdEntry(
+              event.idHash(),
+              event.checksum(),
+              batch.effectiveTimestamp(event.timestampMs()),
+              offset++,
+              nowMs));
+    }
+    enforceLimit(token.maxIds());
+  }
+
+  /**
+   * Loads ids from a checkpoint or a backup. Ids that are already loaded are ignored.
+   *
+   * @param maxAppendTimeMs caps the append times, which may come from another machine's clock
+   */
+  synchronized void restore(
+      PartitionId partition, IdWindow.Snapshot snapshot, int maxIds, long maxAppendTimeMs) {
+    for (IdEntry id : snapshot.ids()) {
+      add(
+          partition,
+          new IdEntry(
+              id.idHash(),
+              id.checksum(),
+              id.timestampMs(),
+              id.offset(),
+              Math.min(id.appendTimeMs(), maxAppendTimeMs)));
+    }
+    if (windows.containsKey(partition)) {
+      windows.get(partition).markEvictedUpTo(Math.min(snapshot.evictedUpToMs(), maxAppendTimeMs));
+    }
+    enforceLimit(maxIds);
+  }
+
+  private void add(PartitionId partition, IdEntry id) {
+    if (id.idHash() != Fingerprint.NO_ID) {
+      IdWindow window = windows.computeIfAbsent(partition, _ -> new IdWindow());
+      int sizeBefore = window.size();
+      window.add(id);
+      idCount += window.size() - sizeBefore;
+      if (sizeBefore == 0) {
+        oldestMs = Math.min(oldestMs, id.appendTimeMs());
+      }
+    }
+  }
+
+  /**
+   * If the limit is exceeded, evicts ids down to 7/8 of it. Only the largest windows shrink, so
+   * that a busy topic does not shorten the window of a quiet one (max-min fairness).
+   */
+  private void enforceLimit(int maxIds) {
+    if (idCount > maxIds) {
+      int windowLimit = fairWindowLimit(maxIds - maxIds / 8);
+      evict(window -> window.keepLast(windowLimit));
+    }
+    updateMemoryUsage();
+  }
+
+  /**
+   * Returns the per-window size limit at which all windows fit into the capacity, but at least 1.
+   */
+  private int fairWindowLimit(int capacity) {
+    int[] sizes = windows.values().stream().mapToInt(IdWindow::size).sorted().toArray();
+    int remaining = capacity;
+    for (int i = 0; i < sizes.length; i++) {
+      int windowLimit = remaining / (sizes.length - i);
+      if (sizes[i] > windowLimit) {
+        return Math.max(1, windowLimit);
+      }
+      remaining -= sizes[i];
+    }
+    return Integer.MAX_VALUE;
+  }
+
+  synchronized void drop(PartitionId partition) {
+    if (windows.remove(partition) != null) {
+      recount();
+    }
+  }
+
+  private synchronized void evict(Consumer<IdWindow> eviction) {
+    windows.values().forEach(eviction);
+    windows.values().removeIf(window -> window.size() == 0);
+    recount();
+  }
+
+  private void recount() {
+    idCount = 0;
+    oldestMs = Long.MAX_VALUE;
+    for (IdWindow window : windows.values()) {
+      idCount += window.size();
+      oldestMs = Math.min(oldestMs, window.get(0).appendTimeMs());
+    }
+    updateMemoryUsage();
+  }
+
+  private void updateMemoryUsage() {
+    long bytes =
+        idCount * IdWindow.HEAP_BYTES_PER_ID + (long) windows.size() * WINDOW_OVERHEAD_BYTES;
+    memory.add(bytes - chargedBytes);
+    chargedBytes = bytes;
+  }
+
+  /**
+   * Returns the effective deduplication window: the partition retains all ids strictly younger than
+   * this.
+   */
+  long windowMs(PartitionId partition, long nowMs) {
+    IdWindow window = windows.get(partition);
+    return window == null ? WINDOW_MS : Math.clamp(nowMs - window.evictedUpToMs(), 0, WINDOW_MS);
+  }
+
+  /** Returns, in chunks, a snapshot of the partition's ids with offsets below {@code endOffset}. */
+  synchronized List<IdWindow.Snapshot> snapshot(PartitionId partition, long endOffset) {
+    IdWindow window = windows.get(partition);
+    return window == null ? List.of() : window.snapshot().chunksBelow(endOffset);
+  }
+}

@@ -1,0 +1,182 @@
+package io.ottla.state.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.platform.disk.SimulatedDisk;
+import io.ottla.replication.api.Entry;
+import io.ottla.state.partition.DataCommand.Append;
+import io.ottla.state.partition.DataCommand.CreatePartition;
+import io.ottla.state.partition.DataCommand.EvictSequences;
+import io.ottla.state.producer.DedupToken;
+import io.ottla.state.producer.ProducerMemory;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.Mark;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
+import io.ottla.storage.segment.OpenFileCache;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** Tests how producer state is checkpointed and how its memory is accounted. */
+class DataGroupCheckpointTest {
+  private static final UUID TOPIC = new UUID(1, 2);
+  private static final PartitionConfig CONFIG =
+      new PartitionConfig(1 << 20, Long.MAX_VALUE, -1, -1, false);
+
+  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final Random random = new Random(seed);
+  private final ProducerMemory memory = new ProducerMemory(() -> 1 << 20);
+  private final SimulatedDisk disk = new SimulatedDisk();
+  private long index;
+
+  @Test
+  void restartedReplicaWritesIdenticalCheckpoint() throws IOException {
+    DataGroupStateMachine reference = open("reference", Optional.empty());
+    DataGroupStateMachine restarted = open("restarted", Optional.empty());
+    createPartition(reference, restarted);
+    for (int i = 0; i < 6_000; i++) {
+      Entry entry =
+          entry(random.nextInt(1_000) == 0 ? randomEviction() : append(random.nextInt(2_000)));
+      reference.apply(entry);
+      restarted.apply(entry);
+      if (random.nextInt(500) == 0) {
+        byte[] saved = checkpoint(restarted);
+        assertThat(saved).as("seed %d", seed).isEqualTo(checkpoint(reference));
+        restarted.close();
+        restarted = open("restarted", Optional.of(saved));
+      }
+    }
+
+    assertThat(checkpoint(restarted)).as("seed %d", seed).isEqualTo(checkpoint(reference));
+    reference.close();
+    restarted.close();
+    assertThat(memory.usedBytes()).isZero();
+  }
+
+  /**
+   * An older version can therefore read the checkpoint as long as no Kafka producer has written to
+   * the group.
+   */
+  @Test
+  void checkpointHasKafkaSectionOnlyAfterKafkaProducerWrites() throws IOException {
+    DataGroupStateMachine stateMachine = open("sections", Optional.empty());
+    createPartition(stateMachine);
+    stateMachine.apply(entry(append(5)));
+    assertThat(ByteBuffer.wrap(checkpoint(stateMachine)).getInt(1)).isEqualTo(3);
+
+    ByteBuffer batch = KafkaBatches.batch(9, 0, 0, "a", "b");
+    stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch()))));
+    byte[] saved = checkpoint(stateMachine);
+    assertThat(ByteBuffer.wrap(saved).getInt(1)).isEqualTo(4);
+    stateMachine.close();
+
+    DataGroupStateMachine restored = open("sections", Optional.of(saved));
+    assertThat(checkpoint(restored)).isEqualTo(saved);
+    restored.apply(entry(new DataCommand.ExpireKafkaProducers(index + 1)));
+    assertThat(DataGroupCheckpoint.read(1, checkpoint(restored)).expired().kafka().contains(9))
+        .isTrue();
+    assertThat(restored.hasCapacityForKafka(TOPIC, 0, 9)).isTrue();
+    restored.close();
+  }
+
+  @Test
+  void expiringProducersAndDroppingPartitionReleaseMemory() throws IOException {
+    DataGroupStateMachine stateMachine = open("drops", Optional.empty());
+    createPartition(stateMachine);
+    for (int i = 0; i < 100; i++) {
+      stateMachine.apply(entry(append(i)));
+    }
+    ByteBuffer batch = KafkaBatches.batch(9, 0, 0, "a");
+    stateMachine.apply(entry(new Append(TOPIC, 0, batch, Optional.of(new DedupToken.OfBatch()))));
+    long heldBytes = memory.usedBytes();
+    assertThat(heldBytes).isPositive();
+
+    stateMachine.apply(entry(new DataCommand.ExpireProducers(List.of(0L, 1L, 2L))));
+    assertThat(memory.usedBytes()).isLessThan(heldBytes).isPositive();
+    stateMachine.apply(entry(new DataCommand.DropPartition(TOPIC, 0)));
+    assertThat(memory.usedBytes()).isZero();
+    stateMachine.close();
+  }
+
+  @Test
+  void memoryLimitAdmitsOnlyExistingProducers() throws IOException {
+    ProducerMemory smallMemory = new ProducerMemory(() -> 2_000);
+    DataGroupStateMachine stateMachine = open("full", Optional.empty(), smallMemory);
+    createPartition(stateMachine);
+    long producer = 0;
+    while (stateMachine.hasCapacityFor(TOPIC, 0, ProducerKey.ofHttp(producer))) {
+      stateMachine.apply(entry(append(producer, 0)));
+      producer++;
+    }
+
+    assertThat(producer).isGreaterThan(3);
+    assertThat(smallMemory.usedBytes()).isLessThan(2_000);
+    assertThat(stateMachine.hasCapacityFor(TOPIC, 0, ProducerKey.ofHttp(0))).isTrue();
+    stateMachine.apply(entry(new DataCommand.ExpireProducers(List.of(0L, 1L, 2L))));
+    assertThat(stateMachine.hasCapacityFor(TOPIC, 0, ProducerKey.ofHttp(producer))).isTrue();
+    stateMachine.close();
+  }
+
+  private DataGroupStateMachine open(String broker, Optional<byte[]> checkpoint)
+      throws IOException {
+    return open(broker, checkpoint, memory);
+  }
+
+  private DataGroupStateMachine open(
+      String broker, Optional<byte[]> checkpoint, ProducerMemory producerMemory)
+      throws IOException {
+    DataGroupStateMachine stateMachine =
+        new DataGroupStateMachine(
+            1,
+            disk,
+            PartitionDirectories.open(disk, Path.of("/" + broker)),
+            new OpenFileCache(10),
+            PartitionListener.NONE,
+            producerMemory,
+            OtherReplicas.NONE);
+    stateMachine.restore(checkpoint);
+    return stateMachine;
+  }
+
+  private void createPartition(DataGroupStateMachine... stateMachines) throws IOException {
+    Entry entry = entry(new CreatePartition(TOPIC, "t", 0, CONFIG));
+    for (DataGroupStateMachine stateMachine : stateMachines) {
+      stateMachine.apply(entry);
+    }
+  }
+
+  private static byte[] checkpoint(DataGroupStateMachine stateMachine) throws IOException {
+    var capture = stateMachine.capture();
+    capture.force();
+    return capture.state();
+  }
+
+  private DataCommand randomEviction() {
+    return new EvictSequences(index - random.nextInt(50), random.nextInt(1_100));
+  }
+
+  private Append append(long sequence) {
+    return append(random.nextInt(4), sequence);
+  }
+
+  private Append append(long producer, long sequence) {
+    RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
+    builder.append(1_000, null, ByteBuffer.wrap(new byte[] {1}), List.of());
+    SequenceDedupToken token =
+        new SequenceDedupToken(
+            ProducerKey.ofHttp(producer), sequence, Mark.START, new Mark(0, sequence * 31), 1_000);
+    return new Append(TOPIC, 0, builder.build(), Optional.of(token));
+  }
+
+  private Entry entry(DataCommand command) {
+    index++;
+    return new Entry(index, 1, index, DataEntryCodec.encode(List.of(command)));
+  }
+}

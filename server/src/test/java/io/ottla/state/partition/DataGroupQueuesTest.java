@@ -1,0 +1,91 @@
+package io.ottla.state.partition;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.replication.api.Entry;
+import io.ottla.state.queue.DeliveryRange;
+import io.ottla.state.queue.QueueCommand;
+import io.ottla.state.queue.QueueCommand.Ack;
+import io.ottla.state.queue.QueueCommand.AckType;
+import io.ottla.state.queue.QueueCommand.QueueRules;
+import io.ottla.state.queue.QueueTable.Delay;
+import io.ottla.state.queue.QueueTable.QueueKey;
+import io.ottla.storage.record.Compression;
+import io.ottla.storage.record.RecordBatchBuilder;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+class DataGroupQueuesTest {
+  private static final UUID TOPIC = new UUID(3, 4);
+  private static final QueueKey KEY = new QueueKey(TOPIC, 0, 7);
+
+  private final long seed = Long.getLong("ottla.seed", System.nanoTime());
+  private final Random random = new Random(seed);
+  private final List<Entry> journal = new ArrayList<>();
+  private final RestartableReplica reference = new RestartableReplica(journal);
+  private final RestartableReplica crashing = new RestartableReplica(journal);
+  private long nowMs = 1_800_000_000_000L;
+
+  @Test
+  void replicasStayIdenticalAcrossPowerFailuresAndClockJumps() throws IOException {
+    crashing.disk.createDirectoriesDurably(Path.of("/broker"));
+    reference.restart();
+    crashing.restart();
+    apply(
+        new DataCommand.CreatePartition(
+            TOPIC, "t", 0, new PartitionConfig(1 << 20, 86_400_000, -1, -1, false)));
+    apply(new DataCommand.OfQueue(KEY, new QueueCommand.Open(0, false)));
+    List<DeliveryRange> leased = List.of();
+    long deliveredRanges = 0;
+    for (int step = 1; step <= 1500; step++) {
+      nowMs += random.nextInt(100);
+      switch (random.nextInt(40)) {
+        case 0 -> crashing.checkpoint();
+        case 1 -> crashing.simulatePowerFailure(random);
+        case 2 -> nowMs += 3_600_000;
+        default -> {}
+      }
+      append();
+      AckType ackType =
+          List.of(AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW)
+              .get(random.nextInt(4));
+      var acks =
+          leased.stream()
+              .map(range -> new Ack(ackType, range.lease(), range.first(), range.end()))
+              .toList();
+      var command =
+          new QueueCommand.AckAndTake(new QueueRules(1000, 3, false, 10_000), step, 3, false, acks);
+      leased =
+          ((CommandResult.QueueOutcome) apply(new DataCommand.OfQueue(KEY, command)))
+              .result()
+              .delivered();
+      deliveredRanges += leased.size();
+    }
+    assertThat(deliveredRanges).isGreaterThan(500);
+    assertThat(crashing.stateMachine.queues().toBytes())
+        .as("seed %d", seed)
+        .isEqualTo(reference.stateMachine.queues().toBytes());
+  }
+
+  private void append() throws IOException {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
+    batch.append(500, null, null, List.of());
+    List<Delay> delays =
+        random.nextBoolean() ? List.of() : List.of(new Delay(0, 1, 1 + random.nextInt(5000)));
+    apply(new DataCommand.Append(TOPIC, 0, batch.build(), Optional.empty(), delays));
+  }
+
+  private CommandResult apply(DataCommand command) throws IOException {
+    Entry entry = new Entry(journal.size() + 1, 1, nowMs, DataEntryCodec.encode(List.of(command)));
+    journal.add(entry);
+    List<CommandResult> results = reference.stateMachine.apply(entry);
+    assertThat(crashing.stateMachine.apply(entry)).as("seed %d", seed).isEqualTo(results);
+    return results.getFirst();
+  }
+}
