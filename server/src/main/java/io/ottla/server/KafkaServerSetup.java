@@ -100,7 +100,9 @@ final class KafkaServerSetup implements AutoCloseable {
     AdvertisedHost advertised =
         new AdvertisedHost(
             host,
-            configuration.find(Settings.PEER).map(peer -> NodeConfig.address(peer).getHostString()),
+            configuration
+                .find(Settings.PEER)
+                .map(peer -> NodeConfig.parseAddress(peer).getHostString()),
             tls.isPresent() ? Optional.of(tls.get().names()) : Optional.empty());
     Optional<List<AdvertisedAddress>> set = configuration.find(Settings.KAFKA_ADVERTISED);
     KafkaAddress address =
@@ -124,7 +126,9 @@ final class KafkaServerSetup implements AutoCloseable {
 
   /** Returns where Kafka's clients find each cluster, for people. */
   List<String> places() {
-    return deployment.all().stream().flatMap(cluster -> place(cluster).stream()).toList();
+    return deployment.onlineClusters().stream()
+        .flatMap(cluster -> place(cluster).stream())
+        .toList();
   }
 
   private static Optional<String> place(Cluster cluster) {

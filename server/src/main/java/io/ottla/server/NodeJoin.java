@@ -91,7 +91,7 @@ final class NodeJoin {
   private static String url(Configuration configuration, String peer, int port) throws IOException {
     String host = configuration.get(Settings.HOST);
     if (InetAddress.getByName(host).isAnyLocalAddress()) {
-      host = NodeConfig.address(peer).getHostString();
+      host = NodeConfig.parseAddress(peer).getHostString();
     }
     return (configuration.find(Settings.TLS_CERT).isPresent() ? "https://" : "http://")
         + (host.contains(":") ? "[" + host + "]" : host)

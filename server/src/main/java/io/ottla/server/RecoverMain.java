@@ -1,6 +1,6 @@
 package io.ottla.server;
 
-import io.ottla.cluster.runtime.RecoverDeployment;
+import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -141,7 +141,7 @@ public final class RecoverMain implements Callable<Integer> {
   public Integer call() {
     List<Path> absolute =
         dataDirectories.stream().map(path -> path.toAbsolutePath().normalize()).toList();
-    try (var recover = RecoverDeployment.open(absolute, new SystemDisk(), Clock.systemUTC())) {
+    try (var recover = OfflineRecovery.open(absolute, new SystemDisk(), Clock.systemUTC())) {
       if (recovery == null) {
         recover.report().forEach(System.out::println);
         return 0;
@@ -158,10 +158,10 @@ public final class RecoverMain implements Callable<Integer> {
     }
   }
 
-  private ServiceResult<List<String>> answer(RecoverDeployment recover, Recovery chosen)
+  private ServiceResult<List<String>> answer(OfflineRecovery recover, Recovery chosen)
       throws IOException {
     if (chosen.standalone) {
-      return recover.leaveNodes(execute);
+      return recover.convertToStandalone(execute);
     }
     Salvage salvage = chosen.salvage;
     if (salvage != null) {

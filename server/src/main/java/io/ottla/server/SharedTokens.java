@@ -1,7 +1,7 @@
 package io.ottla.server;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries.NodeOrder;
+import io.ottla.cluster.api.PeerQueries.NodeCommand;
 import io.ottla.platform.disk.Disk;
 import io.ottla.security.token.TokenChangeRejectedException;
 import io.ottla.security.token.TokenFile;
@@ -94,7 +94,7 @@ final class SharedTokens implements TokenReplicator, AutoCloseable {
 
   /** Has a node take the agreed tokens at once, so that a new token works on any node. */
   @JsonTypeName("reload_tokens")
-  record TakeTokens() implements NodeOrder {}
+  record TakeTokens() implements NodeCommand {}
 
   /** Takes a step soon, and waits for it. */
   void stepNow() throws IOException, InterruptedException {

@@ -1,7 +1,7 @@
 package io.ottla.server;
 
 import com.sun.management.OperatingSystemMXBean;
-import io.ottla.cluster.api.PeerQueries.Obeyed;
+import io.ottla.cluster.api.PeerQueries.EmptyResponse;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.ServerAddress;
@@ -119,7 +119,7 @@ final class Wiring {
     try {
       BrokerSettings settings =
           BrokerSettings.production(memory, shares.groupReplicas(), shares.filesPerBroker())
-              .withMostTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
+              .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
       KafkaServer.Config kafka =
           KafkaServerSetup.config(host, http, protection, shares.kafkaConnections());
       return open(configuration, settings, http, kafka, protection, stopping);
@@ -231,7 +231,7 @@ final class Wiring {
                 configuration
                     .find(Settings.DISK_RESERVE)
                     .map(bytes -> new DiskReserve(OptionalLong.of(bytes)))
-                    .orElseGet(DiskReserve::usual)),
+                    .orElseGet(DiskReserve::automatic)),
             () -> NodeJoin.join(configuration, http, protection.security().tokens(), stopping));
     temporary.deleteLeftOvers(); // the lock of the data directories is held
     var targets =
@@ -269,7 +269,7 @@ final class Wiring {
               new SharedTokens.TokenExchange() {
                 @Override
                 public Optional<String> shared() {
-                  return nodes.quorum().isWhole()
+                  return nodes.quorum().isInSync()
                       ? Optional.of(nodes.quorum().view().tokens())
                       : Optional.empty();
                 }
@@ -277,18 +277,18 @@ final class Wiring {
                 @Override
                 public void share(String before, String after)
                     throws IOException, InterruptedException {
-                  nodes.controller().shareTokens(before, after);
-                  nodes.others().askAll(new SharedTokens.TakeTokens());
+                  nodes.controller().replicateTokens(before, after);
+                  nodes.peers().queryAll(new SharedTokens.TakeTokens());
                 }
               });
       nodes
-          .others()
-          .answer(
+          .peers()
+          .registerHandler(
               SharedTokens.TakeTokens.class,
               _ -> {
-                var _ = nodes.quorum().provesView();
+                var _ = nodes.quorum().awaitCurrentView();
                 sharing.stepNow();
-                return new Obeyed();
+                return new EmptyResponse();
               });
       tokens.get().setReplicator(sharing);
       sharing.start();
@@ -320,7 +320,7 @@ final class Wiring {
    */
   void close() throws IOException {
     useCases.nodes().ifPresent(local -> local.quorum().stepDown());
-    deployment.endWaits();
+    deployment.endLongPolls();
     http.stop();
     kafka.close();
     useCases.close();

@@ -10,97 +10,105 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The rights of one caller, for the action of one use case. Immutable.
+ * Authorizes one action of a principal on clusters, topics and consumer groups. Immutable.
  *
- * @param rights what the caller may do
- * @param action what the use case does with the topics and groups that it finds
+ * @param permissions the principal's permissions
+ * @param action the action that the service performs on the resources it looks up
  */
-public record AuthorizationContext(Permissions rights, Action action) {
-  /** The permit of the server itself, and of everybody while there is no authentication. */
+public record AuthorizationContext(Permissions permissions, Action action) {
+  /**
+   * Allows everything. Used by the server itself, and for all clients if authentication is
+   * disabled.
+   */
   public static final AuthorizationContext UNLIMITED =
       new AuthorizationContext(Permissions.ALL, Action.ADMINISTER);
 
-  /** Returns whether this permit covers everything. */
+  /** Returns whether the action is allowed on all resources. */
   public boolean isUnlimited() {
-    return rights.allowsEverywhere(action);
+    return permissions.allowsEverywhere(action);
   }
 
-  /** Returns whether the action is allowed on anything in this cluster. */
-  public boolean covers(String cluster) {
-    return rights.allows(action, Optional.of(cluster), Optional.empty(), Optional.empty());
+  /** Returns whether the action is allowed on at least one resource of the cluster. */
+  public boolean allowsCluster(String cluster) {
+    return permissions.allows(action, Optional.of(cluster), Optional.empty(), Optional.empty());
   }
 
-  /** Returns whether the action is allowed on this topic, where no group is concerned. */
-  public boolean coversTopic(String cluster, String topic) {
-    return rights.allows(action, Optional.of(cluster), Optional.of(topic), Optional.empty());
-  }
-
-  /**
-   * Returns whether the action is allowed on this group. The group of a consumer that named none is
-   * free to all, as its topics are checked.
-   */
-  public boolean coversGroup(String cluster, String group) {
-    return rights.allows(action, Optional.of(cluster), Optional.empty(), named(group));
+  /** Returns whether the action is allowed on the topic, for a request that involves no group. */
+  public boolean allowsTopic(String cluster, String topic) {
+    return permissions.allows(action, Optional.of(cluster), Optional.of(topic), Optional.empty());
   }
 
   /**
-   * Returns whether the action is allowed on this topic in this group. One grant has to cover both:
-   * {@link #coversTopic} and {@link #coversGroup} together do not say the same.
+   * Returns whether the action is allowed on the group. The implicit group of a standalone consumer
+   * needs no group permission, because its topics are authorized separately.
    */
-  public boolean coversTopicIn(String cluster, String topic, String group) {
-    return rights.allows(action, Optional.of(cluster), Optional.of(topic), named(group));
+  public boolean allowsGroup(String cluster, String group) {
+    return permissions.allows(action, Optional.of(cluster), Optional.empty(), explicitGroup(group));
   }
 
-  /** Returns a member of the group without the topics that this permit does not cover there. */
-  public Member shown(String cluster, String group, Member member) {
-    return member.filterTopics(topic -> coversTopicIn(cluster, topic, group));
+  /**
+   * Returns whether the action is allowed on the topic within the group. A single grant must match
+   * both, so this is stricter than {@link #allowsTopic} and {@link #allowsGroup} combined.
+   */
+  public boolean allowsTopicInGroup(String cluster, String topic, String group) {
+    return permissions.allows(
+        action, Optional.of(cluster), Optional.of(topic), explicitGroup(group));
   }
 
-  /** Returns a refusal if the action is not allowed on anything in this cluster. */
-  public Optional<ServiceError> refusal(String cluster) {
-    return covers(cluster) ? Optional.empty() : Optional.of(forbidden("in cluster " + cluster));
+  /** Returns a copy of the member without the topics on which the action is denied in the group. */
+  public Member withAuthorizedTopics(String cluster, String group, Member member) {
+    return member.filterTopics(topic -> allowsTopicInGroup(cluster, topic, group));
   }
 
-  /** Returns a refusal if the action is not allowed on this group. */
-  public Optional<ServiceError> refusalOfGroup(String cluster, String group) {
-    return coversGroup(cluster, group)
+  /** Returns a {@code FORBIDDEN} error if the action is denied on all resources of the cluster. */
+  public Optional<ServiceError> checkCluster(String cluster) {
+    return allowsCluster(cluster)
+        ? Optional.empty()
+        : Optional.of(forbidden("in cluster " + cluster));
+  }
+
+  /** Returns a {@code FORBIDDEN} error if the action is denied on the group. */
+  public Optional<ServiceError> checkGroup(String cluster, String group) {
+    return allowsGroup(cluster, group)
         ? Optional.empty()
         : Optional.of(forbidden("in group " + ServiceError.abbreviate(group)).inField("group"));
   }
 
   /**
-   * Returns a refusal if the action is not allowed on this topic, or not in this group.
+   * Returns a {@code FORBIDDEN} error unless the action is allowed on the topic within the group.
    *
-   * @param group the group; empty if there is none, or if the consumer names none
+   * @param group the consumer group, or empty if the request specifies none
    */
-  public Optional<ServiceError> refusalOfTopic(
-      String cluster, String topic, Optional<String> group) {
-    Optional<String> named = group.flatMap(AuthorizationContext::named);
-    if (rights.allows(action, Optional.of(cluster), Optional.of(topic), named)) {
+  public Optional<ServiceError> checkTopic(String cluster, String topic, Optional<String> group) {
+    Optional<String> groupName = group.flatMap(AuthorizationContext::explicitGroup);
+    if (permissions.allows(action, Optional.of(cluster), Optional.of(topic), groupName)) {
       return Optional.empty();
     }
-    String place =
+    String resource =
         "topic "
             + ServiceError.abbreviate(topic)
             + " of cluster "
             + cluster
-            + named.map(name -> " in group " + ServiceError.abbreviate(name)).orElse("");
-    return Optional.of(forbidden(place).inField("topic"));
+            + groupName.map(name -> " in group " + ServiceError.abbreviate(name)).orElse("");
+    return Optional.of(forbidden(resource).inField("topic"));
   }
 
-  /** Returns a refusal if the action is not allowed on one of these topics in this group. */
-  public Optional<ServiceError> refusalOfTopics(String cluster, List<String> topics, String group) {
+  /**
+   * Returns a {@code FORBIDDEN} error for the first topic on which the action is denied in the
+   * group.
+   */
+  public Optional<ServiceError> checkTopics(String cluster, List<String> topics, String group) {
     return topics.stream()
-        .flatMap(topic -> refusalOfTopic(cluster, topic, Optional.of(group)).stream())
+        .flatMap(topic -> checkTopic(cluster, topic, Optional.of(group)).stream())
         .findFirst();
   }
 
-  private static Optional<String> named(String group) {
+  private static Optional<String> explicitGroup(String group) {
     return Group.isImplicit(group) ? Optional.empty() : Optional.of(group);
   }
 
-  private ServiceError forbidden(String place) {
+  private ServiceError forbidden(String resource) {
     return ServiceError.of(
-        ErrorCode.FORBIDDEN, "your rights do not include: " + action.text() + " " + place);
+        ErrorCode.FORBIDDEN, "missing permission: " + action.text() + " " + resource);
   }
 }

@@ -6,71 +6,78 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A directory as one caller sees it. Names that the caller's rights do not cover are refused,
- * whether or not there is such a thing. Immutable.
+ * A {@link TopicDirectory} restricted to the permissions of one principal. Looking up an
+ * unauthorized name fails whether or not the resource exists. Immutable.
  */
-public record AuthorizedDirectory(TopicDirectory all, AuthorizationContext permit)
+public record AuthorizedDirectory(TopicDirectory delegate, AuthorizationContext authorization)
     implements TopicDirectory {
   @Override
   public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
-    Optional<ServiceError> forbidden = cluster.flatMap(permit::refusal);
+    Optional<ServiceError> forbidden = cluster.flatMap(authorization::checkCluster);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
-        : all.cluster(meant(cluster)).then(found -> orRefused(found, permit.refusal(found.name())));
+        : delegate
+            .cluster(resolveClusterName(cluster))
+            .then(found -> okUnless(found, authorization.checkCluster(found.name())));
   }
 
   @Override
   public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
-    Optional<String> meant = meant(cluster);
+    Optional<String> clusterName = resolveClusterName(cluster);
     Optional<ServiceError> forbidden =
-        meant.flatMap(name -> permit.refusalOfTopic(name, topic, Optional.empty()));
+        clusterName.flatMap(name -> authorization.checkTopic(name, topic, Optional.empty()));
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
-        : all.topic(meant, topic)
+        : delegate
+            .topic(clusterName, topic)
             .then(
                 found ->
-                    orRefused(
+                    okUnless(
                         found,
-                        permit.refusalOfTopic(found.cluster().name(), topic, Optional.empty())));
+                        authorization.checkTopic(found.cluster().name(), topic, Optional.empty())));
   }
 
-  private static <T> ServiceResult<T> orRefused(T found, Optional<ServiceError> refusal) {
-    return refusal
+  private static <T> ServiceResult<T> okUnless(T value, Optional<ServiceError> error) {
+    return error
         .<ServiceResult<T>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(found));
+        .orElseGet(() -> ServiceResult.ok(value));
   }
 
-  /** Returns the named cluster, or else the only one that the caller's rights cover. */
-  private Optional<String> meant(Optional<String> cluster) {
-    if (cluster.isPresent() || permit.isUnlimited()) {
+  /**
+   * Returns the given name, defaulting to the only cluster that a restricted principal may access.
+   */
+  private Optional<String> resolveClusterName(Optional<String> cluster) {
+    if (cluster.isPresent() || authorization.isUnlimited()) {
       return cluster;
     }
-    List<ServingCluster> covered = clusters();
-    return covered.size() == 1 ? Optional.of(covered.getFirst().name()) : Optional.empty();
+    List<ServingCluster> authorized = clusters();
+    return authorized.size() == 1 ? Optional.of(authorized.getFirst().name()) : Optional.empty();
   }
 
   @Override
-  public Optional<ServingCluster> clusterOfId(long id) {
-    return all.clusterOfId(id);
+  public Optional<ServingCluster> clusterForClientId(long id) {
+    return delegate.clusterForClientId(id);
   }
 
   @Override
   public List<ServingCluster> clusters() {
-    return all.clusters().stream().filter(cluster -> permit.covers(cluster.name())).toList();
+    return delegate.clusters().stream()
+        .filter(cluster -> authorization.allowsCluster(cluster.name()))
+        .toList();
   }
 
   @Override
   public boolean serves(ServingCluster cluster) {
-    return all.serves(cluster);
+    return delegate.serves(cluster);
   }
 
   @Override
-  public boolean provesClusters(Optional<String> name) {
-    return all.provesClusters(name);
+  public boolean confirmClusters(Optional<String> name) {
+    return delegate.confirmClusters(name);
   }
 
   @Override
-  public PeerQueries otherNodes() {
-    return all.otherNodes();
+  public PeerQueries peerQueries() {
+    return delegate.peerQueries();
   }
 }

@@ -4,12 +4,12 @@ import java.util.OptionalInt;
 import java.util.function.ObjIntConsumer;
 
 /**
- * A broker as Kafka's clients find it. Immutable.
+ * The endpoint of a broker, as advertised to Kafka clients. Immutable.
  *
- * @param id the number of the broker in its cluster, from 1
- * @param isRunning whether the broker runs, so that clients can connect to it
- * @param host the address that clients are told
- * @param port the port for Kafka's protocol; empty if the cluster has none
+ * @param id the broker id within its cluster, starting at 1
+ * @param isRunning whether the broker is running
+ * @param host the advertised host
+ * @param port the advertised port, or empty if the cluster has no Kafka listener
  */
 public record BrokerEndpoint(int id, boolean isRunning, String host, OptionalInt port) {
   /** Calls the action with the host and the port if clients can connect. */
@@ -24,7 +24,10 @@ public record BrokerEndpoint(int id, boolean isRunning, String host, OptionalInt
     return isRunning && port.isPresent();
   }
 
-  /** Returns the address of a broker with a port, as clients are given it: {@code host:port}. */
+  /**
+   * Returns the advertised {@code host:port}, with IPv6 hosts in brackets. The port must be
+   * present.
+   */
   public String address() {
     return (host.contains(":") ? "[" + host + "]" : host) + ":" + port.orElseThrow();
   }

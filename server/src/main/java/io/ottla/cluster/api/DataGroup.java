@@ -18,89 +18,101 @@ import java.util.OptionalInt;
  */
 public interface DataGroup {
   /**
-   * Returns the group's number, from 1. The group prefers the broker of the same number as its
+   * Returns the group number, starting at 1. The broker with the same number is the preferred
    * leader.
    */
   int number();
 
-  /** Returns the group's replication, which knows a leader in this process. */
+  /**
+   * Returns the underlying replication group, which reports a leader only if it is in this process.
+   */
   ReplicationGroup replication();
 
-  /** Returns the leader, here or on another node, as far as is known. Never blocks. */
+  /** Returns the local or remote leader, or empty if none is known. Never blocks. */
   Optional<Leadership> leader();
 
   /**
-   * Returns the node that is known to lead the group; empty in a process that is alone. Never
-   * blocks.
+   * Returns the id of the leader's node, or empty if it is unknown or the deployment is
+   * single-node. Never blocks.
    */
-  OptionalInt leadingNode();
+  OptionalInt leaderNode();
 
-  /** Returns whether another node is known to lead the group. Never blocks. */
-  boolean isLedElsewhere();
+  /** Returns whether the leader is known to be on another node. Never blocks. */
+  boolean hasRemoteLeader();
 
   /**
-   * Waits until it is proven that no other node led the group at the time of this call. False if
-   * that takes seconds.
+   * Blocks until it is confirmed that no other node was the group's leader at the time of the call.
+   *
+   * @return false if leadership could not be confirmed within a few seconds
    */
-  boolean provesLead();
-
-  /** Asks the leader; empty if there is none, or if it does not answer within seconds. */
-  <T> Optional<T> ask(LeaderQuery<T> question);
+  boolean confirmLeadership();
 
   /**
-   * Returns the accumulator that gathers concurrent appends into rounds, and sends them to the
-   * leader.
+   * Runs a query on the leader and blocks for the result.
+   *
+   * @return the result, or empty if there is no leader, or the query fails or times out after a few
+   *     seconds
    */
+  <T> Optional<T> queryLeader(LeaderQuery<T> query);
+
+  /** Returns the accumulator that batches concurrent appends into proposals for the leader. */
   Accumulator accumulator();
 
-  /** Submits a change of transactions, and waits for its outcome for at most half a minute. */
-  default CommandResult submit(TransactionCommand change) {
-    return accumulator().submitAndAwait(List.of(OfTransaction.of(change)));
+  /** Submits a transaction command and waits up to 30 seconds for its result. */
+  default CommandResult submit(TransactionCommand command) {
+    return accumulator().submitAndAwait(List.of(OfTransaction.of(command)));
   }
 
   /**
-   * Returns a reader of the leader's partitions; empty while no leader is ready. A read that begins
-   * after the answer to an append sees that append. On several nodes, this waits for a proof, so no
-   * lock may be held.
+   * Returns a reader of the leader's partitions, or empty if no leader is ready. The reader sees
+   * every append that was acknowledged before this call.
+   *
+   * <p>In a multi-node deployment this blocks on a read barrier, so the caller must not hold a
+   * lock.
    */
   Optional<PartitionReader> leaderReader();
 
   /**
-   * Returns a reader that has all that was acked before this {@link System#nanoTime}. So one proof
-   * serves a whole request. Later appends show once they wake a {@link PartitionWaiters waiter}.
+   * Like {@link #leaderReader()}, but only guarantees to see appends acknowledged before the given
+   * time, so that all reads of a request can use the same read barrier. Later appends become
+   * visible by the time they wake a {@link PartitionWaiters waiter}.
+   *
+   * @param sinceNanos a time on the {@link System#nanoTime} scale, typically the start of the
+   *     request
    */
   Optional<PartitionReader> leaderReader(long sinceNanos);
 
   /**
-   * Returns that reader only if it needs no wait. Otherwise it begins the proof, for a later call.
+   * Non-blocking variant of {@link #leaderReader(long)}. If a read barrier is still needed, starts
+   * it for a later call and returns empty.
    */
-  Optional<PartitionReader> provenReader(long sinceNanos);
+  Optional<PartitionReader> tryLeaderReader(long sinceNanos);
 
   /**
-   * Returns a reader of the most advanced running replica that is sure of its state. It serves
-   * stateless reads while no leader is ready. On several nodes there is none, since another one may
-   * lead.
+   * Returns a reader of the most advanced running replica whose state is known to be valid. It
+   * serves stateless reads while no leader is ready. Always empty in a multi-node deployment, where
+   * another node may be the leader.
    */
   Optional<PartitionReader> mostRecentReader();
 
   /**
-   * Returns a reader of the leader's partitions, or of the most advanced replica that is sure of
-   * its state. For numbers and descriptions, which need not say which of the two it was.
+   * Returns the leader's reader, falling back to {@link #mostRecentReader}. Intended for statistics
+   * and describe requests, for which either source is acceptable.
    */
   default Optional<PartitionReader> anyReader() {
     return leaderReader().or(this::mostRecentReader);
   }
 
   /**
-   * Returns the reason if large writes are refused now because disks are full. This is so if too
-   * few of the group's brokers have space, but enough would have it with free disks. Usually empty;
-   * cheap to call.
+   * Returns why large writes are currently rejected for lack of disk space, or empty if they are
+   * not. They are rejected if too few of the group's brokers can write, and freeing disk space
+   * would change that. Cheap to call.
    */
-  Optional<String> shortage();
+  Optional<String> diskFullReason();
 
   /**
-   * Returns the group's leading replica if it is in this process; the leader's duties read it.
-   * Empty while no leader is ready.
+   * Returns the leader replica, for tasks that run on the leader. Empty unless a leader is ready in
+   * this process.
    */
-  Optional<LeaderReplica> ledHere();
+  Optional<LeaderReplica> localLeader();
 }

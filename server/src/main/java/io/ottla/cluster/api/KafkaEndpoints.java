@@ -5,27 +5,28 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Where Kafka's clients find the brokers of a cluster, and which of them lead. Thread-safe.
+ * The brokers and leaders of a cluster, as advertised to Kafka clients. Thread-safe.
  *
- * <p>If one port serves all brokers, clients see them as the one broker number 1. On several nodes,
- * clients see each node as one broker. All numbers here are those that clients see.
+ * <p>Advertised broker ids can differ from internal ones. If a single port serves all brokers,
+ * clients see only broker 1. In a multi-node deployment, clients see each node as one broker. All
+ * ids returned by this interface are advertised ids.
  */
 public interface KafkaEndpoints {
-  /** Returns the brokers as clients find them, number 1 first. */
+  /** Returns the advertised endpoints, ordered by broker id. */
   List<BrokerEndpoint> endpoints();
 
-  /** Returns the number by which clients know a broker. */
-  int shownAs(int broker);
+  /** Maps an internal broker id to its advertised id. */
+  int advertisedId(int broker);
 
-  /** Returns the ports of the brokers that belong to this process. */
+  /** Returns the listener ports of the brokers in this process. */
   KafkaPorts ports();
 
-  /** Returns the numbers of the brokers that run in this process. */
-  List<Integer> runningHere();
+  /** Returns the ids of the brokers that are running in this process. */
+  List<Integer> runningLocalBrokers();
 
-  /** Returns the broker that leads a group, here or on another node, as far as is known here. */
+  /** Returns the broker id of a group's local or remote leader, or empty if none is known. */
   OptionalInt knownLeader(int group);
 
-  /** Returns the broker that answers administrators, as far as is known here. */
+  /** Returns the id of the broker that handles admin requests, or empty if none is known. */
   OptionalInt controller();
 }

@@ -8,60 +8,72 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** The offsets and leader epochs of a cluster's partitions, at their present leaders. Immutable. */
+/**
+ * Looks up the offsets and leader epochs of a cluster's partitions on their current leaders.
+ * Immutable.
+ */
 public record LeaderOffsets(
-    ServingCluster cluster, Function<DataGroup, Optional<PartitionReader>> leaders)
+    ServingCluster cluster, Function<DataGroup, Optional<PartitionReader>> leaderReaders)
     implements LogBounds {
-  /** Returns bounds with all that was acked before this call. They may wait for other nodes. */
+  /**
+   * Returns bounds that include every append acknowledged before this call. Lookups may block on
+   * other nodes.
+   */
   public static LeaderOffsets now(ServingCluster cluster) {
     long nowNanos = System.nanoTime();
     return new LeaderOffsets(cluster, group -> group.leaderReader(nowNanos));
   }
 
   /**
-   * Returns bounds that never wait, for decisions under a lock. A partition has none until its
-   * leader is proven since this {@link System#nanoTime}.
+   * Returns bounds whose lookups never block, for use under a lock. A lookup is empty until the
+   * partition's leader has been confirmed at or after the given time.
+   *
+   * @param sinceNanos a time on the {@link System#nanoTime} scale
    */
-  public static LeaderOffsets provenSince(ServingCluster cluster, long sinceNanos) {
-    return new LeaderOffsets(cluster, group -> group.provenReader(sinceNanos));
+  public static LeaderOffsets confirmedSince(ServingCluster cluster, long sinceNanos) {
+    return new LeaderOffsets(cluster, group -> group.tryLeaderReader(sinceNanos));
   }
 
   /**
-   * Returns such bounds for offsets that a client names, after it has waited for the proofs of
-   * these partitions.
+   * Waits for leadership confirmation for the given partitions, then returns non-blocking bounds
+   * like {@link #confirmedSince}. Used to validate offsets supplied by a client.
    */
-  public static LeaderOffsets proven(
+  public static LeaderOffsets awaitConfirmed(
       ServingCluster cluster, Collection<TopicPartition> partitions) {
     long nowNanos = System.nanoTime();
     partitions.stream()
-        .flatMap(one -> TopicsSnapshot.dataGroup(cluster, one).stream())
+        .flatMap(partition -> TopicsSnapshot.dataGroup(cluster, partition).stream())
         .distinct()
         .forEach(group -> group.leaderReader(nowNanos));
-    return provenSince(cluster, nowNanos);
+    return confirmedSince(cluster, nowNanos);
   }
 
-  public Optional<PartitionReader> leader(TopicPartition partition) {
-    return TopicsSnapshot.dataGroup(cluster, partition).flatMap(leaders);
+  /**
+   * Returns a reader of the partition's leader, or empty if the partition or leader is unavailable.
+   */
+  public Optional<PartitionReader> leaderReader(TopicPartition partition) {
+    return TopicsSnapshot.dataGroup(cluster, partition).flatMap(leaderReaders);
   }
 
   @Override
   public Optional<Bounds> of(TopicPartition partition) {
-    return leader(partition)
+    return leaderReader(partition)
         .flatMap(reader -> reader.range(partition.topicId(), partition.partition()))
         .map(range -> new Bounds(range.startOffset(), range.endOffset()));
   }
 
   @Override
   public int epochBefore(TopicPartition partition, long offset) {
-    return leader(partition)
+    return leaderReader(partition)
         .map(reader -> reader.epochBefore(partition.topicId(), partition.partition(), offset))
         .orElse(UNKNOWN_EPOCH);
   }
 
   @Override
   public OptionalLong endOffsetForEpoch(TopicPartition partition, int leaderEpoch) {
-    return leader(partition)
-        .flatMap(r -> r.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
+    return leaderReader(partition)
+        .flatMap(
+            reader -> reader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch))
         .map(end -> OptionalLong.of(end.endOffset()))
         .orElse(OptionalLong.empty());
   }

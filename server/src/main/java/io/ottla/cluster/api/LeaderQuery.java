@@ -30,103 +30,118 @@ import tools.jackson.databind.JavaType;
 import tools.jackson.databind.type.TypeFactory;
 
 /**
- * A question to the replica that leads a data group, wherever it is. It changes nothing. Questions
- * and answers travel as JSON. Immutable.
+ * A read-only query that runs on the local or remote leader of a data group. Queries and results
+ * are sent between nodes as JSON. Immutable.
+ *
+ * @param <T> the result type
  */
 public sealed interface LeaderQuery<T> extends RpcRequest<T> {
-  T of(LeaderReplica led) throws IOException;
 
-  /** Returns whether the leader must prove first that it still leads. */
-  default boolean needsProof() {
+  /** Runs the query against the leader replica. */
+  T execute(LeaderReplica leader) throws IOException;
+
+  /** Returns whether the leader must confirm its leadership before it runs the query. */
+  default boolean needsReadBarrier() {
     return true;
   }
 
-  /** A question of a reader, which has its proof already. */
-  sealed interface ReaderQuestion<T> extends LeaderQuery<T> {
+  /** A query issued by a {@link PartitionReader}, which has already passed a read barrier. */
+  sealed interface ReaderQuery<T> extends LeaderQuery<T> {
     @Override
-    default boolean needsProof() {
+    default boolean needsReadBarrier() {
       return false;
     }
   }
 
-  /** The settings of a topic's partitions in the group, by partition. */
+  /**
+   * Fetches the configuration of each of a topic's partitions in the group, by partition number.
+   */
   @JsonTypeName("topic_configs")
   record TopicConfigs(UUID topicId) implements LeaderQuery<Map<Integer, PartitionConfig>> {
     @Override
-    public Map<Integer, PartitionConfig> of(LeaderReplica led) {
-      return led.configs().entrySet().stream()
-          .filter(each -> each.getKey().topicId().equals(topicId))
-          .collect(Collectors.toMap(each -> each.getKey().partition(), Map.Entry::getValue));
+    public Map<Integer, PartitionConfig> execute(LeaderReplica leader) {
+      return leader.configs().entrySet().stream()
+          .filter(entry -> entry.getKey().topicId().equals(topicId))
+          .collect(Collectors.toMap(entry -> entry.getKey().partition(), Map.Entry::getValue));
     }
   }
 
   /**
-   * The answers of some partitions of a queue, in their order; empty where the queue is not open.
+   * Runs a {@link QueueQuery} on several partitions of a queue. Results are in the order of {@code
+   * keys}, and empty for partitions in which the queue is not open.
    */
   @JsonTypeName("query_queue")
-  record AboutQueue<A>(List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> question)
+  record QueuePartitionsQuery<A>(
+      List<QueueKey> keys, QueueRules rules, long clockMs, QueueQuery<A> query)
       implements LeaderQuery<List<Optional<A>>> {
     @Override
-    public List<Optional<A>> of(LeaderReplica led) {
-      return keys.stream().map(key -> led.queryQueue(key, rules, clockMs, question::of)).toList();
+    public List<Optional<A>> execute(LeaderReplica leader) {
+      return keys.stream()
+          .map(key -> leader.queryQueue(key, rules, clockMs, query::execute))
+          .toList();
     }
 
     @Override
-    public boolean needsProof() {
-      return !question.isHint();
+    public boolean needsReadBarrier() {
+      return !query.isHint();
     }
 
     @Override
     public JavaType responseType(TypeFactory types) {
       JavaType result =
-          types.constructType(question.getClass()).findTypeParameters(QueueQuery.class)[0];
+          types.constructType(query.getClass()).findTypeParameters(QueueQuery.class)[0];
       return types.constructCollectionType(
           List.class, types.constructParametricType(Optional.class, result));
     }
   }
 
   /**
-   * The transactions of a data group.
+   * The transaction state of a data group.
    *
-   * @param coordinated the ids with an open transaction whose home it is
-   * @param writes where open transactions begin in its partitions, by producer id
+   * @param outboxBytes the size of the pending outbox entries
+   * @param coordinatedIds the transactional ids that this group coordinates and that have an open
+   *     transaction
+   * @param firstWrites the first write of each open transaction to each of the group's partitions,
+   *     by producer id
    */
   record TransactionReport(
       boolean isUsed,
-      long owedBytes,
-      List<TransactionalId> coordinated,
-      Map<Long, List<FirstWrite>> writes) {}
+      long outboxBytes,
+      List<TransactionalId> coordinatedIds,
+      Map<Long, List<FirstWrite>> firstWrites) {}
 
   @JsonTypeName("describe_transactions")
-  record ReportTransactions(boolean needsProof) implements LeaderQuery<TransactionReport> {
+  record ReportTransactions(boolean needsReadBarrier) implements LeaderQuery<TransactionReport> {
     @Override
-    public TransactionReport of(LeaderReplica led) {
-      DataGroupTransactions all = led.transactions();
+    public TransactionReport execute(LeaderReplica leader) {
+      DataGroupTransactions transactions = leader.transactions();
       return new TransactionReport(
-          all.isUsed(),
-          all.outbox().pendingBytes(),
-          all.table().withOpenTransaction(),
-          all.openTransactions().all().stream()
+          transactions.isUsed(),
+          transactions.outbox().pendingBytes(),
+          transactions.table().withOpenTransaction(),
+          transactions.openTransactions().all().stream()
               .collect(
-                  Collectors.toMap(one -> one.producer().producerId(), OpenTransaction::writes)));
+                  Collectors.toMap(
+                      transaction -> transaction.producer().producerId(),
+                      OpenTransaction::writes)));
     }
   }
 
   /**
-   * Batches as a backup wants them: neither aborted transactions nor these have records. Empty if
-   * the offset is not there.
+   * Reads batches for a backup, omitting the records of aborted and {@code undecided} transactions.
+   * The result is empty if the partition or offset does not exist.
    */
   @JsonTypeName("read_backup_batches")
-  record BatchesWithout(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
-      implements ReaderQuestion<Optional<ByteBuffer>> {
+  record BackupBatches(PartitionId id, long offset, int maxBytes, List<TransactionRange> undecided)
+      implements ReaderQuery<Optional<ByteBuffer>> {
     @Override
     public boolean returnsBatches() {
       return true;
     }
 
     @Override
-    public Optional<ByteBuffer> of(LeaderReplica led) throws IOException {
-      PartitionReplica replica = led.partition(id.topicId(), id.partition()).orElse(null);
+    public Optional<ByteBuffer> execute(LeaderReplica leader) throws IOException {
+      PartitionReplica replica = leader.partition(id.topicId(), id.partition()).orElse(null);
       return replica == null
           ? Optional.empty()
           : replica.readExcluding(undecided, offset, maxBytes);
@@ -136,89 +151,92 @@ public sealed interface LeaderQuery<T> extends RpcRequest<T> {
   @JsonTypeName("has_partitions")
   record HasPartitions() implements LeaderQuery<Boolean> {
     @Override
-    public Boolean of(LeaderReplica led) {
-      return led.partitions().iterator().hasNext();
+    public Boolean execute(LeaderReplica leader) {
+      return leader.partitions().iterator().hasNext();
     }
   }
 
+  /** Fetches the consumer groups that the data group coordinates. */
   @JsonTypeName("consumer_groups")
   record ConsumerGroups() implements LeaderQuery<GroupTable> {
     @Override
-    public GroupTable of(LeaderReplica led) {
-      return led.groups();
+    public GroupTable execute(LeaderReplica leader) {
+      return leader.groups();
     }
   }
 
+  /** Fetches the time of each producer's last append, in epoch milliseconds, by producer id. */
   @JsonTypeName("producers_last_used")
   record ProducersLastUsed() implements LeaderQuery<Map<Long, Long>> {
     @Override
-    public Map<Long, Long> of(LeaderReplica led) {
-      return led.producersLastUsedMs();
+    public Map<Long, Long> execute(LeaderReplica leader) {
+      return leader.producersLastUsedMs();
     }
   }
 
+  /** Fetches the deduplication ids of a partition's events below {@code endOffset}. */
   @JsonTypeName("event_ids")
   record IdsBelow(PartitionId id, long endOffset) implements LeaderQuery<List<IdWindow.Snapshot>> {
     @Override
-    public List<IdWindow.Snapshot> of(LeaderReplica led) {
-      return led.eventIdsBelow(id, endOffset);
+    public List<IdWindow.Snapshot> execute(LeaderReplica leader) {
+      return leader.eventIdsBelow(id, endOffset);
     }
   }
 
   @JsonTypeName("size_from_offset")
-  record SizeFrom(PartitionId id, long offset) implements ReaderQuestion<Long> {
+  record SizeFrom(PartitionId id, long offset) implements ReaderQuery<Long> {
     @Override
-    public Long of(LeaderReplica led) throws IOException {
-      return led.reader().sizeBytesFrom(id.topicId(), id.partition(), offset);
+    public Long execute(LeaderReplica leader) throws IOException {
+      return leader.reader().sizeBytesFrom(id.topicId(), id.partition(), offset);
     }
   }
 
   @JsonTypeName("offset_for_timestamp")
-  record OffsetAt(PartitionId id, long timestampMs) implements ReaderQuestion<OffsetLookup> {
+  record OffsetForTimestamp(PartitionId id, long timestampMs) implements ReaderQuery<OffsetLookup> {
     @Override
-    public OffsetLookup of(LeaderReplica led) throws IOException {
-      return led.reader().offsetForTimestamp(id.topicId(), id.partition(), timestampMs);
+    public OffsetLookup execute(LeaderReplica leader) throws IOException {
+      return leader.reader().offsetForTimestamp(id.topicId(), id.partition(), timestampMs);
     }
   }
 
   @JsonTypeName("latest_timestamp")
-  record LatestTime(PartitionId id) implements ReaderQuestion<OffsetLookup> {
+  record LatestTimestamp(PartitionId id) implements ReaderQuery<OffsetLookup> {
     @Override
-    public OffsetLookup of(LeaderReplica led) throws IOException {
-      return led.reader().offsetOfMaxTimestamp(id.topicId(), id.partition());
+    public OffsetLookup execute(LeaderReplica leader) throws IOException {
+      return leader.reader().offsetOfMaxTimestamp(id.topicId(), id.partition());
     }
   }
 
   @JsonTypeName("approximate_offset")
-  record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuestion<OptionalLong> {
+  record OffsetNear(PartitionId id, long timestampMs) implements ReaderQuery<OptionalLong> {
     @Override
-    public OptionalLong of(LeaderReplica led) throws IOException {
-      return led.reader().approximateOffset(id.topicId(), id.partition(), timestampMs);
+    public OptionalLong execute(LeaderReplica leader) throws IOException {
+      return leader.reader().approximateOffset(id.topicId(), id.partition(), timestampMs);
     }
   }
 
   @JsonTypeName("first_timestamp")
-  record FirstTime(PartitionId id, long offset) implements ReaderQuestion<OptionalLong> {
+  record FirstTimestamp(PartitionId id, long offset) implements ReaderQuery<OptionalLong> {
     @Override
-    public OptionalLong of(LeaderReplica led) throws IOException {
-      return led.reader().firstTimestampMs(id.topicId(), id.partition(), offset);
+    public OptionalLong execute(LeaderReplica leader) throws IOException {
+      return leader.reader().firstTimestampMs(id.topicId(), id.partition(), offset);
     }
   }
 
   @JsonTypeName("list_segments")
-  record SegmentsOf(PartitionId id) implements ReaderQuestion<List<SegmentSummary>> {
+  record ListSegments(PartitionId id) implements ReaderQuery<List<SegmentSummary>> {
     @Override
-    public List<SegmentSummary> of(LeaderReplica led) {
-      return led.reader().segments(id.topicId(), id.partition());
+    public List<SegmentSummary> execute(LeaderReplica leader) {
+      return leader.reader().segments(id.topicId(), id.partition());
     }
   }
 
   @JsonTypeName("corrupt_range")
-  record DamageAt(PartitionId id, long offset)
-      implements ReaderQuestion<Optional<PartitionReader.Range>> {
+  record CorruptRangeAt(PartitionId id, long offset)
+      implements ReaderQuery<Optional<PartitionReader.Range>> {
     @Override
-    public Optional<PartitionReader.Range> of(LeaderReplica led) {
-      return led.reader().corruptRangeAt(id.topicId(), id.partition(), offset);
+    public Optional<PartitionReader.Range> execute(LeaderReplica leader) {
+      return leader.reader().corruptRangeAt(id.topicId(), id.partition(), offset);
     }
   }
 }

@@ -13,80 +13,86 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Repeats a request while its answer is that there is no leader. Such a request had no effect, and
- * a new leader comes within a second or two. A request that another node must answer is not
- * repeated. Stateless.
+ * Retries requests that fail because there is no leader. Such a request has had no effect, and an
+ * election normally completes within two seconds. Requests that must be handled by another node are
+ * not retried. Stateless.
  */
 public final class LeaderRetry {
-  /** The longest wait: longer than an election, but shorter than clients wait for an answer. */
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  /** The total retry time: longer than an election, but shorter than client request timeouts. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * The pause between attempts. A change of leadership ends it early; a coordinator that waits for
-   * an outcome does not.
+   * The delay between attempts. A leadership change ends it early, whereas a coordinator that is
+   * waiting for a proposal's outcome has to be polled.
    */
-  private static final Duration LOOK_EVERY = Duration.ofMillis(20);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(20);
 
-  /** The id of a partition that does not exist, so only changes of leadership wake its waiters. */
-  private static final PartitionId NOBODY = new PartitionId(new UUID(0, 0), 0);
+  /**
+   * A nonexistent partition, whose waiters are woken by leadership changes but never by appends.
+   */
+  private static final PartitionId SENTINEL_PARTITION = new PartitionId(new UUID(0, 0), 0);
 
   private LeaderRetry() {}
 
   /**
-   * Returns the first answer that is not {@code NO_LEADER}, or the last answer when the time is
-   * over.
+   * Runs the request, retrying for up to five seconds while it fails with {@code NO_LEADER}.
+   *
+   * @return the result of the last attempt
    */
-  public static <T> ServiceResult<T> in(ServingCluster cluster, Supplier<ServiceResult<T>> ask) {
-    ServiceResult<T> answer = ask.get();
-    return isRefused(answer, ErrorCode.NO_LEADER)
-        ? repeat(cluster, ask, last -> isRefused(last, ErrorCode.NO_LEADER), System.nanoTime())
-        : answer;
+  public static <T> ServiceResult<T> call(
+      ServingCluster cluster, Supplier<ServiceResult<T>> request) {
+    ServiceResult<T> result = request.get();
+    return isLocalError(result, ErrorCode.NO_LEADER)
+        ? retry(
+            cluster, request, last -> isLocalError(last, ErrorCode.NO_LEADER), System.nanoTime())
+        : result;
   }
 
   /**
-   * Repeats a request of several decisions while it loses its coordinator on the way. The request
-   * must be safe to repeat after any of its steps. The time counts from the first attempt, so one
-   * that has waited for a leader in vain is not repeated.
+   * Runs a multi-step coordinator request, retrying while it fails with {@code NO_LEADER} or {@code
+   * COORDINATOR_CHANGED}. The timeout includes the first attempt, so a request that has already
+   * timed out waiting for a leader is not retried.
    *
-   * @param mayRepeat asked after each such refusal
-   * @return the first answer that is neither {@code NO_LEADER} nor {@code COORDINATOR_CHANGED}, or
-   *     the last answer
+   * @param request the request, which must be safe to retry after any of its steps
+   * @param mayRetry evaluated after each such error; returns false to stop retrying
+   * @return the result of the last attempt
    */
-  public static <T> ServiceResult<T> acrossCoordinators(
-      ServingCluster cluster, Supplier<ServiceResult<T>> ask, BooleanSupplier mayRepeat) {
+  public static <T> ServiceResult<T> callAcrossCoordinators(
+      ServingCluster cluster, Supplier<ServiceResult<T>> request, BooleanSupplier mayRetry) {
     long startNanos = System.nanoTime();
-    Predicate<ServiceResult<T>> isLost =
+    Predicate<ServiceResult<T>> shouldRetry =
         last ->
-            (isRefused(last, ErrorCode.NO_LEADER) || isRefused(last, ErrorCode.COORDINATOR_CHANGED))
-                && mayRepeat.getAsBoolean();
-    ServiceResult<T> answer = ask.get();
-    return isLost.test(answer) && hasTime(startNanos)
-        ? repeat(cluster, ask, isLost, startNanos)
-        : answer;
+            (isLocalError(last, ErrorCode.NO_LEADER)
+                    || isLocalError(last, ErrorCode.COORDINATOR_CHANGED))
+                && mayRetry.getAsBoolean();
+    ServiceResult<T> result = request.get();
+    return shouldRetry.test(result) && hasTimeLeft(startNanos)
+        ? retry(cluster, request, shouldRetry, startNanos)
+        : result;
   }
 
-  private static <T> ServiceResult<T> repeat(
+  private static <T> ServiceResult<T> retry(
       ServingCluster cluster,
-      Supplier<ServiceResult<T>> ask,
-      Predicate<ServiceResult<T>> needsRepeat,
+      Supplier<ServiceResult<T>> request,
+      Predicate<ServiceResult<T>> shouldRetry,
       long startNanos) {
-    try (Waiter waiter = register(cluster)) {
-      ServiceResult<T> answer = ask.get();
-      while (needsRepeat.test(answer) && hasTime(startNanos) && pause(waiter)) {
-        answer = ask.get();
+    try (Waiter waiter = registerWaiter(cluster)) {
+      ServiceResult<T> result = request.get();
+      while (shouldRetry.test(result) && hasTimeLeft(startNanos) && backOff(waiter)) {
+        result = request.get();
       }
-      return answer;
+      return result;
     }
   }
 
-  private static boolean hasTime(long startNanos) {
-    return System.nanoTime() - startNanos < PATIENCE.toNanos();
+  private static boolean hasTimeLeft(long startNanos) {
+    return System.nanoTime() - startNanos < TIMEOUT.toNanos();
   }
 
   /** Pauses before the next attempt. Returns false if the thread was interrupted. */
-  private static boolean pause(Waiter waiter) {
+  private static boolean backOff(Waiter waiter) {
     try {
-      waiter.await(LOOK_EVERY.toNanos());
+      waiter.await(RETRY_BACKOFF.toNanos());
       return true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -94,14 +100,14 @@ public final class LeaderRetry {
     }
   }
 
-  /** Registers a waiter that changes of leadership wake; the caller closes it. */
-  public static Waiter register(ServingCluster cluster) {
-    return cluster.waiters().register(List.of(NOBODY));
+  /** Registers a waiter that is woken by leadership changes. The caller must close it. */
+  public static Waiter registerWaiter(ServingCluster cluster) {
+    return cluster.waiters().register(List.of(SENTINEL_PARTITION));
   }
 
-  private static boolean isRefused(ServiceResult<?> answer, ErrorCode code) {
-    return answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
-        && refusal.code() == code
-        && !refusal.requiresForwarding();
+  private static boolean isLocalError(ServiceResult<?> result, ErrorCode code) {
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
+        && error.code() == code
+        && !error.requiresForwarding();
   }
 }

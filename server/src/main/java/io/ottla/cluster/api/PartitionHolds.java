@@ -9,48 +9,54 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The partitions of a cluster whose records must stay, since a backup still reads them.
- * Thread-safe.
+ * Prevents the removal of records from partitions that a backup is still reading. Thread-safe.
  *
- * <p>Retention and compaction ask before they remove records ({@link #beginRemoval}). A hold waits
- * for removals that have begun. So from the return of {@link #hold} to {@link #release}, no removal
- * is under way.
+ * <p>Retention and compaction call {@link #beginRemoval} before they remove records, and a new hold
+ * waits for removals in progress. No removal therefore runs between the return of {@link #hold} and
+ * the matching {@link #release}.
  */
 public final class PartitionHolds {
-  /** The number of holds of each partition. Guarded by this object. */
-  private final Map<PartitionId, Integer> held = new HashMap<>();
+  /** The number of holds on each partition. Guarded by {@code this}. */
+  private final Map<PartitionId, Integer> holdCounts = new HashMap<>();
 
-  /** The number of removals under way in each partition. Guarded by this object. */
-  private final Map<PartitionId, Integer> removing = new HashMap<>();
-
-  /** The partitions that a backup on another node holds, and until when. Guarded by this object. */
-  private Set<PartitionId> leased = Set.of();
-
-  private long leasedUntilNanos;
+  /** The number of removals in progress in each partition. Guarded by {@code this}. */
+  private final Map<PartitionId, Integer> removalCounts = new HashMap<>();
 
   /**
-   * Holds these partitions for another node, in place of those that it held before. Waits as {@link
-   * #hold} does.
+   * The partitions held for a backup on another node until the lease expires. Guarded by {@code
+   * this}.
    */
-  public synchronized void lease(Set<PartitionId> partitions, Duration longest)
+  private Set<PartitionId> leasedPartitions = Set.of();
+
+  private long leaseDeadlineNanos;
+
+  /**
+   * Holds the partitions on behalf of another node for the given duration, replacing the previous
+   * lease. Blocks like {@link #hold}.
+   */
+  public synchronized void lease(Set<PartitionId> partitions, Duration duration)
       throws InterruptedException {
-    leased = partitions;
-    leasedUntilNanos = System.nanoTime() + longest.toNanos();
-    while (!Collections.disjoint(partitions, removing.keySet())) {
+    leasedPartitions = partitions;
+    leaseDeadlineNanos = System.nanoTime() + duration.toNanos();
+    while (!Collections.disjoint(partitions, removalCounts.keySet())) {
       wait();
     }
   }
 
-  /** Returns the partitions that this process holds. */
-  public synchronized Set<PartitionId> held() {
-    return Set.copyOf(held.keySet());
+  /** Returns the partitions held by this process, not counting leases. */
+  public synchronized Set<PartitionId> heldPartitions() {
+    return Set.copyOf(holdCounts.keySet());
   }
 
-  /** Holds the partitions, and waits until no removal is under way in any of them. */
+  /**
+   * Acquires a hold on each partition, and blocks until none of them has a removal in progress.
+   *
+   * @throws InterruptedException if interrupted, in which case the holds are released
+   */
   public synchronized void hold(Collection<PartitionId> partitions) throws InterruptedException {
-    partitions.forEach(id -> held.merge(id, 1, Integer::sum));
+    partitions.forEach(id -> holdCounts.merge(id, 1, Integer::sum));
     try {
-      while (partitions.stream().anyMatch(removing::containsKey)) {
+      while (partitions.stream().anyMatch(removalCounts::containsKey)) {
         wait();
       }
     } catch (InterruptedException e) {
@@ -59,31 +65,33 @@ public final class PartitionHolds {
     }
   }
 
-  /** Ends one hold of the partition. */
+  /** Releases one hold on the partition. */
   public synchronized void release(PartitionId partition) {
-    less(held, partition);
+    decrement(holdCounts, partition);
   }
 
   /**
-   * Returns whether records of the partition may be removed now. If so, {@link #endRemoval} must
-   * follow once the outcome is known.
+   * Tries to start removing records from the partition. On success, the caller must call {@link
+   * #endRemoval} once the outcome is known.
+   *
+   * @return false if the partition is held or leased
    */
   public synchronized boolean beginRemoval(PartitionId partition) {
-    if (held.containsKey(partition)
-        || (leased.contains(partition) && System.nanoTime() - leasedUntilNanos < 0)) {
+    if (holdCounts.containsKey(partition)
+        || (leasedPartitions.contains(partition) && System.nanoTime() - leaseDeadlineNanos < 0)) {
       return false;
     }
-    removing.merge(partition, 1, Integer::sum);
+    removalCounts.merge(partition, 1, Integer::sum);
     return true;
   }
 
   /** Ends a removal that {@link #beginRemoval} has allowed. */
   public synchronized void endRemoval(PartitionId partition) {
-    less(removing, partition);
+    decrement(removalCounts, partition);
     notifyAll();
   }
 
-  private static void less(Map<PartitionId, Integer> counts, PartitionId partition) {
+  private static void decrement(Map<PartitionId, Integer> counts, PartitionId partition) {
     counts.computeIfPresent(partition, (_, count) -> count == 1 ? null : count - 1);
   }
 }

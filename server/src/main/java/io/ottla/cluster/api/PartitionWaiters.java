@@ -12,22 +12,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * The readers that wait for a partition of a cluster to grow. A reader waits for the partition and
- * not for a replica. Every apply on any replica and every change of leadership wakes it, and it
- * looks up the leader again. Thread-safe; no lock is held while readers are woken.
+ * The registry of readers that are waiting for new records in a cluster's partitions.
  *
- * <p>A waiter first registers, then looks for events, then waits. So it does not miss an append
- * between the look and the wait.
+ * <p>A waiter is tied to a partition rather than a replica. It is woken whenever any replica
+ * applies an entry to the partition or leadership changes, and then looks up the leader again. To
+ * avoid a lost wakeup, a reader must first register, then check for records, then wait.
+ *
+ * <p>Thread-safe. No lock is held while waiters are woken.
  */
 public final class PartitionWaiters {
-  private final ConcurrentHashMap<PartitionId, Set<Waiter>> waiting = new ConcurrentHashMap<>();
-  private volatile boolean ended;
+  private final ConcurrentHashMap<PartitionId, Set<Waiter>> waitersByPartition =
+      new ConcurrentHashMap<>();
+  private volatile boolean isShutDown;
 
-  /** Registers a waiter for these partitions; the caller closes it when done. */
+  /** Registers a waiter for the given partitions. The caller must close it. */
   public Waiter register(Collection<PartitionId> partitions) {
     Waiter waiter = new Waiter(List.copyOf(partitions));
     for (PartitionId id : waiter.partitions) {
-      waiting.compute(
+      waitersByPartition.compute(
           id,
           (key, waiters) -> {
             Set<Waiter> set = waiters == null ? ConcurrentHashMap.newKeySet() : waiters;
@@ -38,34 +40,34 @@ public final class PartitionWaiters {
     return waiter;
   }
 
-  /** Wakes the readers that wait for this partition. Cheap if there are none. */
+  /** Wakes the partition's waiters. Cheap if there are none. */
   public void wake(UUID topicId, int partition) {
-    if (waiting.isEmpty()) {
+    if (waitersByPartition.isEmpty()) {
       return;
     }
-    Set<Waiter> waiters = waiting.get(new PartitionId(topicId, partition));
+    Set<Waiter> waiters = waitersByPartition.get(new PartitionId(topicId, partition));
     if (waiters != null) {
       waiters.forEach(Waiter::wake);
     }
   }
 
-  /** Wakes all readers, because the leadership or the topics have changed. */
+  /** Wakes all waiters. Called when leadership or topic metadata changes. */
   public void wakeAll() {
-    for (Set<Waiter> waiters : new ArrayList<>(waiting.values())) {
+    for (Set<Waiter> waiters : new ArrayList<>(waitersByPartition.values())) {
       waiters.forEach(Waiter::wake);
     }
   }
 
   /**
-   * Ends all current and future waits because the process stops: {@link Waiter#await} throws. No
-   * thread is interrupted, since it could be in the middle of file I/O.
+   * Makes all current and future calls to {@link Waiter#await} throw, for process shutdown. Threads
+   * are not interrupted, because they could be in the middle of file I/O.
    */
-  public void end() {
-    ended = true;
+  public void shutdown() {
+    isShutDown = true;
     wakeAll();
   }
 
-  /** A waiting reader. One thread waits; any thread may wake it. */
+  /** The registration of one reader. Only one thread may wait on it, but any thread may wake it. */
   public final class Waiter implements AutoCloseable {
     private final List<PartitionId> partitions;
     private volatile CountDownLatch latch = new CountDownLatch(1);
@@ -74,21 +76,22 @@ public final class PartitionWaiters {
       this.partitions = partitions;
     }
 
-    /** Ends the current wait, or the next one if there is none. */
+    /** Wakes the waiting thread. If none is waiting, the next wait returns immediately. */
     public void wake() {
       latch.countDown();
     }
 
     /**
-     * Waits until a wake-up since the last call, for at most {@code nanos}.
+     * Blocks until woken or timed out. Returns immediately if there was a wakeup since the last
+     * call.
      *
-     * @return false if the time ran out
-     * @throws InterruptedException if the thread is interrupted or all waits have ended
+     * @return false on timeout
+     * @throws InterruptedException if the thread is interrupted or the registry is shut down
      */
-    public boolean await(long nanos) throws InterruptedException {
-      boolean woken = !ended && latch.await(nanos, TimeUnit.NANOSECONDS);
-      if (ended) {
-        throw new InterruptedException("waits have ended");
+    public boolean await(long timeoutNanos) throws InterruptedException {
+      boolean woken = !isShutDown && latch.await(timeoutNanos, TimeUnit.NANOSECONDS);
+      if (isShutDown) {
+        throw new InterruptedException("the server is shutting down");
       }
       if (woken) {
         latch = new CountDownLatch(1);
@@ -99,7 +102,7 @@ public final class PartitionWaiters {
     @Override
     public void close() {
       for (PartitionId id : partitions) {
-        waiting.computeIfPresent(
+        waitersByPartition.computeIfPresent(
             id,
             (key, waiters) -> {
               waiters.remove(this);
@@ -109,8 +112,8 @@ public final class PartitionWaiters {
     }
   }
 
-  /** Returns whether a reader waits for any of these partitions. */
-  public boolean waitsForAny(Predicate<PartitionId> partitions) {
-    return waiting.keySet().stream().anyMatch(partitions);
+  /** Returns whether any partition that matches the filter has a waiter. */
+  public boolean hasWaiters(Predicate<PartitionId> filter) {
+    return waitersByPartition.keySet().stream().anyMatch(filter);
   }
 }

@@ -5,36 +5,46 @@ import io.ottla.replication.rpc.RpcRequest;
 import java.util.Map;
 import java.util.Optional;
 
-/** Questions that the other nodes of a deployment answer for themselves. Thread-safe. */
+/**
+ * Sends queries about node-local state to the other nodes of a deployment, and registers the
+ * handlers for incoming queries. Thread-safe.
+ */
 public interface PeerQueries {
-  /** The other nodes of a process that is alone. */
+  /** The no-op implementation for a single-node deployment. */
   PeerQueries NONE = new PeerQueries() {};
 
   /**
-   * A question whose answer is an {@code A}. Both are records that travel as JSON. It may arrive
-   * twice.
+   * A query to a peer. The query and its response are records that are sent as JSON. A query may be
+   * delivered twice, so it must be idempotent.
+   *
+   * @param <A> the response type
    */
-  interface NodeQuestion<A extends Record> extends RpcRequest<A> {}
+  interface NodeQuery<A extends Record> extends RpcRequest<A> {}
 
-  /** The answer to a question that only has an effect. */
-  record Obeyed() {}
+  /** The response to a {@link NodeCommand}. */
+  record EmptyResponse() {}
 
-  /** A question that only has an effect. */
-  interface NodeOrder extends NodeQuestion<Obeyed> {}
+  /** A request that is sent for its side effect and returns no data. */
+  interface NodeCommand extends NodeQuery<EmptyResponse> {}
 
-  /** Answers questions of this type from now on. */
-  default <A extends Record, Q extends Record & NodeQuestion<A>> void answer(
-      Class<Q> type, RpcHandler<Q, A> answers) {}
+  /** Registers the handler for incoming queries of the given type. */
+  default <A extends Record, Q extends Record & NodeQuery<A>> void registerHandler(
+      Class<Q> type, RpcHandler<Q, A> handler) {}
 
-  /** Asks one node; empty if it does not answer within seconds. */
-  default <A extends Record, Q extends Record & NodeQuestion<A>> Optional<A> ask(
-      int node, Q question) {
+  /**
+   * Queries one node and blocks for the response. Returns empty if none arrives within a few
+   * seconds.
+   */
+  default <A extends Record, Q extends Record & NodeQuery<A>> Optional<A> query(int node, Q query) {
     return Optional.empty();
   }
 
-  /** Asks all other nodes at once. Those that do not answer within three seconds are left out. */
-  default <A extends Record, Q extends Record & NodeQuestion<A>> Map<Integer, A> askAll(
-      Q question) {
+  /**
+   * Queries all other nodes in parallel and blocks for the responses.
+   *
+   * @return the responses by node id, omitting nodes that do not respond within three seconds
+   */
+  default <A extends Record, Q extends Record & NodeQuery<A>> Map<Integer, A> queryAll(Q query) {
     return Map.of();
   }
 }

@@ -9,72 +9,81 @@ import io.ottla.state.queue.QueueState.QueueCounts;
 import java.util.List;
 
 /**
- * A question to the state of a queue in one partition, which may be asked from another node.
+ * A read-only query of a queue's state in one partition. It can be sent to a remote leader.
  * Immutable.
+ *
+ * @param <T> the result type
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 public sealed interface QueueQuery<T> {
-  T of(QueueState.View state);
+  T execute(QueueState.View state);
 
   /**
-   * Returns whether the answer only guides a worker, so that it needs no proof. The entry decides.
+   * Returns whether the result is only a scheduling hint for a worker. A hint needs no read
+   * barrier, because the actual outcome is determined when the worker's Raft entry is applied.
    */
   default boolean isHint() {
     return this instanceof DueEvents || this instanceof UntilDueMs || this instanceof AwaitsAck;
   }
 
+  /** Estimates how many workers could each receive an event now, up to the given limit. */
   @JsonTypeName("due_events")
-  record DueEvents(long enough) implements QueueQuery<Long> {
+  record DueEvents(long limit) implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.View state) {
-      return state.estimateDueEvents(enough);
+    public Long execute(QueueState.View state) {
+      return state.estimateDueEvents(limit);
     }
   }
 
+  /** Computes the milliseconds until a take can make progress; zero or negative if it can now. */
   @JsonTypeName("time_until_due")
   record UntilDueMs() implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.View state) {
+    public Long execute(QueueState.View state) {
       return state.timeUntilDueMs();
     }
   }
 
+  /** Checks whether the lease still covers any event. */
   @JsonTypeName("holds_lease")
   record HoldsLease(long lease) implements QueueQuery<Boolean> {
     @Override
-    public Boolean of(QueueState.View state) {
+    public Boolean execute(QueueState.View state) {
       return state.hasLease(lease);
     }
   }
 
+  /** Checks whether an acknowledgement would still end its lease, and so is not a duplicate. */
   @JsonTypeName("awaits_ack")
   record AwaitsAck(Ack ack) implements QueueQuery<Boolean> {
     @Override
-    public Boolean of(QueueState.View state) {
+    public Boolean execute(QueueState.View state) {
       return state.isAwaitingAck(ack);
     }
   }
 
+  /** Estimates the first unfinished offset, ignoring events delayed by their producer. */
   @JsonTypeName("first_overdue")
   record FirstOverdue() implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.View state) {
+    public Long execute(QueueState.View state) {
       return state.firstOverdue();
     }
   }
 
+  /** Finds the offset below which all events are finished or dead-lettered. */
   @JsonTypeName("first_unfinished")
   record FirstUnfinished() implements QueueQuery<Long> {
     @Override
-    public Long of(QueueState.View state) {
+    public Long execute(QueueState.View state) {
       return state.firstUnfinished();
     }
   }
 
   @JsonTypeName("dead_letters")
-  record DeadFrom(long offset) implements QueueQuery<List<DeliveryRange>> {
+  record DeadLettersFrom(long offset) implements QueueQuery<List<DeliveryRange>> {
     @Override
-    public List<DeliveryRange> of(QueueState.View state) {
+    public List<DeliveryRange> execute(QueueState.View state) {
       return state.deadLettersFrom(offset);
     }
   }
@@ -82,7 +91,7 @@ public sealed interface QueueQuery<T> {
   @JsonTypeName("count_events")
   record CountEvents() implements QueueQuery<QueueCounts> {
     @Override
-    public QueueCounts of(QueueState.View state) {
+    public QueueCounts execute(QueueState.View state) {
       return state.counts();
     }
   }

@@ -15,158 +15,170 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Predicate;
 
-/** A cluster as the use cases of producing and consuming see it. Thread-safe. */
+/** A running cluster, as used by the produce and consume services. Thread-safe. */
 public interface ServingCluster {
-  /** Returns the id of the cluster, which no later cluster of the same name shares. */
+  /** Returns the cluster id. A cluster that is recreated under the same name gets a new id. */
   UUID id();
 
   /** Returns the name of the cluster. */
   String name();
 
-  /** Returns the clock by which the age of all data in the cluster is measured. */
+  /** Returns the clock that measures the age of the cluster's data. */
   GuardedClock clock();
 
-  /** Returns the newest view; it may lag behind until {@link #viewIsCurrent}. */
+  /** Returns the latest locally known metadata. It may be stale unless {@link #isViewCurrent}. */
   ClusterView view();
 
   /**
-   * Returns whether the view holds every change that was confirmed before the leaders here took
-   * over. In a process that is alone, it then holds all changes. Never blocks.
+   * Returns whether the view includes every change acknowledged before the local leaders were
+   * elected. In a single-node deployment, this implies that it includes all changes. Never blocks.
    */
-  boolean viewIsCurrent();
+  boolean isViewCurrent();
 
   /**
-   * Returns whether the view has something, or certainly lacks it. Only the second needs a proof.
-   * The caller reads the view after this.
-   */
-  boolean knows(Predicate<ClusterView> has);
-
-  /**
-   * Waits until it is proven that the view holds every change that was confirmed before this call,
-   * on any machine. A leader that was cut off or paused believes for a moment that its view is
-   * current.
+   * Checks whether the cached metadata can resolve a lookup. On a miss, blocks on a read barrier,
+   * so the caller must read the view after this call.
    *
-   * @return false if that cannot be proven within seconds
+   * @param isPresent tests whether the item is present
+   * @return true if {@link #view()} can now be trusted for the item, which may still be absent
    */
-  boolean provesView();
+  boolean canResolve(Predicate<ClusterView> isPresent);
 
   /**
-   * Waits until each group that still has its leader here is proven to have had it at most {@code
-   * age} before this call. A read that follows sees all that any machine had acked by then.
+   * Blocks on a read barrier until the view includes every change acknowledged by any node before
+   * this call. {@link #isViewCurrent} does not guarantee this, because it stays true for a short
+   * time on a partitioned or paused leader.
    *
-   * @return false if some leader here was neither proven nor deposed within seconds
+   * @return false if the barrier does not complete within a few seconds
    */
-  boolean provesLeaders(Duration age) throws InterruptedException;
-
-  /** Returns whether the cluster is on several nodes. */
-  boolean isSpread();
+  boolean awaitCurrentView();
 
   /**
-   * Returns whether this process answers administrators: it is alone, or it leads the deployment.
+   * Blocks until each local leader has either stepped down or confirmed its leadership as of at
+   * most {@code maxAge} before this call. Subsequent reads see everything that any node had
+   * acknowledged by that time.
+   *
+   * @return false if a local leader was neither confirmed nor deposed within a few seconds
    */
-  boolean isAdministeredHere();
+  boolean confirmLeaders(Duration maxAge) throws InterruptedException;
 
-  /** Returns the data groups, number 1 first. */
+  /** Returns whether the cluster is part of a multi-node deployment. */
+  boolean isMultiNode();
+
+  /** Returns whether this process handles admin requests, as the controller or the only node. */
+  boolean isController();
+
+  /** Returns the data groups, ordered by number. */
   List<? extends DataGroup> dataGroups();
 
   /** Returns the number of data groups with a replica in this process. */
-  int dataGroupsHere();
+  int localDataGroupCount();
 
-  /** Returns the data group of this number, from 1. */
+  /** Returns the data group with the given number, starting at 1. */
   default DataGroup dataGroup(int number) {
     return dataGroups().get(number - 1);
   }
 
   /**
-   * Returns the data group that has a partition now. After a split, that may be another one than an
-   * older {@code topic} names.
+   * Returns the data group that currently owns the partition. After a split, this may differ from
+   * the assignment in a stale {@code topic}.
    */
   DataGroup dataGroup(Topic topic, int partition);
 
   /**
-   * Returns whether it is proven that a partition belongs to this group. Only then does it count
-   * that the group has nothing of it.
+   * Blocks on a read barrier and returns whether the group is confirmed to own the partition.
+   * Without this check, a group that has no state for the partition may merely have been split.
    */
-  default boolean provesGroup(DataGroup group, Topic topic, int partition) {
-    return provesView() && dataGroup(topic, partition).number() == group.number();
+  default boolean confirmOwnership(DataGroup group, Topic topic, int partition) {
+    return awaitCurrentView() && dataGroup(topic, partition).number() == group.number();
   }
 
   /**
-   * Returns the number of data groups that coordinate consumer groups: those with which the cluster
-   * began.
+   * Returns the number of data groups that act as consumer group coordinators. These are the groups
+   * that the cluster was created with.
    */
-  int coordinators();
+  int coordinatorCount();
 
   /**
-   * Returns whether the split into so many data groups is known to be over, so that nobody needs
-   * its seeds. Never blocks.
+   * Returns whether the split into {@code groupCount} data groups is known to be complete, so that
+   * its split checkpoints are no longer needed. Never blocks.
    */
-  boolean hasFinishedSplit(int size);
+  boolean hasFinishedSplit(int groupCount);
 
   /**
-   * Returns the readers and coordinators that wait for a partition to grow or for a change of
-   * leadership.
+   * Returns the registry of readers and coordinators waiting for new records or a leadership
+   * change.
    */
   PartitionWaiters waiters();
 
   /**
-   * Replicates a metadata command; after the answer, {@link #view} shows its effect. Commands that
-   * are certainly not appended are retried within {@code timeout}.
+   * Replicates a metadata command and blocks for the result. On success, {@link #view} reflects the
+   * command. Attempts that were definitely not appended are retried until {@code timeout} elapses.
    */
   ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout);
 
-  /** Returns where Kafka's clients find the brokers; empty if the cluster is not served to them. */
-  Optional<KafkaEndpoints> entrances();
+  /** Returns the Kafka endpoints, or empty if the cluster is not exposed to Kafka clients. */
+  Optional<KafkaEndpoints> kafkaEndpoints();
 
-  /** Returns the brokers of the cluster as Kafka's clients find them, number 1 first. */
+  /** Returns the broker endpoints advertised to Kafka clients, ordered by broker id. */
   default List<BrokerEndpoint> endpoints() {
-    return entrances().map(KafkaEndpoints::endpoints).orElse(List.of());
-  }
-
-  /** Returns the number by which Kafka's clients know a broker: see {@link KafkaEndpoints}. */
-  default int shownAs(int broker) {
-    return entrances().map(all -> all.shownAs(broker)).orElse(broker);
+    return kafkaEndpoints().map(KafkaEndpoints::endpoints).orElse(List.of());
   }
 
   /**
-   * Returns the leader of a data group as Kafka's clients know it; empty while none is known that
-   * accepts entries.
+   * Maps an internal broker id to the id advertised to Kafka clients; see {@link KafkaEndpoints}.
    */
-  default Optional<Leadership> shownLeader(int dataGroup) {
+  default int advertisedId(int broker) {
+    return kafkaEndpoints().map(endpoints -> endpoints.advertisedId(broker)).orElse(broker);
+  }
+
+  /**
+   * Returns a data group's leader with its advertised broker id, or empty if no ready leader is
+   * known.
+   */
+  default Optional<Leadership> advertisedLeader(int dataGroup) {
     return dataGroup(dataGroup)
         .leader()
-        .map(leader -> new Leadership(shownAs(leader.brokerId()), leader.term()));
+        .map(leader -> new Leadership(advertisedId(leader.brokerId()), leader.term()));
   }
 
-  /** Returns whether a request in this process restores topics of the cluster. */
-  boolean isRestoredHere();
+  /** Returns whether this process is currently restoring topics into the cluster. */
+  boolean hasLocalRestore();
 
-  /** Returns the bounds for the memory of consumers and their groups. */
-  GroupMemoryLimit groupRoom();
-
-  /** Returns the number of ids that the partitions of one data group may remember together. */
-  int mostIds();
+  /** Returns the memory limit for consumers and consumer groups. */
+  GroupMemoryLimit groupMemoryLimit();
 
   /**
-   * Returns the part of their memory that the queues of this process would use with so many more
-   * runs in each replica; 1 is all of it.
+   * Returns the maximum number of event ids that one data group retains for deduplication, across
+   * all its partitions.
    */
-  double queueMemoryUsed(int moreRuns);
+  int maxDedupIds();
 
   /**
-   * Returns whether more runs of delayed events fit. They may fill half of the memory of queues,
-   * since each queue copies those that it meets.
+   * Returns the fraction of this process's queue memory that would be in use after adding the given
+   * number of delivery ranges to each replica. A value of 1 means full.
    */
-  default boolean hasMemoryForDelays(int runs) {
-    return queueMemoryUsed(runs) < 0.5;
+  double queueMemoryUsed(int additionalRanges);
+
+  /**
+   * Returns whether there is memory for the given number of additional ranges of delayed events.
+   * They are limited to half of the queue memory, because each queue copies the ranges that it
+   * reaches.
+   */
+  default boolean hasMemoryForDelays(int rangeCount) {
+    return queueMemoryUsed(rangeCount) < 0.5;
   }
 
   /**
-   * Returns whether all nodes are known to read the formats of transactions. Until then there is
-   * none. Never blocks.
+   * Returns whether all nodes are known to support the transaction formats. No transaction exists
+   * until they do. Never blocks.
    */
-  boolean allowsTransactions();
+  boolean transactionsEnabled();
 
-  /** Makes {@link #allowsTransactions} true, or returns why that is not possible now. */
-  Optional<ServiceError> allowTransactions();
+  /**
+   * Enables transactions, so that {@link #transactionsEnabled} returns true.
+   *
+   * @return the error if they cannot be enabled now, or empty on success
+   */
+  Optional<ServiceError> enableTransactions();
 }

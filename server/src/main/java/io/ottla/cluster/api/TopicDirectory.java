@@ -6,74 +6,78 @@ import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
 
-/** Finds clusters and topics by the names that callers use. Thread-safe. */
+/** Resolves the cluster and topic names in client requests. Thread-safe. */
 public interface TopicDirectory {
-  /** A topic and the cluster that has it. */
+  /** A topic and the cluster that it belongs to. */
   record TopicRef(ServingCluster cluster, Topic topic) {}
 
   /**
-   * Returns the cluster of this name, or the only cluster if no name is given. The refusals are
-   * {@code CLUSTER_NOT_FOUND}, {@code CLUSTER_REQUIRED} with {@code candidates}, and {@code
+   * Returns the named cluster, or the only cluster if no name is given. Fails with {@code
+   * CLUSTER_NOT_FOUND}, {@code CLUSTER_REQUIRED} (which lists the {@code candidates}) or {@code
    * CLUSTER_DAMAGED}.
    */
   ServiceResult<ServingCluster> cluster(Optional<String> cluster);
 
   /**
-   * Returns the topic from the named cluster, or from the only cluster that has it. The refusal is
-   * {@code TOPIC_NOT_FOUND} only if this is certain.
+   * Looks up a topic in the named cluster or, if no name is given, in the only cluster that
+   * contains it. Fails with {@code TOPIC_NOT_FOUND} only if the topic definitely does not exist.
    */
   ServiceResult<TopicRef> topic(Optional<String> cluster, String topic);
 
   /**
-   * Returns the cluster that created this consumer or producer id. The cluster's number is the id
-   * divided by 2^32.
+   * Returns the cluster that issued a consumer or producer id, or empty if it does not exist. The
+   * upper 32 bits of the id are the cluster number.
    */
-  Optional<ServingCluster> clusterOfId(long id);
+  Optional<ServingCluster> clusterForClientId(long id);
 
-  /** Returns all clusters, in the order of their numbers. */
+  /** Returns all clusters, ordered by cluster number. */
   List<ServingCluster> clusters();
 
-  /** Notes each change of the clusters, so that timers which follow them can sleep otherwise. */
+  /**
+   * Returns the tracker that records activity in the clusters, so that timers can sleep while idle.
+   */
   default IdleTracker activity() {
     return IdleTracker.ALWAYS_ACTIVE;
   }
 
   /**
-   * Waits until it is proven that this process does not lack the named cluster, or any. False if
-   * that takes seconds.
+   * Blocks until it is confirmed that this process is not missing an existing cluster.
+   *
+   * @param name the cluster to check, or empty to check all
+   * @return false if this could not be confirmed within a few seconds
    */
-  default boolean provesClusters(Optional<String> name) {
+  default boolean confirmClusters(Optional<String> name) {
     return true;
   }
 
-  /** The other nodes of the deployment. */
-  default PeerQueries otherNodes() {
+  /** Returns the interface for querying the other nodes of the deployment. */
+  default PeerQueries peerQueries() {
     return PeerQueries.NONE;
   }
 
-  /** The rights with which this directory is searched. */
-  default AuthorizationContext permit() {
+  /** Returns the authorization context that applies to lookups in this directory. */
+  default AuthorizationContext authorization() {
     return AuthorizationContext.UNLIMITED;
   }
 
   /**
-   * Finds a topic like {@link #topic}, if the caller may use it in this consumer group.
+   * Looks up a topic like {@link #topic}, and checks that the principal may use it in the group.
    *
-   * @param group empty for a consumer that names none
+   * @param group the consumer group, or empty for a standalone consumer
    */
-  default ServiceResult<TopicRef> topicIn(
+  default ServiceResult<TopicRef> topicForGroup(
       Optional<String> cluster, String topic, Optional<String> group) {
     return topic(cluster, topic)
         .then(
             found ->
-                permit()
-                    .refusalOfTopic(found.cluster().name(), topic, group)
+                authorization()
+                    .checkTopic(found.cluster().name(), topic, group)
                     .<ServiceResult<TopicRef>>map(ServiceResult::rejected)
                     .orElseGet(() -> ServiceResult.ok(found)));
   }
 
-  /** Returns whether this cluster is still served and not deleted. */
+  /** Returns whether the cluster is still being served and has not been deleted. */
   default boolean serves(ServingCluster cluster) {
-    return clusters().stream().anyMatch(one -> one.id().equals(cluster.id()));
+    return clusters().stream().anyMatch(candidate -> candidate.id().equals(cluster.id()));
   }
 }

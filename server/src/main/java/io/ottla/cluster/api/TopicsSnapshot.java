@@ -8,37 +8,36 @@ import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
-/** The topics of a cluster, as decisions about groups see them. Immutable. */
+/** A snapshot of a cluster's topics, used as input by group coordinators. Immutable. */
 public final class TopicsSnapshot implements ExistingTopics {
   private final ClusterView view;
-  private final boolean certain;
+  private final boolean isCurrent;
   private final long version;
 
-  private TopicsSnapshot(ClusterView view, boolean certain, long version) {
+  private TopicsSnapshot(ClusterView view, boolean isCurrent, long version) {
     this.view = view;
-    this.certain = certain;
+    this.isCurrent = isCurrent;
     this.version = version;
   }
 
   /**
-   * Returns the current topics.
+   * Returns a snapshot of the current topics.
    *
-   * @param before an earlier snapshot, which is reused if nothing has changed; null if there is
-   *     none
+   * @param previous the previous snapshot, which is reused if nothing has changed, or null
    */
-  public static TopicsSnapshot of(ServingCluster cluster, @Nullable TopicsSnapshot before) {
-    boolean certain = cluster.viewIsCurrent();
+  public static TopicsSnapshot of(ServingCluster cluster, @Nullable TopicsSnapshot previous) {
+    boolean isCurrent = cluster.isViewCurrent();
     ClusterView view = cluster.view();
-    if (before != null
-        && before.view.appliedIndex() == view.appliedIndex()
-        && before.certain == certain) {
-      return before;
+    if (previous != null
+        && previous.view.appliedIndex() == view.appliedIndex()
+        && previous.isCurrent == isCurrent) {
+      return previous;
     }
-    return new TopicsSnapshot(view, certain, digest(view, certain));
+    return new TopicsSnapshot(view, isCurrent, digest(view, isCurrent));
   }
 
-  private static long digest(ClusterView view, boolean certain) {
-    long digest = certain ? 1 : 2;
+  private static long digest(ClusterView view, boolean isCurrent) {
+    long digest = isCurrent ? 1 : 2;
     for (Topic topic : view.restoringTopics()) {
       digest = 31 * digest + topic.id().hashCode();
     }
@@ -56,7 +55,9 @@ public final class TopicsSnapshot implements ExistingTopics {
     return view.topic(name).map(TopicsSnapshot::layout);
   }
 
-  /** Also finds a topic that is being restored, so that its restored commits stay. */
+  /**
+   * Includes topics that are being restored, so that their restored committed offsets are retained.
+   */
   @Override
   public Optional<TopicLayout> findById(UUID id) {
     return view.topic(id).or(() -> view.restoringTopic(id)).map(TopicsSnapshot::layout);
@@ -73,10 +74,10 @@ public final class TopicsSnapshot implements ExistingTopics {
 
   @Override
   public boolean isAuthoritative() {
-    return certain;
+    return isCurrent;
   }
 
-  /** Returns the data group that holds the partition; empty if there is no such partition now. */
+  /** Returns the data group that owns the partition, or empty if the partition does not exist. */
   public static Optional<DataGroup> dataGroup(ServingCluster cluster, TopicPartition partition) {
     return cluster
         .view()

@@ -1,7 +1,7 @@
 package io.ottla.cluster.append;
 
 import io.ottla.cluster.append.PartitionAppend.Events;
-import io.ottla.cluster.append.PartitionAppend.Finished;
+import io.ottla.cluster.append.PartitionAppend.PrebuiltBatch;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.metrics.Histogram;
 import io.ottla.replication.api.ReplicationGroup;
@@ -28,398 +28,423 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gathers the appends of concurrent requests to one data group into rounds. A round is one entry,
- * and one round is in flight at a time. Thread-safe.
+ * Batches concurrent appends to one data group into proposals (group commit). A proposal is one
+ * Raft entry, and at most one is in flight. Thread-safe.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * A share is first queued, then part of a round, then settled. Only a queued share can be
- * withdrawn. A share is settled as not appended only if it was never submitted or the group reports
- * it. Every round settles all its shares, even after a failure, and the next round follows.
+ * An append is first queued, then in flight, then completed. It can be withdrawn only while queued.
+ * It completes as not appended only if it was never submitted or the group reports that outcome.
+ * Every proposal completes all its appends, even on failure, before the next one starts.
  *
  * <h2>Threads</h2>
  *
- * Callers queue and wait; a large share is compressed on its caller's thread. One virtual thread
- * per accumulator packs and submits the rounds and wakes the callers; no failure ends it. Another
- * one wakes the callers whose deadlines are near ({@link DeadlineTimer}). What they share is in the
- * {@link AppendQueue}. No batch is built and no round submitted under its lock.
+ * Callers enqueue and wait; large appends are compressed on the calling thread. A virtual sender
+ * thread builds and submits proposals and wakes the callers, and it survives any failure. A second
+ * thread wakes callers whose deadlines are near ({@link DeadlineTimer}). The shared state is in the
+ * {@link AppendQueue}, whose lock is never held while building a batch or submitting a proposal.
  *
  * <h2>Limits</h2>
  *
- * Beyond {@link AccumulatorLimits#maxQueuedBytes}, shares are refused and not appended, or their
- * callers wait for room ({@link #enqueueInTurn}).
+ * When the queue reaches {@link AccumulatorLimits#maxQueuedBytes}, further appends are rejected, or
+ * block if they use {@link #enqueueBlocking}.
  */
 public final class Accumulator implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Accumulator.class);
-  static final String CLOSING = "the cluster is closing";
+  static final String CLOSING_MESSAGE = "the cluster is closing";
 
-  /** The longest wait for the outcome of a round after the accumulator is closed. */
-  private static final Duration CLOSING_PATIENCE = Duration.ofSeconds(1);
+  /** How long to wait for the in-flight proposal after the accumulator is closed. */
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The longest wait for the outcome of control commands. */
-  private static final Duration CONTROL_PATIENCE = Duration.ofSeconds(30);
+  /** How long to wait for the result of control commands. */
+  private static final Duration CONTROL_TIMEOUT = Duration.ofSeconds(30);
 
   private final ReplicationGroup group;
   private final AccumulatorLimits limits;
   private final AppendQueue queue;
   private final BatchBuilders builders = new BatchBuilders();
   private final Linger linger = new Linger();
-  private final RoundHistograms rounds = new RoundHistograms();
+  private final ProposalHistograms histograms = new ProposalHistograms();
   private final Loop loop;
-  private final DeadlineTimer deadlines;
+  private final DeadlineTimer deadlineTimer;
 
-  /** The {@link System#nanoTime} at which the current round began; null while there is none. */
-  private volatile @Nullable Long roundSinceNanos;
+  /**
+   * The {@link System#nanoTime} at which the current proposal started, or null if there is none.
+   */
+  private volatile @Nullable Long proposalStartNanos;
 
-  /** The round that is submitted and has no outcome yet; null while there is none. */
-  private volatile @Nullable RoundUnderWay underWay;
+  /** The submitted proposal whose outcome is pending, or null if there is none. */
+  private volatile @Nullable InFlightProposal inFlight;
 
   private Accumulator(ReplicationGroup group, AccumulatorLimits limits) {
     this.group = group;
     this.limits = limits;
-    this.loop = Loop.create(Thread.ofVirtual(), "accumulator-" + group.number(), this::turn);
+    this.loop = Loop.create(Thread.ofVirtual(), "accumulator-" + group.number(), this::runOnce);
     this.queue = new AppendQueue(limits, loop::unpark);
-    this.deadlines = new DeadlineTimer("append-deadlines-" + group.number(), queue::unsettled);
+    this.deadlineTimer =
+        new DeadlineTimer("append-deadlines-" + group.number(), queue::incompleteItems);
   }
 
-  /** Starts an accumulator that works until it is closed. */
+  /** Creates an accumulator and starts its threads, which run until it is closed. */
   public static Accumulator start(ReplicationGroup group, AccumulatorLimits limits) {
     Accumulator accumulator = new Accumulator(group, limits);
-    group.onLeadershipChange(accumulator::leadershipChanged);
+    group.onLeadershipChange(accumulator::onLeadershipChange);
     accumulator.loop.start();
-    accumulator.deadlines.start();
+    accumulator.deadlineTimer.start();
     return accumulator;
   }
 
-  /** Returns whether shares or commands are queued for the next round. */
+  /** Returns whether any appends or commands are queued for the next proposal. */
   public boolean hasQueued() {
     return queue.size() > 0;
   }
 
-  /** What wakes the threads that wait for shares in time. */
-  DeadlineTimer deadlines() {
-    return deadlines;
+  DeadlineTimer deadlineTimer() {
+    return deadlineTimer;
   }
 
-  /** Builds and compresses a batch on the caller's thread, for a command of its own. */
-  public ByteBuffer build(Events events) {
+  /**
+   * Builds and compresses a batch on the calling thread, for callers that create their own command.
+   */
+  public ByteBuffer buildBatch(Events events) {
     return builders.build(events);
   }
 
-  /** Prepares a share and queues it. */
-  public PendingAppend append(PartitionAppend share) {
-    PendingAppend pending = prepare(share);
-    if (!pending.isSettled()) {
+  /** Prepares and enqueues an append, without waiting for its result. */
+  public PendingAppend append(PartitionAppend append) {
+    PendingAppend pending = prepare(append);
+    if (!pending.isDone()) {
       enqueue(List.of(pending));
     }
     return pending;
   }
 
   /**
-   * Prepares a share. A large share, or one with a claim or delays, is built and compressed here,
-   * unless it is a finished batch already. A share that is too large is returned already settled.
+   * Prepares an append for {@link #enqueue}. If the events are large, or have a dedup token or
+   * delays, their batch is built and compressed on the calling thread. Prebuilt batches are used as
+   * is.
+   *
+   * @return the pending append, already completed with {@code TOO_LARGE} if it exceeds the size
+   *     limit
    */
-  public PendingAppend prepare(PartitionAppend share) {
-    return switch (share.payload()) {
-      case Events events -> prepare(share, events);
-      case Finished(ByteBuffer batch) -> prepare(share, batch);
+  public PendingAppend prepare(PartitionAppend append) {
+    return switch (append.payload()) {
+      case Events events -> prepare(append, events);
+      case PrebuiltBatch(ByteBuffer batch) -> prepare(append, batch);
     };
   }
 
-  private PendingAppend prepare(PartitionAppend share, Events events) {
-    long recordsBytes = BatchBuilders.recordsBytes(events.events());
+  private PendingAppend prepare(PartitionAppend append, Events events) {
+    long recordsBytes = BatchBuilders.estimateSizeBytes(events.events());
     if (recordsBytes > RecordBatch.MAX_UNCOMPRESSED_BYTES) {
-      return tooLarge(share);
+      return rejectTooLarge(append);
     }
-    return recordsBytes >= AccumulatorLimits.BUILD_ALONE_BYTES
-            || share.claim().isPresent()
-            || !share.delays().isEmpty()
-        ? prepare(share, builders.build(events))
-        : pending(share, (int) recordsBytes, null);
+    return recordsBytes >= AccumulatorLimits.SEPARATE_BATCH_BYTES
+            || append.dedupToken().isPresent()
+            || !append.delays().isEmpty()
+        ? prepare(append, builders.build(events))
+        : newPendingAppend(append, (int) recordsBytes, null);
   }
 
-  private PendingAppend prepare(PartitionAppend share, ByteBuffer batch) {
-    int idBytes = share.claim().orElse(null) instanceof IdDedupToken ids ? ids.sizeBytes() : 0;
-    int sizeBytes = batch.remaining() + idBytes + DataEntryCodec.sizeBytes(share.delays());
-    return sizeBytes > limits.maxShareBytes() ? tooLarge(share) : pending(share, sizeBytes, batch);
+  private PendingAppend prepare(PartitionAppend append, ByteBuffer batch) {
+    int idBytes =
+        append.dedupToken().orElse(null) instanceof IdDedupToken ids ? ids.sizeBytes() : 0;
+    int sizeBytes = batch.remaining() + idBytes + DataEntryCodec.sizeBytes(append.delays());
+    return sizeBytes > limits.maxAppendBytes()
+        ? rejectTooLarge(append)
+        : newPendingAppend(append, sizeBytes, batch);
   }
 
-  private PendingAppend pending(PartitionAppend share, int sizeBytes, @Nullable ByteBuffer batch) {
+  private PendingAppend newPendingAppend(
+      PartitionAppend append, int sizeBytes, @Nullable ByteBuffer batch) {
     return new PendingAppend(
-        this, share, sizeBytes + AccumulatorLimits.COMMAND_OVERHEAD_BYTES, batch);
+        this, append, sizeBytes + AccumulatorLimits.COMMAND_OVERHEAD_BYTES, batch);
   }
 
   /**
-   * Queues prepared shares, in the same round if they fit. A share may be queued again if it was
-   * not appended or has a claim. {@link PendingAppend#await} returns the outcome. Never blocks.
+   * Enqueues prepared appends, into the same proposal if they fit. Never blocks; use {@link
+   * PendingAppend#await} to get each result. An append may be enqueued again if it was not
+   * appended, or if its outcome is unknown and it has a dedup token.
    */
-  public void enqueue(List<PendingAppend> shares) {
-    for (int i = 0; i < shares.size(); i++) {
-      shares.get(i).reset();
+  public void enqueue(List<PendingAppend> appends) {
+    for (int i = 0; i < appends.size(); i++) {
+      appends.get(i).reset();
     }
-    queue.add(shares);
+    queue.add(appends);
   }
 
   /**
-   * Queues prepared shares as {@link #enqueue} does, but waits for room until the deadline. Callers
-   * that wait are served in the order in which they came.
+   * Like {@link #enqueue}, but blocks while the queue is full. Blocked callers are admitted in FIFO
+   * order.
    *
-   * @throws InterruptedException if the thread is interrupted while it waits; some shares are then
-   *     not queued and never settled
+   * @param deadlineNanos the {@link System#nanoTime} at which appends that are still blocked are
+   *     rejected
+   * @throws InterruptedException if interrupted while blocked; the remaining appends are then
+   *     neither enqueued nor completed
    */
-  public void enqueueInTurn(List<PendingAppend> shares, long deadlineNanos)
+  public void enqueueBlocking(List<PendingAppend> appends, long deadlineNanos)
       throws InterruptedException {
-    for (int i = 0; i < shares.size(); i++) {
-      shares.get(i).reset();
+    for (int i = 0; i < appends.size(); i++) {
+      appends.get(i).reset();
     }
-    queue.addInTurn(shares, deadlineNanos);
+    queue.addBlocking(appends, deadlineNanos);
   }
 
-  private PendingAppend tooLarge(PartitionAppend share) {
-    PendingAppend refused = new PendingAppend(this, share, 0, null);
-    refused.notAppended(
+  private PendingAppend rejectTooLarge(PartitionAppend append) {
+    PendingAppend rejected = new PendingAppend(this, append, 0, null);
+    rejected.completeNotAppended(
         Reason.TOO_LARGE,
         "the events for partition "
-            + share.partition()
-            + " take more than "
-            + limits.maxShareBytes()
-            + " bytes, compressed");
-    return refused;
+            + append.partition()
+            + " exceed the limit of "
+            + limits.maxAppendBytes()
+            + " bytes after compression");
+    return rejected;
   }
 
   /**
-   * Queues control commands that are applied together, at most as large as the largest share. If
-   * the store refuses some, the outcome is the first refusal, and the other commands have their
-   * effect. The work of a queue or a transaction is submitted alone, and has its own outcome.
+   * Enqueues control commands to be applied in the same entry. If the state machine rejects some of
+   * them, the result is the first error, and the others still take effect. A queue or transaction
+   * command is submitted by itself and yields its own result.
+   *
+   * @throws IllegalStateException if the commands together exceed the maximum append size
    */
   public CompletableFuture<CommandResult> submit(List<? extends DataCommand> commands) {
-    return queue(commands).outcome();
+    return enqueueControl(commands).future();
   }
 
   /**
-   * Queues control commands as {@link #submit} does, and waits for their outcome for at most half a
-   * minute. Commands that are still queued after that time are withdrawn.
+   * Like {@link #submit}, but waits up to 30 seconds for the result. Commands that are still queued
+   * after that time are withdrawn.
    */
   public CommandResult submitAndAwait(List<? extends DataCommand> commands) {
-    PendingControl pending = queue(commands);
-    return pending.await(CONTROL_PATIENCE, deadlines, () -> withdraw(pending));
+    PendingControl pending = enqueueControl(commands);
+    return pending.await(CONTROL_TIMEOUT, deadlineTimer, () -> withdraw(pending));
   }
 
   /**
-   * Submits commands in this term or not at all, and waits as {@link #submitAndAwait} does. If they
-   * are applied, the result is the list of their outcomes.
+   * Like {@link #submitAndAwait}, but appends the commands only in the given leader term.
+   *
+   * @return the outcome, which holds a list with one result per command if they were applied
    */
   public ProposalOutcome submitInTerm(long term, List<DataCommand> commands) {
     PendingControl pending = new PendingControl(commands, OptionalLong.of(term));
     queue.add(List.of(pending));
-    return switch (pending.await(CONTROL_PATIENCE, deadlines, () -> withdraw(pending))) {
+    return switch (pending.await(CONTROL_TIMEOUT, deadlineTimer, () -> withdraw(pending))) {
       case CommandResult.Unknown(String detail) -> new ProposalOutcome.Unknown(detail);
-      case CommandResult.NotAppended(_, String detail) when pending.each().isEmpty() ->
+      case CommandResult.NotAppended(_, String detail) when pending.commandResults().isEmpty() ->
           new ProposalOutcome.NotAppended(detail);
-      default -> new ProposalOutcome.Applied(-1, pending.each());
+      default -> new ProposalOutcome.Applied(-1, pending.commandResults());
     };
   }
 
-  private PendingControl queue(List<? extends DataCommand> commands) {
+  private PendingControl enqueueControl(List<? extends DataCommand> commands) {
     PendingControl pending = new PendingControl(commands, OptionalLong.empty());
-    if (pending.sizeBytes() > limits.maxShareBytes() + AccumulatorLimits.COMMAND_OVERHEAD_BYTES) {
-      throw new IllegalStateException("too many commands at once: " + commands.size());
+    if (pending.sizeBytes() > limits.maxAppendBytes() + AccumulatorLimits.COMMAND_OVERHEAD_BYTES) {
+      throw new IllegalStateException(
+          "commands exceed the maximum append size: count=" + commands.size());
     }
     queue.add(List.of(pending));
     return pending;
   }
 
   /**
-   * Returns the age of the current round; zero if there is none. A round takes milliseconds. If its
-   * age is many seconds, nothing can be appended to the group.
+   * Returns the age of the current proposal, or zero if there is none. A proposal normally takes
+   * milliseconds, so an age of many seconds means that writes to the group are stalled.
    */
-  public Duration roundAge() {
-    Long since = roundSinceNanos;
-    return since == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - since);
+  public Duration proposalAge() {
+    Long startNanos = proposalStartNanos;
+    return startNanos == null ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
-  /** Returns the sizes and times of all rounds so far. */
-  public RoundHistograms rounds() {
-    return rounds;
+  /** Returns the size and latency histograms of all proposals so far. */
+  public ProposalHistograms histograms() {
+    return histograms;
   }
 
-  /** Returns whether the thread that makes the rounds is alive. */
+  /** Returns whether the sender thread is alive. */
   public boolean isAlive() {
     return loop.isAlive();
   }
 
-  /** Removes a share from the queue; returns false if it is no longer queued. */
+  /** Removes an item from the queue. Returns false if it is no longer queued. */
   boolean withdraw(PendingItem pending) {
     return queue.withdraw(pending);
   }
 
   /**
-   * Sends one round, or none if every waiting share was withdrawn. Returns false once the
-   * accumulator is closed and its queue is empty.
+   * Sends one proposal, unless all queued items were withdrawn. Returns false once the accumulator
+   * is closed and its queue is empty.
    */
-  private boolean turn() {
-    List<PendingItem> round = nextRound();
-    if (!round.isEmpty()) {
-      send(round);
+  private boolean runOnce() {
+    List<PendingItem> items = awaitNextItems();
+    if (!items.isEmpty()) {
+      send(items);
     }
     int queued = queue.size();
-    if (!round.isEmpty()) {
-      linger.roundDone(round.size(), queued);
+    if (!items.isEmpty()) {
+      linger.onProposalCompleted(items.size(), queued);
     }
     return queued > 0 || !queue.isClosed();
   }
 
   /**
-   * Waits for a round. The round is empty if the accumulator is closed or all shares were
-   * withdrawn.
+   * Waits for the items of the next proposal. Returns an empty list if the accumulator is closed or
+   * all items were withdrawn.
    */
-  private List<PendingItem> nextRound() {
+  private List<PendingItem> awaitNextItems() {
     queue.await(1, Long.MAX_VALUE);
-    int target = linger.target();
+    int target = linger.targetCount();
     if (target > 1) {
       long startNanos = System.nanoTime();
       queue.await(target, limits.maxLinger().toNanos());
-      rounds.lingerNanos().addSince(startNanos);
+      histograms.lingerNanos().addSince(startNanos);
     } else {
-      rounds.lingerNanos().add(0);
+      histograms.lingerNanos().add(0);
     }
-    return queue.take();
+    return queue.drain();
   }
 
-  /** Settles each share of the round exactly once, even after a failure. */
-  private void send(List<PendingItem> round) {
-    // A settled share belongs to its caller again, who may already have queued it again.
-    ArrayDeque<PendingItem> owed = new ArrayDeque<>(round);
+  /** Sends the items as one proposal and completes each exactly once, even on failure. */
+  private void send(List<PendingItem> items) {
+    // Track the incomplete items separately: once an item is completed, its caller may enqueue it
+    // again at any time.
+    ArrayDeque<PendingItem> remaining = new ArrayDeque<>(items);
     boolean[] submitted = new boolean[1];
-    roundSinceNanos = System.nanoTime();
+    proposalStartNanos = System.nanoTime();
     try {
-      sendOrFail(owed, submitted);
+      propose(remaining, submitted);
     } catch (RuntimeException | Error e) {
-      // Before the submission nothing can be appended; afterwards the outcome is unknown.
-      settleAll(
-          owed,
+      // Before submission, nothing can have been appended. After it, the outcome is unknown.
+      completeAll(
+          remaining,
           submitted[0]
-              ? item -> item.unknown("an internal error")
-              : item -> item.notAppended(Reason.FAILED, "an internal error"));
-      LOG.error("round failed: group={} shares={}", group.number(), round.size(), e);
+              ? item -> item.completeUnknown("an internal error")
+              : item -> item.completeNotAppended(Reason.FAILED, "an internal error"));
+      LOG.error("proposal failed: group={} items={}", group.number(), items.size(), e);
     } finally {
-      roundSinceNanos = null;
-      underWay = null;
-      queue.roundDone();
+      proposalStartNanos = null;
+      inFlight = null;
+      queue.clearInFlight();
     }
   }
 
-  private void sendOrFail(ArrayDeque<PendingItem> owed, boolean[] submitted) {
+  private void propose(ArrayDeque<PendingItem> remaining, boolean[] submitted) {
     Optional<Leadership> leadership = group.leadership();
     if (leadership.isEmpty()) {
-      settleAll(owed, item -> item.notAppended(Reason.NO_LEADER, "the partition has no leader"));
+      completeAll(
+          remaining,
+          item -> item.completeNotAppended(Reason.NO_LEADER, "the partition has no leader"));
       return;
     }
     long term = leadership.get().term();
-    refuseOthersOf(term, owed);
-    if (owed.isEmpty()) {
+    rejectTermMismatches(term, remaining);
+    if (remaining.isEmpty()) {
       return;
     }
-    ByteBuffer payload = ProposalBuilder.pack(List.copyOf(owed), builders);
-    rounds.requests().add(owed.size());
-    rounds.bytes().add(payload.remaining());
+    ByteBuffer payload = ProposalBuilder.build(List.copyOf(remaining), builders);
+    histograms.requests().add(remaining.size());
+    histograms.bytes().add(payload.remaining());
     submitted[0] = true;
     long startNanos = System.nanoTime();
-    ProposalOutcome outcome = await(new RoundUnderWay(term, group.submit(term, payload)));
-    rounds.commitNanos().addSince(startNanos);
-    settle(owed, outcome);
+    ProposalOutcome outcome = await(new InFlightProposal(term, group.submit(term, payload)));
+    histograms.commitNanos().addSince(startNanos);
+    complete(remaining, outcome);
   }
 
-  /** Refuses the shares that must not be decided under this term; the others keep their order. */
-  private static void refuseOthersOf(long term, ArrayDeque<PendingItem> owed) {
-    for (int left = owed.size(); left > 0; left--) {
-      if (owed.peek().accepts(term)) {
-        owed.add(owed.poll());
+  /** Rejects the items that require a different term, preserving the order of the others. */
+  private static void rejectTermMismatches(long term, ArrayDeque<PendingItem> remaining) {
+    for (int left = remaining.size(); left > 0; left--) {
+      if (remaining.peek().acceptsTerm(term)) {
+        remaining.add(remaining.poll());
       } else {
-        owed.peek().notAppended(Reason.TERM_CHANGED, "the leader has changed");
-        owed.poll();
+        remaining.peek().completeNotAppended(Reason.TERM_CHANGED, "the leader has changed");
+        remaining.poll();
       }
     }
   }
 
-  private static void settleAll(ArrayDeque<PendingItem> owed, Consumer<PendingItem> settlement) {
-    while (!owed.isEmpty()) {
-      settlement.accept(owed.peek());
-      owed.poll();
+  private static void completeAll(
+      ArrayDeque<PendingItem> remaining, Consumer<PendingItem> completion) {
+    while (!remaining.isEmpty()) {
+      completion.accept(remaining.peek());
+      remaining.poll();
     }
   }
 
   /**
-   * Waits for the outcome of a round for as long as its leader leads: further rounds would only
-   * queue behind it. The wait is cut short when a newer leader is ready or the accumulator is
-   * closed.
+   * Waits for the outcome of a proposal. There is normally no timeout, because later proposals
+   * could not commit before this one anyway. A timeout starts only when a newer leader is ready or
+   * the accumulator is closed.
    */
-  private ProposalOutcome await(RoundUnderWay round) {
-    underWay = round;
-    // Checks for events that happened before other threads could see the round.
+  private ProposalOutcome await(InFlightProposal proposal) {
+    inFlight = proposal;
+    // Handle a close or leadership change that happened before the proposal was visible to other
+    // threads.
     if (queue.isClosed()) {
-      round.giveUpAfter(CLOSING_PATIENCE);
+      proposal.expireAfter(CLOSE_TIMEOUT);
     }
-    leadershipChanged();
-    return round.await();
+    onLeadershipChange();
+    return proposal.await();
   }
 
-  /** Limits the wait for a round of an older term once a newer leader is ready. */
-  private void leadershipChanged() {
-    RoundUnderWay round = underWay;
-    if (round != null && leadsLaterThan(round.term())) {
-      round.giveUpAfter(limits.oldTermPatience());
+  /** Starts the timeout of the in-flight proposal if a leader with a higher term is ready. */
+  private void onLeadershipChange() {
+    InFlightProposal proposal = inFlight;
+    if (proposal != null && hasLeaderNewerThan(proposal.term())) {
+      proposal.expireAfter(limits.oldTermTimeout());
     }
   }
 
-  private boolean leadsLaterThan(long term) {
-    return group.leadership().filter(now -> now.term() > term).isPresent();
+  private boolean hasLeaderNewerThan(long term) {
+    return group.leadership().filter(current -> current.term() > term).isPresent();
   }
 
-  private static void settle(ArrayDeque<PendingItem> owed, ProposalOutcome outcome) {
+  private static void complete(ArrayDeque<PendingItem> remaining, ProposalOutcome outcome) {
     switch (outcome) {
       case ProposalOutcome.Applied applied -> {
         @SuppressWarnings("unchecked") // a data group's state is a DataGroupStateMachine
         var results = (List<CommandResult>) applied.result();
-        settleAll(owed, item -> item.applied(results));
+        completeAll(remaining, item -> item.completeApplied(results));
       }
       case ProposalOutcome.NotAppended notAppended ->
-          settleAll(owed, item -> item.notAppended(Reason.NO_LEADER, notAppended.reason()));
+          completeAll(
+              remaining, item -> item.completeNotAppended(Reason.NO_LEADER, notAppended.reason()));
       case ProposalOutcome.Unknown unknown ->
-          settleAll(owed, item -> item.unknown(unknown.reason()));
+          completeAll(remaining, item -> item.completeUnknown(unknown.reason()));
     }
   }
 
-  /** Refuses all queued and all later shares; a round in flight still gets an outcome. */
+  /** Rejects all queued and future appends. An in-flight proposal still completes. */
   @Override
   public void close() {
     queue.close();
-    deadlines.close();
-    RoundUnderWay round = underWay;
-    if (round != null) {
-      round.giveUpAfter(CLOSING_PATIENCE);
+    deadlineTimer.close();
+    InFlightProposal proposal = inFlight;
+    if (proposal != null) {
+      proposal.expireAfter(CLOSE_TIMEOUT);
     }
   }
 
   /**
-   * A round that was submitted and whose outcome is not known yet. One thread waits for the
-   * outcome; any other thread may end this wait.
+   * A submitted proposal whose outcome is pending. One thread waits for the outcome, and any thread
+   * may set a timeout.
    *
-   * <p>The wait has no time-out of its own, since a timer would wake another thread in every round.
-   * A thread that learns of a reason to give up sets the timer.
+   * <p>There is no timeout by default, because scheduling one would wake a timer thread for every
+   * proposal.
    */
-  static final class RoundUnderWay {
+  static final class InFlightProposal {
 
     private final long term;
     private final CompletableFuture<ProposalOutcome> outcome;
 
     /**
-     * Creates a round that was submitted.
+     * Wraps the future of a submitted proposal.
      *
-     * @param term the term of the leader that the round was submitted to
-     * @param outcome the outcome, which is never an exception; this future is not modified
+     * @param term the leader term in which the proposal was submitted
+     * @param outcome a future that never completes exceptionally; it is copied, not modified
      */
-    RoundUnderWay(long term, CompletableFuture<ProposalOutcome> outcome) {
+    InFlightProposal(long term, CompletableFuture<ProposalOutcome> outcome) {
       this.term = term;
       this.outcome = outcome.copy();
     }
@@ -428,44 +453,42 @@ public final class Accumulator implements AutoCloseable {
       return term;
     }
 
-    /** Makes the outcome unknown if none arrives within this time. */
-    void giveUpAfter(Duration patience) {
+    /** Completes the proposal with an unknown outcome unless it completes within the timeout. */
+    void expireAfter(Duration timeout) {
       var _ =
           outcome.completeOnTimeout(
-              new ProposalOutcome.Unknown("its leader never said what became of it"),
-              patience.toNanos(),
+              new ProposalOutcome.Unknown("the leader did not report the outcome in time"),
+              timeout.toNanos(),
               TimeUnit.NANOSECONDS);
     }
 
-    /**
-     * Waits for the outcome. An interrupt does not end the wait, since the callers need an outcome.
-     */
+    /** Waits uninterruptibly for the outcome, because the callers must receive a result. */
     ProposalOutcome await() {
       while (true) {
         try {
           return outcome.get();
         } catch (InterruptedException e) {
-          LOG.warn("interrupted, and goes on");
+          LOG.warn("ignoring interrupt while waiting for a proposal");
         } catch (ExecutionException e) {
-          throw new IllegalStateException("a submission never fails by exception", e);
+          throw new IllegalStateException("proposal future must not complete exceptionally", e);
         }
       }
     }
   }
 
   /**
-   * The sizes and times of the rounds of one data group. One thread adds to them; any thread may
-   * read them.
+   * Size and latency histograms of one data group's proposals. Updated by the sender thread and
+   * readable by any thread.
    *
-   * @param requests the number of shares and commands of each round
-   * @param bytes the size of each round's entry
-   * @param lingerNanos the time for which each round waited for more requests
-   * @param commitNanos the time from each round's submission to its outcome
+   * @param requests the number of appends and control requests per proposal
+   * @param bytes the payload size of each proposal
+   * @param lingerNanos the time that each proposal waited for more requests
+   * @param commitNanos the time from submission to outcome
    */
-  public record RoundHistograms(
+  public record ProposalHistograms(
       Histogram requests, Histogram bytes, Histogram lingerNanos, Histogram commitNanos) {
     /** Creates empty histograms. */
-    RoundHistograms() {
+    ProposalHistograms() {
       this(
           Histogram.exponential(1, 4, 7),
           Histogram.exponential(256, 4, 8),

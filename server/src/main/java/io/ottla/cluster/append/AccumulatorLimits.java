@@ -4,47 +4,50 @@ import io.ottla.replication.api.ReplicationGroup;
 import java.time.Duration;
 
 /**
- * The limits of an accumulator. Immutable.
+ * The size and time limits of an {@link Accumulator}. Immutable.
  *
- * @param fullRoundBytes the size at which a round is sent; a larger share is sent alone
- * @param maxShareBytes the size of the largest share, compressed
- * @param maxQueuedBytes the queue's size beyond which shares are refused
- * @param maxLinger the longest time that a round waits for more shares
- * @param oldTermPatience the longest wait for a round of an older term once a newer leader is ready
+ * @param targetProposalBytes the size at which a proposal is sent without further linger; a larger
+ *     append gets its own proposal
+ * @param maxAppendBytes the maximum size of one append, after compression
+ * @param maxQueuedBytes the queue capacity, beyond which appends are rejected
+ * @param maxLinger the maximum time that a proposal waits for more appends
+ * @param oldTermTimeout how long to wait for a proposal of an older term once a newer leader is
+ *     ready
  */
 public record AccumulatorLimits(
-    int fullRoundBytes,
-    int maxShareBytes,
+    int targetProposalBytes,
+    int maxAppendBytes,
     long maxQueuedBytes,
     Duration maxLinger,
-    Duration oldTermPatience) {
+    Duration oldTermTimeout) {
   /**
-   * The size from which the request builds its own batch; smaller shares are built by the round.
+   * Appends of at least this size get a separate batch, built on the calling thread. The sender
+   * thread merges smaller ones.
    */
-  static final int BUILD_ALONE_BYTES = 4 * 1024;
+  static final int SEPARATE_BATCH_BYTES = 4 * 1024;
 
   /**
-   * An upper bound for the bytes that a command adds to its records: its own header, a producer's
-   * claim and the header of the batch.
+   * An upper bound on the overhead per append: command header, producer dedup token and batch
+   * header.
    */
   static final int COMMAND_OVERHEAD_BYTES = 224;
 
   public AccumulatorLimits {
-    if (maxShareBytes + COMMAND_OVERHEAD_BYTES > ReplicationGroup.MAX_PAYLOAD_BYTES
-        || fullRoundBytes > maxShareBytes
-        || maxShareBytes > maxQueuedBytes) {
+    if (maxAppendBytes + COMMAND_OVERHEAD_BYTES > ReplicationGroup.MAX_PAYLOAD_BYTES
+        || targetProposalBytes > maxAppendBytes
+        || maxAppendBytes > maxQueuedBytes) {
       throw new IllegalArgumentException(
-          "fullRoundBytes=%d maxShareBytes=%d maxQueuedBytes=%d"
-              .formatted(fullRoundBytes, maxShareBytes, maxQueuedBytes));
+          "inconsistent limits: targetProposalBytes=%d maxAppendBytes=%d maxQueuedBytes=%d"
+              .formatted(targetProposalBytes, maxAppendBytes, maxQueuedBytes));
     }
   }
 
-  /** The size of the largest share of a server, compressed: 3.5 MiB. */
-  public static final int MAX_SHARE_BYTES = 3_670_016;
+  /** The production limit on the size of one append, after compression: 3.5 MiB. */
+  public static final int MAX_APPEND_BYTES = 3_670_016;
 
-  /** Returns the limits that a server uses. */
+  /** Returns the limits used in production. */
   public static AccumulatorLimits production() {
     return new AccumulatorLimits(
-        1 << 20, MAX_SHARE_BYTES, 16L << 20, Duration.ofMillis(3), Duration.ofSeconds(10));
+        1 << 20, MAX_APPEND_BYTES, 16L << 20, Duration.ofMillis(3), Duration.ofSeconds(10));
   }
 }

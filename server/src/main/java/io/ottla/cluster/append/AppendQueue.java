@@ -8,48 +8,48 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * What waits in an accumulator for a round, in the order in which it came. Thread-safe.
+ * The bounded FIFO queue of items that are waiting for an accumulator's next proposal. Thread-safe.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * An item is queued, or in the current round, or neither. Items leave in the order in which they
- * were added, and only queued ones can be withdrawn.
+ * An item is never both queued and in flight. Items are drained in insertion order, and can be
+ * withdrawn only while queued.
  *
  * <h2>Limits</h2>
  *
- * Items beyond {@link AccumulatorLimits#maxQueuedBytes} are refused, or wait for room in front of
- * the queue ({@link #addInTurn}). Those that wait leave a quarter of the room to the others, who
- * would otherwise always be refused.
+ * The capacity is {@link AccumulatorLimits#maxQueuedBytes}. When the queue is full, {@link #add}
+ * rejects items and {@link #addBlocking} blocks. Blocking callers may fill only three quarters of
+ * the capacity, so that they do not starve non-blocking callers.
  *
  * <h2>Threads</h2>
  *
- * The lock guards all fields. No item is settled and no batch built under it.
+ * The lock guards all fields. It is never held while completing an item or building a batch.
  */
 final class AppendQueue {
   private static final int NEVER = Integer.MAX_VALUE;
 
   private final AccumulatorLimits limits;
 
-  /** Wakes the thread that takes the rounds. */
-  private final Runnable wakeTaker;
+  /** Unparks the sender thread, which drains this queue. */
+  private final Runnable wakeSender;
 
   private final Object lock = new Object();
   private final ArrayDeque<PendingItem> queue = new ArrayDeque<>();
 
-  /** The items whose callers wait for room, the first one first. */
-  private final ArrayDeque<PendingItem> inLine = new ArrayDeque<>();
+  /** The items whose callers are blocked waiting for capacity, in arrival order. */
+  private final ArrayDeque<PendingItem> blocked = new ArrayDeque<>();
 
   private long queuedBytes;
 
-  /** The items of the current round, settled or not; empty while there is none. */
-  private List<PendingItem> inRound = List.of();
+  /** The items of the current proposal, including completed ones. Empty between proposals. */
+  private List<PendingItem> inFlight = List.of();
 
   private int wakeAtCount = NEVER;
   private boolean closed;
 
-  AppendQueue(AccumulatorLimits limits, Runnable wakeTaker) {
+  AppendQueue(AccumulatorLimits limits, Runnable wakeSender) {
     this.limits = limits;
-    this.wakeTaker = wakeTaker;
+    this.wakeSender = wakeSender;
   }
 
   int size() {
@@ -64,110 +64,110 @@ final class AppendQueue {
     }
   }
 
-  /** Returns all items that are not settled, and perhaps some that are. */
-  List<PendingItem> unsettled() {
+  /** Returns all queued and in-flight items. Some may already have completed. */
+  List<PendingItem> incompleteItems() {
     synchronized (lock) {
       if (queue.isEmpty()) {
-        return inRound;
+        return inFlight;
       }
-      List<PendingItem> items = new ArrayList<>(inRound);
+      List<PendingItem> items = new ArrayList<>(inFlight);
       items.addAll(queue);
       return items;
     }
   }
 
   /**
-   * Adds items in their order, until one has no room. That one and all behind it are settled as not
-   * appended. Never blocks.
+   * Adds items in order until one does not fit, then rejects that item and all later ones. Never
+   * blocks.
    */
   void add(List<? extends PendingItem> items) {
     int admitted = 0;
     boolean wake;
-    Reason refusal;
+    Reason reason;
     synchronized (lock) {
       while (!closed && admitted < items.size() && fits(items.get(admitted))) {
         append(items.get(admitted++));
       }
-      refusal = closed ? Reason.CLOSED : Reason.OVERLOADED;
-      wake = isTakerDue();
+      reason = closed ? Reason.CLOSED : Reason.OVERLOADED;
+      wake = consumeWakeup();
     }
     if (wake) {
-      wakeTaker.run();
+      wakeSender.run();
     }
     for (int i = admitted; i < items.size(); i++) {
-      refuse(items.get(i), refusal);
+      reject(items.get(i), reason);
     }
   }
 
   /**
-   * Adds items in their order, each as soon as there is room. Callers are served in the order in
-   * which they came. Items without room until the deadline are settled as not appended.
+   * Adds items in order, blocking until each fits. Callers are admitted in FIFO order. Items that
+   * do not fit by the deadline are rejected.
    *
-   * @throws InterruptedException if the thread is interrupted while it waits; the item that it
-   *     waits for and those behind it are not added
+   * @throws InterruptedException if interrupted while blocked; the current item and all later ones
+   *     are then not added
    */
-  void addInTurn(List<? extends PendingItem> items, long deadlineNanos)
+  void addBlocking(List<? extends PendingItem> items, long deadlineNanos)
       throws InterruptedException {
     int admitted = 0;
     boolean wake;
     synchronized (lock) {
       while (!closed
           && admitted < items.size()
-          && inLine.isEmpty()
-          && hasRoomToWaitFor(items.get(admitted))) {
+          && blocked.isEmpty()
+          && fitsBlockingLimit(items.get(admitted))) {
         append(items.get(admitted++));
       }
-      wake = isTakerDue();
+      wake = consumeWakeup();
     }
     if (wake) {
-      wakeTaker.run();
+      wakeSender.run();
     }
     for (int i = admitted; i < items.size(); i++) {
-      addInTurn(items.get(i), deadlineNanos);
+      addBlocking(items.get(i), deadlineNanos);
     }
   }
 
-  private void addInTurn(PendingItem item, long deadlineNanos) throws InterruptedException {
+  private void addBlocking(PendingItem item, long deadlineNanos) throws InterruptedException {
     boolean admitted;
     boolean wake;
-    Reason refusal;
+    Reason reason;
     synchronized (lock) {
-      inLine.add(item);
+      blocked.add(item);
       try {
         long remainingNanos = deadlineNanos - System.nanoTime();
-        while (!closed && !hasTurn(item) && remainingNanos > 0) {
+        while (!closed && !canUnblock(item) && remainingNanos > 0) {
           TimeUnit.NANOSECONDS.timedWait(lock, remainingNanos);
           remainingNanos = deadlineNanos - System.nanoTime();
         }
-        admitted = !closed && hasTurn(item);
+        admitted = !closed && canUnblock(item);
         if (admitted) {
           append(item);
         }
       } finally {
-        inLine.remove(item);
-        roomMayHaveGrown();
+        blocked.remove(item);
+        signalBlocked();
       }
-      refusal = closed ? Reason.CLOSED : Reason.OVERLOADED;
-      wake = isTakerDue();
+      reason = closed ? Reason.CLOSED : Reason.OVERLOADED;
+      wake = consumeWakeup();
     }
     if (wake) {
-      wakeTaker.run();
+      wakeSender.run();
     }
     if (!admitted) {
-      refuse(item, refusal);
+      reject(item, reason);
     }
   }
 
-  private static void refuse(PendingItem item, Reason reason) {
-    item.notAppended(
-        reason, reason == Reason.CLOSED ? Accumulator.CLOSING : "too much waits to be appended");
+  private static void reject(PendingItem item, Reason reason) {
+    item.completeNotAppended(
+        reason, reason == Reason.CLOSED ? Accumulator.CLOSING_MESSAGE : "the append queue is full");
   }
 
-  private boolean hasTurn(PendingItem item) {
-    return inLine.peek() == item && hasRoomToWaitFor(item);
+  private boolean canUnblock(PendingItem item) {
+    return blocked.peek() == item && fitsBlockingLimit(item);
   }
 
-  private boolean hasRoomToWaitFor(PendingItem item) {
+  private boolean fitsBlockingLimit(PendingItem item) {
     return queue.isEmpty() || queuedBytes + item.sizeBytes() <= limits.maxQueuedBytes() / 4 * 3;
   }
 
@@ -180,16 +180,16 @@ final class AppendQueue {
     queuedBytes += item.sizeBytes();
   }
 
-  /** Has the first in line look again. */
-  private void roomMayHaveGrown() {
-    if (!inLine.isEmpty()) {
+  /** Wakes blocked callers so that the first one rechecks the capacity. */
+  private void signalBlocked() {
+    if (!blocked.isEmpty()) {
       lock.notifyAll();
     }
   }
 
-  /** Returns whether the taker must be woken now, which is then true only once. */
-  private boolean isTakerDue() {
-    boolean due = wakeAtCount != NEVER && isEnough(wakeAtCount);
+  /** Returns whether the sender must be woken, and if so clears its wakeup request. */
+  private boolean consumeWakeup() {
+    boolean due = wakeAtCount != NEVER && isReady(wakeAtCount);
     if (due) {
       wakeAtCount = NEVER;
     }
@@ -202,31 +202,31 @@ final class AppendQueue {
       boolean found = queue.remove(item);
       if (found) {
         queuedBytes -= item.sizeBytes();
-        roomMayHaveGrown();
+        signalBlocked();
       }
       return found;
     }
   }
 
   /**
-   * Waits until this many items are queued, or a full round, or the queue is closed, or the time is
-   * over. Only one thread may wait so.
+   * Blocks until {@code count} items or enough bytes for a full proposal are queued, the queue is
+   * closed, or the timeout elapses. Only the sender thread may call this.
    */
-  void await(int count, long maxNanos) {
+  void await(int count, long timeoutNanos) {
     synchronized (lock) {
-      if (isEnough(count)) {
+      if (isReady(count)) {
         return;
       }
       wakeAtCount = count;
     }
     long startNanos = System.nanoTime();
     while (true) {
-      long remainingNanos = maxNanos - (System.nanoTime() - startNanos);
+      long remainingNanos = timeoutNanos - (System.nanoTime() - startNanos);
       if (remainingNanos > 0) {
         LockSupport.parkNanos(this, remainingNanos);
       }
       synchronized (lock) {
-        if (isEnough(count) || remainingNanos <= 0) {
+        if (isReady(count) || remainingNanos <= 0) {
           wakeAtCount = NEVER;
           return;
         }
@@ -235,48 +235,51 @@ final class AppendQueue {
     }
   }
 
-  private boolean isEnough(int count) {
-    return closed || queue.size() >= count || queuedBytes >= limits.fullRoundBytes();
+  private boolean isReady(int count) {
+    return closed || queue.size() >= count || queuedBytes >= limits.targetProposalBytes();
   }
 
-  /** Takes the oldest items, up to a full round but at least one if there is any. */
-  List<PendingItem> take() {
-    List<PendingItem> round = new ArrayList<>();
-    int roundBytes = 0;
+  /**
+   * Removes the oldest items, up to the target proposal size, and marks them in flight. Returns at
+   * least one item unless the queue is empty.
+   */
+  List<PendingItem> drain() {
+    List<PendingItem> items = new ArrayList<>();
+    int proposalBytes = 0;
     synchronized (lock) {
       while (!queue.isEmpty()) {
         int sizeBytes = queue.peek().sizeBytes();
-        if (!round.isEmpty() && roundBytes + sizeBytes > limits.fullRoundBytes()) {
+        if (!items.isEmpty() && proposalBytes + sizeBytes > limits.targetProposalBytes()) {
           break;
         }
-        round.add(queue.poll());
-        roundBytes += sizeBytes;
+        items.add(queue.poll());
+        proposalBytes += sizeBytes;
         queuedBytes -= sizeBytes;
       }
-      inRound = round;
-      roomMayHaveGrown();
+      inFlight = items;
+      signalBlocked();
     }
-    return round;
+    return items;
   }
 
-  /** Forgets the items of the current round, which are settled. */
-  void roundDone() {
+  /** Clears the in-flight items after all of them have completed. */
+  void clearInFlight() {
     synchronized (lock) {
-      inRound = List.of();
+      inFlight = List.of();
     }
   }
 
-  /** Refuses all queued and all later items. */
+  /** Rejects all queued and future items. */
   void close() {
-    List<PendingItem> left;
+    List<PendingItem> remaining;
     synchronized (lock) {
       closed = true;
-      left = new ArrayList<>(queue);
+      remaining = new ArrayList<>(queue);
       queue.clear();
       queuedBytes = 0;
-      roomMayHaveGrown();
+      signalBlocked();
     }
-    left.forEach(item -> refuse(item, Reason.CLOSED));
-    wakeTaker.run();
+    remaining.forEach(item -> reject(item, Reason.CLOSED));
+    wakeSender.run();
   }
 }

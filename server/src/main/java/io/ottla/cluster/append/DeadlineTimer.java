@@ -7,37 +7,37 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 
 /**
- * Wakes threads that wait for appends shortly before their deadlines, so that these threads need no
- * timers. A timer wakes another thread when it is set and again when it is cancelled. With many
- * small requests, this took more than a tenth of the server's processor time.
+ * Wakes threads that are waiting for appends shortly before their deadlines, so that they can park
+ * without a timeout. A timed park wakes a timer thread once when it is scheduled and again when it
+ * is cancelled, which costs over 10% of the server's CPU time with many small requests.
  *
- * <p>Always true: while a thread is in {@link #await} with a distant deadline, the item that it
- * waits for is in {@code waiting} or settled, and the watch is awake.
+ * <p>Invariant: while a thread is parked in {@link #await} without a timeout, its item is either
+ * completed or listed by {@link #pendingItems}, and this timer is ticking.
  *
- * <p>Thread-safe. A virtual thread of its own looks 20 times a second. It sleeps after a second in
- * which nothing waited.
+ * <p>Thread-safe. A dedicated virtual thread ticks every 50 ms, and sleeps after one second without
+ * pending items.
  */
 final class DeadlineTimer {
-  private static final long LOOK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final int IDLE_LOOKS = 20;
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final int MAX_IDLE_TICKS = 20;
 
-  /** A thread with less time than this uses a timer, so that it wakes exactly at its deadline. */
-  private static final long NEAR_NANOS = 2 * LOOK_EVERY_NANOS;
+  /** A thread this close to its deadline uses a timed park, so that it wakes exactly on time. */
+  private static final long NEAR_DEADLINE_NANOS = 2 * TICK_NANOS;
 
-  private final Supplier<List<PendingItem>> waiting;
+  private final Supplier<List<PendingItem>> pendingItems;
   private final Loop loop;
-  private int idleLooks;
+  private int idleTicks;
   private volatile boolean asleep;
   private volatile boolean closed;
 
   /**
-   * Creates a watch.
+   * Creates a timer without starting it.
    *
-   * @param waiting returns the items that are not settled yet, and perhaps others
+   * @param pendingItems supplies all incomplete items, and may include completed ones
    */
-  DeadlineTimer(String name, Supplier<List<PendingItem>> waiting) {
-    this.waiting = waiting;
-    this.loop = Loop.create(Thread.ofVirtual(), name, this::look);
+  DeadlineTimer(String name, Supplier<List<PendingItem>> pendingItems) {
+    this.pendingItems = pendingItems;
+    this.loop = Loop.create(Thread.ofVirtual(), name, this::tick);
   }
 
   void start() {
@@ -45,11 +45,11 @@ final class DeadlineTimer {
   }
 
   /**
-   * Parks the current thread until it is unparked or this time is nearly over. May also return for
-   * no reason, as {@link LockSupport#park(Object)} does.
+   * Parks the current thread until it is unparked or the remaining time has almost elapsed. May
+   * return spuriously, like {@link LockSupport#park(Object)}.
    */
   void await(PendingItem pending, long remainingNanos) {
-    if (remainingNanos <= NEAR_NANOS) {
+    if (remainingNanos <= NEAR_DEADLINE_NANOS) {
       LockSupport.parkNanos(pending, remainingNanos);
       return;
     }
@@ -59,46 +59,48 @@ final class DeadlineTimer {
     LockSupport.park(pending);
   }
 
-  /** Returns whether the watch waits for a thread with a distant deadline. */
+  /** Returns whether the timer has stopped ticking because it is idle. */
   boolean isAsleep() {
     return asleep;
   }
 
-  /** Wakes the threads whose deadlines are near. Returns whether another look follows. */
-  private boolean look() {
-    List<PendingItem> unsettled = waiting.get();
-    if (unsettled.isEmpty()) {
+  /** Wakes the threads whose deadlines are near. Returns false to stop the timer thread. */
+  private boolean tick() {
+    List<PendingItem> items = pendingItems.get();
+    if (items.isEmpty()) {
       if (closed) {
         return false;
       }
-      idleLooks++;
+      idleTicks++;
     } else {
-      idleLooks = 0;
-      long nearNanos = System.nanoTime() + NEAR_NANOS;
-      unsettled.forEach(item -> item.wakeIfDue(nearNanos));
+      idleTicks = 0;
+      long horizonNanos = System.nanoTime() + NEAR_DEADLINE_NANOS;
+      items.forEach(item -> item.wakeIfDue(horizonNanos));
     }
-    if (idleLooks < IDLE_LOOKS) {
-      LockSupport.parkNanos(this, LOOK_EVERY_NANOS);
+    if (idleTicks < MAX_IDLE_TICKS) {
+      LockSupport.parkNanos(this, TICK_NANOS);
     } else {
       sleep();
     }
     return true;
   }
 
-  /** Waits for the next thread with a distant deadline, which may have come a moment ago. */
+  /**
+   * Parks until a caller needs the timer. Rechecks after setting the flag, to avoid a lost wakeup.
+   */
   private void sleep() {
     asleep = true;
     try {
-      if (waiting.get().isEmpty() && !closed) {
+      if (pendingItems.get().isEmpty() && !closed) {
         LockSupport.park(this);
       }
     } finally {
       asleep = false;
-      idleLooks = 0;
+      idleTicks = 0;
     }
   }
 
-  /** Ends the watch once nothing waits any more. */
+  /** Stops the timer once no items are pending. */
   void close() {
     closed = true;
     loop.unpark();

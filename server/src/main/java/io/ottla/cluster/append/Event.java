@@ -8,15 +8,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event to append. Its bytes are not copied and must not be changed until the answer.
+ * An event to append. Its buffers are not copied and must not be modified until the append
+ * completes.
  *
- * @param partition null if the partition is chosen by key or round-robin
- * @param key null if the event has none; an empty key is a key
- * @param value null for a tombstone
- * @param timestampMs the event's own time, or {@link #NO_TIMESTAMP} for the time of the request
- * @param id the name by which a repetition is recognized; null if there is none. See {@link
- *     #withId}
- * @param delayMs the time for which queues hold the event back, up to {@link #MAX_DELAY_MS}
+ * @param partition the target partition, or null to choose by key or round-robin
+ * @param key the key, or null for none; an empty key is distinct from null
+ * @param value the value, or null for a tombstone
+ * @param timestampMs the timestamp in epoch milliseconds, or {@link #NO_TIMESTAMP} to use the
+ *     request time
+ * @param id the deduplication id, or null for none; see {@link #withId}
+ * @param delayMs how long queues delay delivery of the event, up to {@link #MAX_DELAY_MS}
  */
 public record Event(
     @Nullable Integer partition,
@@ -26,23 +27,24 @@ public record Event(
     long timestampMs,
     @Nullable String id,
     long delayMs) {
-  /** The longest delay: 30 days. */
+  /** The maximum delay: 30 days. */
   public static final long MAX_DELAY_MS = 30 * 86_400_000L;
 
-  /** The timestamp of an event without a time of its own. */
+  /** Indicates that the producer did not set a timestamp. */
   public static final long NO_TIMESTAMP = Long.MIN_VALUE;
 
-  /** The size of the longest id, in UTF-8. */
+  /** The maximum length of an id, in UTF-8 bytes. */
   public static final int MAX_ID_BYTES = 256;
 
   /**
-   * The approximate memory that an id adds to an event on its way: header, fingerprint and look-up.
+   * The approximate heap overhead of an id while its event is in flight: header, fingerprint and
+   * lookup.
    */
   public static final int ID_HEAP_BYTES = 480;
 
   private static final String ID_HEADER = "ottla-id";
 
-  /** Creates an event without an id and a delay. */
+  /** Creates an event with no id and no delay. */
   public Event(
       @Nullable Integer partition,
       @Nullable ByteBuffer key,
@@ -52,12 +54,15 @@ public record Event(
     this(partition, key, value, headers, timestampMs, null, 0);
   }
 
-  /** Returns this event with an id, which readers see as its only header {@code ottla-id}. */
+  /**
+   * Returns a copy with the given deduplication id. Consumers see the id in the {@code ottla-id}
+   * header, which replaces any existing headers of that name.
+   */
   public Event withId(String newId) {
-    List<Header> all = new ArrayList<>(headers);
-    all.removeIf(header -> header.name().equals(ID_HEADER));
-    all.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
-    return new Event(partition, key, value, List.copyOf(all), timestampMs, newId, delayMs);
+    List<Header> newHeaders = new ArrayList<>(headers);
+    newHeaders.removeIf(header -> header.name().equals(ID_HEADER));
+    newHeaders.add(new Header(ID_HEADER, newId.getBytes(StandardCharsets.UTF_8)));
+    return new Event(partition, key, value, List.copyOf(newHeaders), timestampMs, newId, delayMs);
   }
 
   /** Returns the total size of key, value and headers, in bytes. */

@@ -1,40 +1,49 @@
 package io.ottla.cluster.append;
 
 /**
- * The number of shares that a round waits for. A round costs about the same whatever its size, so a
- * few full rounds give the best throughput under load. A lone caller should not wait at all.
+ * Adaptive linger: determines how many appends the next proposal waits for. A proposal costs about
+ * the same regardless of its size, so fewer, larger proposals maximize throughput under load, while
+ * a single caller should not wait at all.
  *
- * <p>This class estimates the number of concurrent callers. Callers that a round has answered soon
- * send again; others have already queued. The next round waits for most of these callers, but never
- * longer than a few milliseconds. It waits for all if they are few, such as the five requests that
- * one of Kafka's producers has under way. Used only by the thread that sends the rounds.
+ * <p>The number of concurrent callers is estimated as an exponential moving average of the appends
+ * just completed, whose callers are likely to send again, plus those already queued. The next
+ * proposal waits up to a few milliseconds for three quarters of them. If there are only a few, such
+ * as the five in-flight requests of one Kafka producer, it waits for all.
+ *
+ * <p>Confined to the sender thread.
  */
 final class Linger {
-  private static final double WEIGHT_OF_NEWEST = 0.25;
-  private static final double SHARE_TO_WAIT_FOR = 0.75;
-
-  /** Fewer callers than this may come by chance, each at its own time. Waiting would delay them. */
-  private static final double LEAST_CROWD = 2.5;
-
-  /** Of a larger crowd, some callers are always late. */
-  private static final int MOST_TO_WAIT_FOR_ALL = 6;
-
-  private double callers = 1;
+  private static final double SMOOTHING_FACTOR = 0.25;
+  private static final double TARGET_FRACTION = 0.75;
 
   /**
-   * Updates the estimate after a round is answered.
-   *
-   * @param answered the number of shares in the round
-   * @param queued the number of shares that were queued during the round
+   * Below this estimate, requests may overlap only by chance, and lingering would just add latency.
    */
-  void roundDone(int answered, int queued) {
-    callers += WEIGHT_OF_NEWEST * (answered + queued - callers);
+  private static final double MIN_CALLERS_TO_LINGER = 2.5;
+
+  /**
+   * With more callers than this, some are always late, so waiting for all of them does not pay off.
+   */
+  private static final int MAX_CALLERS_TO_AWAIT_ALL = 6;
+
+  private double estimatedCallers = 1;
+
+  /**
+   * Updates the estimate after a proposal completes.
+   *
+   * @param completed the number of appends in the proposal
+   * @param queued the number of appends that were queued in the meantime
+   */
+  void onProposalCompleted(int completed, int queued) {
+    estimatedCallers += SMOOTHING_FACTOR * (completed + queued - estimatedCallers);
   }
 
-  /** Returns the number of shares to wait for before the next round is sent. */
-  int target() {
-    int most = Math.max(1, (int) (callers * SHARE_TO_WAIT_FOR));
-    int all = (int) Math.round(callers);
-    return callers < LEAST_CROWD ? most : Math.max(most, Math.min(all, MOST_TO_WAIT_FOR_ALL));
+  /** Returns the number of appends to wait for before sending the next proposal, at least 1. */
+  int targetCount() {
+    int partialCount = Math.max(1, (int) (estimatedCallers * TARGET_FRACTION));
+    int fullCount = (int) Math.round(estimatedCallers);
+    return estimatedCallers < MIN_CALLERS_TO_LINGER
+        ? partialCount
+        : Math.max(partialCount, Math.min(fullCount, MAX_CALLERS_TO_AWAIT_ALL));
   }
 }

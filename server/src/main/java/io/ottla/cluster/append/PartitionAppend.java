@@ -10,36 +10,37 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The events of a request for one partition. They are appended together and in order, or not at
- * all. Immutable.
+ * The events of one request for one partition. They are appended atomically and in order.
+ * Immutable.
  *
- * @param condition the condition under which the share is appended
- * @param deadlineNanos the {@link System#nanoTime} until which the caller waits
+ * @param condition the precondition for the append
+ * @param deadlineNanos the caller's deadline on the {@link System#nanoTime} scale
  */
 public record PartitionAppend(
     UUID topicId, int partition, Payload payload, Condition condition, long deadlineNanos) {
 
-  /** The events of a share. Immutable. */
+  /** The data to append. Immutable. */
   public sealed interface Payload {}
 
   /**
-   * Events that become a batch here, perhaps together with others.
+   * Events that the accumulator encodes into a batch, possibly together with those of other
+   * requests.
    *
-   * @param compression the compression of a large share
-   * @param events at least one event; their own {@code partition} is ignored
-   * @param timestampMs the time of events without a time of their own
+   * @param compression the compression to use if the batch is large
+   * @param events at least one event; the {@code partition} of each is ignored
+   * @param timestampMs the default timestamp for events that have none
    */
   public record Events(Compression compression, List<Event> events, long timestampMs)
       implements Payload {}
 
   /**
-   * A whole record batch, which is appended as it is.
+   * An encoded record batch that is appended as is.
    *
-   * @param batch the batch's bytes, which nobody changes any more
+   * @param batch the batch, which must no longer be modified
    */
-  public record Finished(ByteBuffer batch) implements Payload {}
+  public record PrebuiltBatch(ByteBuffer batch) implements Payload {}
 
-  /** Creates a share of events. */
+  /** Creates an append with an {@link Events} payload. */
   public PartitionAppend(
       UUID topicId,
       int partition,
@@ -52,37 +53,42 @@ public record PartitionAppend(
         topicId, partition, new Events(compression, events, timestampMs), condition, deadlineNanos);
   }
 
-  /** The condition under which a share is appended. Immutable. */
+  /** A precondition for an append. Immutable. */
   public sealed interface Condition {
     /** No condition. */
     record None() implements Condition {}
 
-    /** The leader's term must be this one. */
+    /** Requires the leader to be in the given term. */
     record Term(long term) implements Condition {}
 
-    /** The partition's state must match the claim, so that the share is not appended twice. */
-    record Claimed(DedupToken claim) implements Condition {}
+    /**
+     * Requires the dedup token to pass the partition's duplicate check, which makes retries safe.
+     */
+    record Deduplicated(DedupToken dedupToken) implements Condition {}
   }
 
-  /** Returns the claim by which a retry is recognized; empty if there is none. */
-  public Optional<DedupToken> claim() {
-    return condition instanceof Condition.Claimed(DedupToken claim)
-        ? Optional.of(claim)
+  /** Returns the token that identifies retries of this append, or empty if there is none. */
+  public Optional<DedupToken> dedupToken() {
+    return condition instanceof Condition.Deduplicated(DedupToken dedupToken)
+        ? Optional.of(dedupToken)
         : Optional.empty();
   }
 
-  /** Returns the delays of the events. Neighbours with the same delay have one together. */
+  /** Returns the delivery delays of the payload; see {@link #delaysOf}. */
   public List<Delay> delays() {
-    return payload instanceof Events given ? delaysOf(given.events()) : List.of();
+    return payload instanceof Events eventPayload ? delaysOf(eventPayload.events()) : List.of();
   }
 
+  /**
+   * Returns the index ranges of the delayed events, merging adjacent events with the same delay.
+   */
   public static List<Delay> delaysOf(List<Event> events) {
     List<Delay> delays = new ArrayList<>();
     for (int i = 0; i < events.size(); i++) {
       long delayMs = events.get(i).delayMs();
       if (delayMs > 0) {
-        boolean goesOn = i > 0 && events.get(i - 1).delayMs() == delayMs;
-        delays.add(new Delay(goesOn ? delays.removeLast().first() : i, i + 1, delayMs));
+        boolean extendsPrevious = i > 0 && events.get(i - 1).delayMs() == delayMs;
+        delays.add(new Delay(extendsPrevious ? delays.removeLast().first() : i, i + 1, delayMs));
       }
     }
     return delays;

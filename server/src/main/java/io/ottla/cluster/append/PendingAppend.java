@@ -12,51 +12,53 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A share that is being appended. One thread at a time may {@link #await} its outcome; the
- * accumulator settles it.
+ * A handle to the result of a {@link PartitionAppend}. The accumulator completes it, and one thread
+ * at a time may {@link #await} it.
  *
- * <p>The wait uses plain park and unpark, since a round wakes hundreds of waiters at once. With 256
- * virtual threads on two cores, a wait costs 0.6 µs of CPU time. With a {@code CompletableFuture}
- * it costs 0.9 µs.
+ * <p>Waiting uses plain park and unpark, because a proposal can wake hundreds of waiters at once.
+ * With 256 virtual threads on two cores, a wait costs 0.6 µs of CPU time, compared to 0.9 µs with a
+ * {@code CompletableFuture}.
  */
 public final class PendingAppend extends PendingItem {
   private final Accumulator accumulator;
-  private final PartitionAppend share;
+  private final PartitionAppend request;
   private final int sizeBytes;
 
-  /** The batch of a share that came finished or was built alone; otherwise null. */
+  /** The encoded batch, or null if the sender thread is to merge the events into a shared batch. */
   private final @Nullable ByteBuffer batch;
 
-  /** The index of the share's first record in its batch; set when the share is packed. */
-  private int firstRecord;
+  /** The index of this append's first record within its batch. Set when the proposal is built. */
+  private int firstRecordIndex;
 
-  private volatile @Nullable CommandResult outcome;
+  private volatile @Nullable CommandResult result;
   private volatile @Nullable Thread waiter;
 
   PendingAppend(
-      Accumulator accumulator, PartitionAppend share, int sizeBytes, @Nullable ByteBuffer batch) {
+      Accumulator accumulator, PartitionAppend request, int sizeBytes, @Nullable ByteBuffer batch) {
     this.accumulator = accumulator;
-    this.share = share;
+    this.request = request;
     this.sizeBytes = sizeBytes;
     this.batch = batch;
   }
 
   /**
-   * Waits for the outcome, at most until the share's deadline. An interrupt also ends the wait, and
-   * the thread stays interrupted. If the share is still queued then, it is withdrawn and certainly
-   * not appended.
+   * Blocks until the append completes, its deadline passes or the thread is interrupted. The
+   * interrupt status is preserved.
+   *
+   * <p>On timeout or interrupt, an append that is still queued is withdrawn and reported as not
+   * appended. One that is in flight has an unknown outcome.
    */
   public CommandResult await() {
     waiter = Thread.currentThread();
     try {
-      while (outcome == null) {
-        long remainingNanos = share.deadlineNanos() - System.nanoTime();
+      while (result == null) {
+        long remainingNanos = request.deadlineNanos() - System.nanoTime();
         if (remainingNanos <= 0 || Thread.currentThread().isInterrupted()) {
           return expire();
         }
-        accumulator.deadlines().await(this, remainingNanos);
+        accumulator.deadlineTimer().await(this, remainingNanos);
       }
-      return outcome;
+      return result;
     } finally {
       waiter = null;
     }
@@ -64,45 +66,47 @@ public final class PendingAppend extends PendingItem {
 
   private CommandResult expire() {
     if (accumulator.withdraw(this)) {
-      notAppended(Reason.TIMED_OUT, "the time is over and it had not been sent");
+      completeNotAppended(Reason.TIMED_OUT, "timed out in the append queue");
     }
-    CommandResult known = outcome;
-    return known != null ? known : new Unknown("not committed in time");
-  }
-
-  /** Returns this share as one of the given accumulator. It must not be queued. */
-  public PendingAppend of(Accumulator other) {
-    return other.equals(accumulator) ? this : new PendingAppend(other, share, sizeBytes, batch);
-  }
-
-  /** Returns whether the outcome is known. */
-  public boolean isSettled() {
-    return outcome != null;
+    CommandResult current = result;
+    return current != null ? current : new Unknown("not committed in time");
   }
 
   /**
-   * Clears the earlier outcome, since the share is queued again.
-   *
-   * @throws IllegalStateException if the share might then be appended twice
+   * Returns an equivalent append bound to the given accumulator. This append must not be queued.
    */
-  void reset() {
-    boolean repeatable = outcome instanceof Unknown && share.claim().isPresent();
-    if (outcome != null && !(outcome instanceof NotAppended) && !repeatable) {
-      throw new IllegalStateException("a share may be queued again only if that is safe");
-    }
-    outcome = null;
+  public PendingAppend forAccumulator(Accumulator other) {
+    return other.equals(accumulator) ? this : new PendingAppend(other, request, sizeBytes, batch);
   }
 
-  PartitionAppend share() {
-    return share;
+  /** Returns whether the result is available. */
+  public boolean isDone() {
+    return result != null;
+  }
+
+  /**
+   * Clears the previous result so that the append can be enqueued again.
+   *
+   * @throws IllegalStateException if a retry could create duplicates
+   */
+  void reset() {
+    boolean retriable = result instanceof Unknown && request.dedupToken().isPresent();
+    if (result != null && !(result instanceof NotAppended) && !retriable) {
+      throw new IllegalStateException("retrying this append could create duplicates");
+    }
+    result = null;
+  }
+
+  PartitionAppend request() {
+    return request;
   }
 
   @Nullable ByteBuffer batch() {
     return batch;
   }
 
-  void firstRecordAt(int index) {
-    firstRecord = index;
+  void setFirstRecordIndex(int index) {
+    firstRecordIndex = index;
   }
 
   @Override
@@ -111,39 +115,39 @@ public final class PendingAppend extends PendingItem {
   }
 
   @Override
-  void wakeIfDue(long nanoTime) {
-    if (share.deadlineNanos() - nanoTime <= 0) {
+  void wakeIfDue(long horizonNanos) {
+    if (request.deadlineNanos() - horizonNanos <= 0) {
       LockSupport.unpark(waiter);
     }
   }
 
   @Override
-  boolean accepts(long term) {
-    return !(share.condition() instanceof Condition.Term(long required)) || required == term;
+  boolean acceptsTerm(long term) {
+    return !(request.condition() instanceof Condition.Term(long required)) || required == term;
   }
 
   @Override
-  void applied(List<CommandResult> results) {
-    CommandResult ofBatch = results.get(commandIndex());
-    settle(
-        ofBatch instanceof Appended(long baseOffset, long timeMs)
-            ? new Appended(baseOffset + firstRecord, timeMs)
-            : ofBatch);
+  void completeApplied(List<CommandResult> results) {
+    CommandResult batchResult = results.get(commandIndex());
+    complete(
+        batchResult instanceof Appended(long baseOffset, long timeMs)
+            ? new Appended(baseOffset + firstRecordIndex, timeMs)
+            : batchResult);
   }
 
   @Override
-  void notAppended(Reason reason, String detail) {
-    settle(new NotAppended(reason, detail));
+  void completeNotAppended(Reason reason, String detail) {
+    complete(new NotAppended(reason, detail));
   }
 
   @Override
-  void unknown(String detail) {
-    settle(new Unknown(detail));
+  void completeUnknown(String detail) {
+    complete(new Unknown(detail));
   }
 
-  private void settle(CommandResult settled) {
-    if (outcome == null) {
-      outcome = settled;
+  private void complete(CommandResult newResult) {
+    if (result == null) {
+      result = newResult;
       LockSupport.unpark(waiter);
     }
   }

@@ -12,21 +12,23 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** Control commands that wait for their round. */
+/** Control commands that are queued in an accumulator to be applied in the same entry. */
 final class PendingControl extends PendingItem {
   private final List<DataCommand> commands;
   private final int sizeBytes;
-  private final OptionalLong term;
-  private volatile List<CommandResult> each = List.of();
-  private final CompletableFuture<CommandResult> outcome = new CompletableFuture<>();
+  private final OptionalLong requiredTerm;
+  private volatile List<CommandResult> commandResults = List.of();
+  private final CompletableFuture<CommandResult> future = new CompletableFuture<>();
   private volatile long deadlineNanos;
   private volatile @Nullable Thread waiter;
 
   /**
-   * @param term the only term in which the commands may be appended; empty for any
+   * Creates an item for the given commands.
+   *
+   * @param requiredTerm the only term in which the commands may be appended, or empty for any term
    */
-  PendingControl(List<? extends DataCommand> commands, OptionalLong term) {
-    this.term = term;
+  PendingControl(List<? extends DataCommand> commands, OptionalLong requiredTerm) {
+    this.requiredTerm = requiredTerm;
     this.commands = List.copyOf(commands);
     int bytes = 0;
     for (DataCommand command : commands) {
@@ -39,28 +41,28 @@ final class PendingControl extends PendingItem {
     return commands;
   }
 
-  CompletableFuture<CommandResult> outcome() {
-    return outcome;
+  CompletableFuture<CommandResult> future() {
+    return future;
   }
 
   /**
-   * Waits for the outcome, for a limited time. An interrupt also ends the wait, and the thread
-   * stays interrupted.
+   * Blocks until the commands complete, the timeout elapses or the thread is interrupted. The
+   * interrupt status is preserved.
    *
    * @param withdraw removes the commands from the queue; returns false if they are no longer queued
    */
-  CommandResult await(Duration longest, DeadlineTimer deadlines, BooleanSupplier withdraw) {
-    deadlineNanos = System.nanoTime() + longest.toNanos();
+  CommandResult await(Duration timeout, DeadlineTimer deadlineTimer, BooleanSupplier withdraw) {
+    deadlineNanos = System.nanoTime() + timeout.toNanos();
     waiter = Thread.currentThread();
     try {
-      while (!outcome.isDone()) {
+      while (!future.isDone()) {
         long remainingNanos = deadlineNanos - System.nanoTime();
         if (remainingNanos <= 0 || Thread.currentThread().isInterrupted()) {
           return expire(withdraw);
         }
-        deadlines.await(this, remainingNanos);
+        deadlineTimer.await(this, remainingNanos);
       }
-      return outcome.join();
+      return future.join();
     } finally {
       waiter = null;
     }
@@ -68,9 +70,9 @@ final class PendingControl extends PendingItem {
 
   private CommandResult expire(BooleanSupplier withdraw) {
     if (withdraw.getAsBoolean()) {
-      notAppended(Reason.TIMED_OUT, "the time is over and it had not been sent");
+      completeNotAppended(Reason.TIMED_OUT, "timed out in the append queue");
     }
-    return outcome.getNow(new CommandResult.Unknown("not committed in time"));
+    return future.getNow(new CommandResult.Unknown("not committed in time"));
   }
 
   @Override
@@ -79,49 +81,49 @@ final class PendingControl extends PendingItem {
   }
 
   @Override
-  void wakeIfDue(long nanoTime) {
-    if (deadlineNanos - nanoTime <= 0) {
+  void wakeIfDue(long horizonNanos) {
+    if (deadlineNanos - horizonNanos <= 0) {
       LockSupport.unpark(waiter);
     }
   }
 
   @Override
-  boolean accepts(long now) {
-    return term.orElse(now) == now;
+  boolean acceptsTerm(long currentTerm) {
+    return requiredTerm.orElse(currentTerm) == currentTerm;
   }
 
-  /** Returns the outcome of each command; none before they are applied. */
-  List<CommandResult> each() {
-    return each;
+  /** Returns one result per command, or an empty list if the commands have not been applied. */
+  List<CommandResult> commandResults() {
+    return commandResults;
   }
 
   @Override
-  void applied(List<CommandResult> results) {
+  void completeApplied(List<CommandResult> results) {
     int from = commandIndex();
-    each = results.subList(from, from + commands.size());
-    settle(
-        each.stream()
+    commandResults = results.subList(from, from + commands.size());
+    complete(
+        commandResults.stream()
             .filter(
-                one ->
-                    one instanceof CommandResult.NotAppended
-                        || one instanceof CommandResult.QueueOutcome
-                        || one instanceof CommandResult.TransactionOutcome)
+                result ->
+                    result instanceof CommandResult.NotAppended
+                        || result instanceof CommandResult.QueueOutcome
+                        || result instanceof CommandResult.TransactionOutcome)
             .findFirst()
             .orElse(CommandResult.DONE));
   }
 
   @Override
-  void notAppended(Reason reason, String detail) {
-    settle(new CommandResult.NotAppended(reason, detail));
+  void completeNotAppended(Reason reason, String detail) {
+    complete(new CommandResult.NotAppended(reason, detail));
   }
 
   @Override
-  void unknown(String detail) {
-    settle(new CommandResult.Unknown(detail));
+  void completeUnknown(String detail) {
+    complete(new CommandResult.Unknown(detail));
   }
 
-  private void settle(CommandResult settled) {
-    outcome.complete(settled);
+  private void complete(CommandResult result) {
+    future.complete(result);
     LockSupport.unpark(waiter);
   }
 }

@@ -5,35 +5,36 @@ import io.ottla.state.partition.CommandResult.Reason;
 import java.util.List;
 
 /**
- * An item that waits in an accumulator for its round. Its caller queues it; from then on the thread
- * of the rounds owns it and settles it exactly once.
+ * An item in an accumulator's queue. Once enqueued, it is owned by the sender thread, which
+ * completes it exactly once.
  */
 abstract sealed class PendingItem permits PendingAppend, PendingControl {
-  /** The index of the item's first command within its entry; set when the item is packed. */
+  /** The index of the item's first command within its entry. Set when the proposal is built. */
   private int commandIndex;
 
   /** Returns an upper bound for the bytes that the item adds to an entry. */
   abstract int sizeBytes();
 
-  /** Returns whether the item may be decided under this term. */
-  abstract boolean accepts(long term);
-
-  /** Settles the item after the entry that holds its commands is applied. */
-  abstract void applied(List<CommandResult> results);
-
-  /** Settles the item as not appended: no part of it was or will be appended. */
-  abstract void notAppended(Reason reason, String detail);
-
-  /** Settles the item with an unknown outcome: it may have been appended. */
-  abstract void unknown(String detail);
+  /** Returns whether the item may be proposed in the given term. */
+  abstract boolean acceptsTerm(long term);
 
   /**
-   * Wakes the thread that waits for the item if its deadline is not later than this {@link
-   * System#nanoTime}.
+   * Completes the item after its entry has been applied.
+   *
+   * @param results the results of all commands in the entry
    */
-  abstract void wakeIfDue(long nanoTime);
+  abstract void completeApplied(List<CommandResult> results);
 
-  final void packedAt(int index) {
+  /** Completes the item with the guarantee that no part of it was or will be appended. */
+  abstract void completeNotAppended(Reason reason, String detail);
+
+  /** Completes the item with an unknown outcome: it may or may not have been appended. */
+  abstract void completeUnknown(String detail);
+
+  /** Wakes the waiting thread if its deadline is at or before the given {@link System#nanoTime}. */
+  abstract void wakeIfDue(long horizonNanos);
+
+  final void setCommandIndex(int index) {
     commandIndex = index;
   }
 

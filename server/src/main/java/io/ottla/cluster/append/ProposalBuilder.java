@@ -14,79 +14,86 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Packs the items taken from the queue into one entry. Small shares of a partition become one
- * batch; a share that was built alone, here or by a client, stays a separate batch. Used once, by
- * the thread of the rounds.
+ * Encodes queued items as the payload of one Raft entry. Small appends to the same partition are
+ * merged into one record batch, while batches built by the caller or the client stay separate. An
+ * instance is used once, on the sender thread.
  */
 final class ProposalBuilder {
   private final BatchBuilders builders;
   private final List<DataCommand> commands = new ArrayList<>();
-  private final Map<PartitionId, OpenBatch> open = new HashMap<>();
+  private final Map<PartitionId, OpenBatch> openBatches = new HashMap<>();
 
-  /** A batch to which small shares are added; {@code index} is the index of its command. */
+  /**
+   * A batch that is collecting small appends. {@code index} is the index of its command in the
+   * entry.
+   */
   private record OpenBatch(int index, RecordBatchBuilder builder, Compression compression) {}
 
   private ProposalBuilder(BatchBuilders builders) {
     this.builders = builders;
   }
 
-  /** Returns the payload of the entry, and tells each item the index of its commands in it. */
-  static ByteBuffer pack(List<PendingItem> items, BatchBuilders builders) {
-    ProposalBuilder round = new ProposalBuilder(builders);
+  /** Returns the entry's payload, and sets the command index of each item. */
+  static ByteBuffer build(List<PendingItem> items, BatchBuilders builders) {
+    ProposalBuilder proposal = new ProposalBuilder(builders);
     for (int i = 0; i < items.size(); i++) {
       switch (items.get(i)) {
-        case PendingAppend append -> round.add(append);
-        case PendingControl control -> round.add(control);
+        case PendingAppend append -> proposal.add(append);
+        case PendingControl control -> proposal.add(control);
       }
     }
-    round.finishOpenBatches();
-    return DataEntryCodec.encode(round.commands);
+    proposal.finishOpenBatches();
+    return DataEntryCodec.encode(proposal.commands);
   }
 
   private void add(PendingControl control) {
-    control.packedAt(commands.size());
+    control.setCommandIndex(commands.size());
     commands.addAll(control.commands());
   }
 
   private void add(PendingAppend append) {
-    PartitionAppend share = append.share();
-    ByteBuffer finished = append.batch();
-    if (finished != null) {
-      append.packedAt(commands.size());
+    PartitionAppend request = append.request();
+    ByteBuffer encodedBatch = append.batch();
+    if (encodedBatch != null) {
+      append.setCommandIndex(commands.size());
       commands.add(
           new DataCommand.Append(
-              share.topicId(), share.partition(), finished, share.claim(), share.delays()));
-    } else if (share.payload() instanceof Events events) {
+              request.topicId(),
+              request.partition(),
+              encodedBatch,
+              request.dedupToken(),
+              request.delays()));
+    } else if (request.payload() instanceof Events events) {
       add(append, events);
     } else {
-      throw new IllegalStateException("a finished batch was lost");
+      throw new IllegalStateException("append has neither a batch nor events");
     }
   }
 
   private void add(PendingAppend append, Events events) {
-    PartitionAppend share = append.share();
-    PartitionId id = new PartitionId(share.topicId(), share.partition());
-    OpenBatch batch = open.get(id);
+    PartitionAppend request = append.request();
+    PartitionId id = new PartitionId(request.topicId(), request.partition());
+    OpenBatch batch = openBatches.get(id);
     if (batch == null) {
       batch =
           new OpenBatch(
               commands.size(), builders.borrow(events.compression()), events.compression());
-      open.put(id, batch);
-      commands.add(null); // reserves the index; set when the batch is finished
+      openBatches.put(id, batch);
+      commands.add(null); // placeholder, replaced in finishOpenBatches
     }
-    append.packedAt(batch.index());
-    append.firstRecordAt(BatchBuilders.append(batch.builder(), events));
+    append.setCommandIndex(batch.index());
+    append.setFirstRecordIndex(BatchBuilders.append(batch.builder(), events));
   }
 
   private void finishOpenBatches() {
-    open.forEach(
+    openBatches.forEach(
         (id, batch) -> {
           int usedBytes = batch.builder().uncompressedSizeBytes();
-          ByteBuffer finished = batch.builder().build();
-          builders.giveBack(batch.builder(), batch.compression(), usedBytes);
+          ByteBuffer encodedBatch = batch.builder().build();
+          builders.release(batch.builder(), batch.compression(), usedBytes);
           commands.set(
               batch.index(),
-              new DataCommand.Append(id.topicId(), id.partition(), finished, Optional.empty()));
+              new DataCommand.Append(id.topicId(), id.partition(), encodedBatch, Optional.empty()));
         });
   }
 }

@@ -1,7 +1,9 @@
 /**
- * Appends to data groups. An {@link io.ottla.cluster.append.Accumulator} gathers concurrent appends
- * into rounds and tells each caller the outcome of its share. Producers, consumer groups and upkeep
- * use this package. Each accumulator has one thread of its own.
+ * The write path to data groups. An {@link io.ottla.cluster.append.Accumulator} batches concurrent
+ * appends into proposals (Raft entries) and returns an individual result to each caller.
+ *
+ * <p>Used by producers, group coordinators and maintenance tasks. Each accumulator has a dedicated
+ * sender thread.
  */
 @NullMarked
 package io.ottla.cluster.append;

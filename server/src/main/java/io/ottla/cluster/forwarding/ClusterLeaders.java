@@ -2,7 +2,7 @@ package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
+import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.ReadBarrier;
@@ -22,52 +22,53 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leaders of all groups of a cluster on several nodes, and the proofs of its view. Thread-safe.
+ * Tracks the leaders of all groups of a multi-node cluster, and provides the read barrier for its
+ * metadata view. Thread-safe.
  */
 public final class ClusterLeaders implements AutoCloseable {
   private final ServingCluster cluster;
   private final PeerTransport transport;
   private final ClusterNetwork network;
-  private final IntFunction<Optional<PartitionReader>> followers;
+  private final IntFunction<Optional<PartitionReader>> localReplicas;
   private final List<ForwardingReplicationGroup> groups = new CopyOnWriteArrayList<>();
   private final List<RemoteDataGroup> dataGroups = new CopyOnWriteArrayList<>();
-  private final MetadataFeed feed;
-  private final ReadBarrier proof = new ReadBarrier(this::prove);
-  private final List<Runnable> endings = new CopyOnWriteArrayList<>();
-  private final Runnable onCurrent;
+  private final MetadataFeed metadataFeed;
+  private final ReadBarrier readBarrier = new ReadBarrier(this::catchUp);
+  private final List<Runnable> closeActions = new CopyOnWriteArrayList<>();
+  private final Runnable onViewCurrent;
 
   /**
-   * The terms of the groups that were led here before the last proof of the view; null before the
-   * first one.
+   * The terms of the local leaders, by group number, at the start of the last successful read
+   * barrier. Null until the first one completes.
    */
-  private volatile @Nullable Map<Integer, Long> provenTerms;
+  private volatile @Nullable Map<Integer, Long> confirmedTerms;
 
   private volatile boolean closed;
 
   /**
-   * Creates the leaders, and uses nothing of the cluster before {@link #start}.
+   * Creates an instance. It does not call {@code cluster} before {@link #start}.
    *
-   * @param publish takes a view that came from another node
-   * @param followers returns the replica of a data group on this node
-   * @param onCurrent called when the view has become current
+   * @param publish receives views fetched from another node
+   * @param localReplicas returns a reader of a data group's local replica, if there is one
+   * @param onViewCurrent called when the view becomes current
    */
   public ClusterLeaders(
       ServingCluster cluster,
       ClusterNetwork network,
       PeerTransport transport,
       Consumer<ClusterView> publish,
-      IntFunction<Optional<PartitionReader>> followers,
-      Runnable onCurrent) {
+      IntFunction<Optional<PartitionReader>> localReplicas,
+      Runnable onViewCurrent) {
     this.cluster = cluster;
     this.transport = transport;
-    this.onCurrent = onCurrent;
+    this.onViewCurrent = onViewCurrent;
     this.network = network;
-    this.followers = followers;
+    this.localReplicas = localReplicas;
     network.groups().forEach(this::add);
-    this.feed = new MetadataFeed(groups.getFirst(), cluster::view, publish);
+    this.metadataFeed = new MetadataFeed(groups.getFirst(), cluster::view, publish);
   }
 
-  /** Adds the next group of the network. One thread at a time. */
+  /** Adds a group. Groups must be added in order of their numbers, by one thread at a time. */
   public void add(GroupSpec spec) {
     var local = network.localGroup(spec.number());
     var group =
@@ -79,108 +80,114 @@ public final class ClusterLeaders implements AutoCloseable {
             "leader/" + spec.id());
     groups.add(group);
     if (spec.number() > 0) {
-      dataGroups.add(new RemoteDataGroup(group, cluster, () -> followers.apply(spec.number())));
+      dataGroups.add(new RemoteDataGroup(group, cluster, () -> localReplicas.apply(spec.number())));
     }
   }
 
-  /**
-   * Answers other nodes for a data group. {@link #start} does this for those that are there by
-   * then.
-   */
+  /** Starts serving peer requests for a data group that was added after {@link #start}. */
   public void serve(int dataGroup) {
-    endings.add(dataGroup(dataGroup).serve());
+    closeActions.add(dataGroup(dataGroup).serve());
   }
 
   /** Starts serving other nodes, given the current status of each. */
   public void start(Map<Integer, BrokersStatus> statuses) {
-    endings.add(groups.getFirst().serve(feed));
-    dataGroups.forEach(group -> endings.add(group.serve()));
-    hear(statuses);
+    closeActions.add(groups.getFirst().serve(metadataFeed));
+    dataGroups.forEach(group -> closeActions.add(group.serve()));
+    onStatuses(statuses);
     Loop.create(
             Thread.ofVirtual(),
             "metadata-feed-" + cluster.name(),
             () -> {
-              feed.follow();
-              changed();
+              metadataFeed.pollOnce();
+              onChange();
               return !closed;
             })
         .start();
   }
 
-  /** Returns a group by its number; 0 has the metadata. */
+  /** Returns the group with the given number. Group 0 is the metadata group. */
   public ForwardingReplicationGroup group(int number) {
     return groups.get(number);
   }
 
+  /** Returns the data group with the given number, starting at 1. */
   public RemoteDataGroup dataGroup(int number) {
     return dataGroups.get(number - 1);
   }
 
-  /** Takes what the nodes say. Never blocks. */
-  public void hear(Map<Integer, BrokersStatus> words) {
-    Map<Integer, ClusterWord> others = new HashMap<>();
-    words.forEach(
-        (node, word) ->
-            word.cluster(cluster.id())
+  /** Updates the known leaders from the latest statuses, keyed by node id. Never blocks. */
+  public void onStatuses(Map<Integer, BrokersStatus> statuses) {
+    Map<Integer, ClusterStatus> peerStatuses = new HashMap<>();
+    statuses.forEach(
+        (node, status) ->
+            status
+                .cluster(cluster.id())
                 .filter(_ -> node != transport.id() && !closed)
-                .ifPresent(one -> others.put(node, one)));
-    groups.forEach(group -> group.hear(others));
-  }
-
-  /** Called by a replica of the metadata, before it publishes the view after an entry. */
-  public void applies(ClusterView before, Entry entry) {
-    feed.applies(before, entry);
-  }
-
-  /** Called after each change of the view or of a leader. Never blocks. */
-  public void changed() {
-    feed.wake();
-    if (!closed && !viewIsCurrent()) {
-      Thread.startVirtualThread(this::provesView);
-    }
-  }
-
-  /** Returns whether the view was proven since this process began. */
-  public boolean hasProvenView() {
-    return provenTerms != null;
+                .ifPresent(clusterStatus -> peerStatuses.put(node, clusterStatus)));
+    groups.forEach(group -> group.onStatuses(peerStatuses));
   }
 
   /**
-   * Returns whether the view was proven since each leader here took over. It is then no older than
-   * any that a former leader has acted on.
+   * Called by the local metadata replica for each entry, before it publishes the resulting view.
    */
-  public boolean viewIsCurrent() {
-    Map<Integer, Long> proven = provenTerms;
-    return proven != null && proven.entrySet().containsAll(termsHere().entrySet());
+  public void onMetadataEntry(ClusterView previousView, Entry entry) {
+    metadataFeed.onEntry(previousView, entry);
   }
 
-  private Map<Integer, Long> termsHere() {
+  /** Called after each view or leadership change. Starts a read barrier if needed. Never blocks. */
+  public void onChange() {
+    metadataFeed.wake();
+    if (!closed && !isViewCurrent()) {
+      Thread.startVirtualThread(this::awaitCurrentView);
+    }
+  }
+
+  /** Returns whether a read barrier has succeeded since this process started. */
+  public boolean hasConfirmedView() {
+    return confirmedTerms != null;
+  }
+
+  /**
+   * Returns whether a read barrier has succeeded since each local leader was elected. If so, the
+   * view is at least as recent as any view that a previous leader acted on.
+   */
+  public boolean isViewCurrent() {
+    Map<Integer, Long> confirmed = confirmedTerms;
+    return confirmed != null && confirmed.entrySet().containsAll(localLeaderTerms().entrySet());
+  }
+
+  private Map<Integer, Long> localLeaderTerms() {
     Map<Integer, Long> terms = new HashMap<>();
     groups.forEach(
-        group -> group.ledHere().ifPresent(here -> terms.put(group.number(), here.term())));
+        group ->
+            group
+                .localLeadership()
+                .ifPresent(leadership -> terms.put(group.number(), leadership.term())));
     return terms;
   }
 
   /**
-   * Waits until the view has all that was confirmed before this call. False if that takes seconds.
+   * Blocks until the view includes every change acknowledged before this call.
+   *
+   * @return false if the read barrier does not complete within a few seconds
    */
-  public boolean provesView() {
-    return proof.await(System.nanoTime());
+  public boolean awaitCurrentView() {
+    return readBarrier.await(System.nanoTime());
   }
 
-  private boolean prove() {
-    Map<Integer, Long> terms = termsHere();
-    boolean isProven = feed.prove();
-    if (isProven && !terms.equals(provenTerms)) {
-      provenTerms = terms;
-      onCurrent.run();
+  private boolean catchUp() {
+    Map<Integer, Long> terms = localLeaderTerms();
+    boolean isConfirmed = metadataFeed.catchUp();
+    if (isConfirmed && !terms.equals(confirmedTerms)) {
+      confirmedTerms = terms;
+      onViewCurrent.run();
     }
-    return isProven;
+    return isConfirmed;
   }
 
   @Override
   public void close() {
     closed = true;
-    endings.forEach(Runnable::run);
+    closeActions.forEach(Runnable::run);
   }
 }

@@ -22,99 +22,104 @@ import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 
-/** Answers other nodes for a data group that is led here. Thread-safe. */
+/** Handles requests that other nodes forward to the local leader of a data group. Thread-safe. */
 final class DataGroupService extends LeaderService {
 
-  private static final int MOST_READ_BYTES = 1 << 20;
+  private static final int MAX_READ_BYTES = 1 << 20;
 
   private final ServingCluster cluster;
-  private final PartitionChangeTracker ledger;
+  private final PartitionChangeTracker changeTracker;
 
   DataGroupService(
-      ForwardingReplicationGroup group, ServingCluster cluster, PartitionChangeTracker ledger) {
+      ForwardingReplicationGroup group,
+      ServingCluster cluster,
+      PartitionChangeTracker changeTracker) {
     super(group);
     this.cluster = cluster;
-    this.ledger = ledger;
+    this.changeTracker = changeTracker;
     dispatcher.register(PartitionReadRequest.class, this::read);
     dispatcher.register(PartitionChangesRequest.class, this::changes);
     dispatcher.registerSubtypes(LeaderQuery.class, this::query);
   }
 
   /**
-   * The other node could not check what depends on the memory here. Such appends are refused one by
-   * one.
+   * Enforces the leader's memory limits, which the forwarding node cannot check. Appends that
+   * exceed them are rejected individually, and the other commands are submitted.
    */
   @Override
-  ProposalOutcome takeRound(long term, ByteBuffer payload) throws IOException {
+  ProposalOutcome handleProposal(long term, ByteBuffer payload) throws IOException {
     DataGroup dataGroup = cluster.dataGroup(group.number());
     List<DataCommand> admitted = new ArrayList<>();
-    List<Optional<CommandResult>> refusals = new ArrayList<>();
+    List<Optional<CommandResult>> rejections = new ArrayList<>();
     for (DataCommand command : DataEntryCodec.decode(payload)) {
-      refusals.add(
+      rejections.add(
           command instanceof DataCommand.Append append
-              ? dataGroup.ledHere().flatMap(led -> refusal(led, append))
+              ? dataGroup.localLeader().flatMap(leader -> checkMemory(leader, append))
               : Optional.empty());
-      if (refusals.getLast().isEmpty()) {
+      if (rejections.getLast().isEmpty()) {
         admitted.add(command);
       }
     }
     ProposalOutcome outcome = dataGroup.accumulator().submitInTerm(term, admitted);
     if (outcome instanceof ProposalOutcome.Applied(long index, List<?> results)) {
-      Iterator<?> applied = results.iterator();
+      Iterator<?> appliedResults = results.iterator();
       return new ProposalOutcome.Applied(
           index,
-          refusals.stream()
-              .map(refusal -> refusal.orElseGet(() -> (CommandResult) applied.next()))
+          rejections.stream()
+              .map(rejection -> rejection.orElseGet(() -> (CommandResult) appliedResults.next()))
               .toList());
     }
     return outcome;
   }
 
-  private Optional<CommandResult> refusal(LeaderReplica led, DataCommand.Append append) {
-    int runs = append.delays().size();
-    if (runs > 0
-        && !(cluster.hasMemoryForDelays(runs)
-            && led.queues().hasCapacityForDelays(append.topicId(), append.partition(), runs))) {
+  private Optional<CommandResult> checkMemory(LeaderReplica leader, DataCommand.Append append) {
+    int delayCount = append.delays().size();
+    if (delayCount > 0
+        && !(cluster.hasMemoryForDelays(delayCount)
+            && leader
+                .queues()
+                .hasCapacityForDelays(append.topicId(), append.partition(), delayCount))) {
       return Optional.of(
           new CommandResult.NotAppended(
-              CommandResult.Reason.TOO_MANY_DELAYED, "too many events are delayed"));
+              CommandResult.Reason.TOO_MANY_DELAYED,
+              "the memory limit for delayed events is reached"));
     }
-    return append.dedupToken().orElse(null) instanceof SequenceDedupToken claim
-            && !led.hasCapacityFor(append.topicId(), append.partition(), claim.producer())
+    return append.dedupToken().orElse(null) instanceof SequenceDedupToken token
+            && !leader.hasCapacityFor(append.topicId(), append.partition(), token.producer())
         ? Optional.of(
             new CommandResult.NotAppended(
                 CommandResult.Reason.TOO_MANY_PRODUCERS,
-                "there is no memory for one more producer"))
+                "the memory limit for producer state is reached"))
         : Optional.empty();
   }
 
   private LeaderReplica localLeader() throws IOException {
     return cluster
         .dataGroup(group.number())
-        .ledHere()
-        .orElseThrow(() -> new IOException("the broker does not run"));
+        .localLeader()
+        .orElseThrow(() -> new IOException("the broker is not running"));
   }
 
   private Object query(LeaderQuery<?> query) throws IOException {
     LeaderReplica leader = localLeader();
-    if (query.needsProof()) {
-      requireProof();
+    if (query.needsReadBarrier()) {
+      requireConfirmedLeadership();
     }
-    return query.of(leader);
+    return query.execute(leader);
   }
 
   private PartitionChanges changes(PartitionChangesRequest request)
       throws IOException, InterruptedException {
     LeaderReplica leader = localLeader();
-    if (!request.waits()) {
-      requireProof();
+    if (!request.longPoll()) {
+      requireConfirmedLeadership();
     }
-    return ledger.changes(leader, request);
+    return changeTracker.changes(leader, request);
   }
 
   private ReadResponse read(PartitionReadRequest request) throws IOException {
     PartitionReader reader = localLeader().reader();
-    int maxBytes = Math.min(request.maxBytes(), MOST_READ_BYTES);
+    int maxBytes = Math.min(request.maxBytes(), MAX_READ_BYTES);
     try {
       PartitionRead read =
           reader.read(request.id().topicId(), request.id().partition(), request.offset(), maxBytes);

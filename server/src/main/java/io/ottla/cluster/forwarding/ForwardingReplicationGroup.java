@@ -1,7 +1,7 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
-import io.ottla.cluster.membership.BrokersStatus.LeadWord;
+import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
+import io.ottla.cluster.membership.BrokersStatus.LeaderStatus;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -18,26 +18,31 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group whose leader is here or on another node. An entry goes to whichever it is. Thread-safe.
+ * A replication group that submits proposals to the local leader or forwards them to a remote one.
+ * Thread-safe.
  *
- * <p>Always true: once this node knows the leader of a term, it uses no leader of an earlier one.
+ * <p>Invariant: after observing the leader of a term, this node never uses a leader of an earlier
+ * term.
  */
 public final class ForwardingReplicationGroup implements ReplicationGroup {
   private final ReplicationGroup local;
   private final LeadershipCheck check;
   private final PeerTransport transport;
-  private final String service;
+  private final String serviceName;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final AtomicLong highestTerm = new AtomicLong();
 
   /**
-   * The line to the last leader on another node; null if there was none. Replaced under the
-   * monitor.
+   * The client for the last known remote leader, or null. Written while synchronized on {@code
+   * this}.
    */
-  private volatile @Nullable LeaderClient line;
+  private volatile @Nullable LeaderClient leaderClient;
 
-  /** What that leader's node says now; empty if it is silent, or leads no longer. */
-  private volatile Optional<LeadWord> said = Optional.empty();
+  /**
+   * The status reported by that leader, or empty if its node is unreachable or no longer the
+   * leader.
+   */
+  private volatile Optional<LeaderStatus> remoteStatus = Optional.empty();
 
   /** Confirms the leadership of the local replica with a quorum. */
   @FunctionalInterface
@@ -50,93 +55,102 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
   }
 
   ForwardingReplicationGroup(
-      ReplicationGroup local, LeadershipCheck check, PeerTransport transport, String service) {
+      ReplicationGroup local, LeadershipCheck check, PeerTransport transport, String serviceName) {
     this.local = local;
     this.check = check;
     this.transport = transport;
-    this.service = service;
-    local.onLeadershipChange(this::changedHere);
+    this.serviceName = serviceName;
+    local.onLeadershipChange(this::onLocalLeadershipChange);
   }
 
-  private synchronized void changedHere() {
-    LeaderClient former = line;
-    if (ledHere().isPresent() && former != null) {
-      former.end();
-      line = null;
+  private synchronized void onLocalLeadershipChange() {
+    LeaderClient previous = leaderClient;
+    if (localLeadership().isPresent() && previous != null) {
+      previous.close();
+      leaderClient = null;
     }
-    tellListeners();
+    notifyListeners();
   }
 
-  /** Takes what the other nodes say of their leads in this cluster. Never blocks. */
-  synchronized void hear(Map<Integer, ClusterWord> words) {
+  /**
+   * Updates the remote leader from the statuses of the other nodes, keyed by node id. Never blocks.
+   */
+  synchronized void onStatuses(Map<Integer, ClusterStatus> statuses) {
     Optional<Leadership> before = leadership();
-    LeadWord newest = null;
-    for (Map.Entry<Integer, ClusterWord> word : words.entrySet()) {
-      LeadWord lead = word.getValue().leads().get(number());
-      if (lead != null && lead.term() >= highestTerm.get()) {
-        newest = lead;
-        int node = word.getKey();
-        LeaderClient former = line;
-        if (former == null || former.leadership().term() < lead.term()) {
-          line =
+    LeaderStatus newest = null;
+    for (Map.Entry<Integer, ClusterStatus> entry : statuses.entrySet()) {
+      LeaderStatus reported = entry.getValue().leaders().get(number());
+      if (reported != null && reported.term() >= highestTerm.get()) {
+        newest = reported;
+        int node = entry.getKey();
+        LeaderClient previous = leaderClient;
+        if (previous == null || previous.leadership().term() < reported.term()) {
+          leaderClient =
               new LeaderClient(
                   node,
-                  new Leadership(lead.broker(), lead.term()),
-                  () -> transport.open(node, service));
-          highestTerm.accumulateAndGet(lead.term(), Math::max);
-          Optional.ofNullable(former).ifPresent(LeaderClient::end);
+                  new Leadership(reported.broker(), reported.term()),
+                  () -> transport.open(node, serviceName));
+          highestTerm.accumulateAndGet(reported.term(), Math::max);
+          Optional.ofNullable(previous).ifPresent(LeaderClient::close);
         }
       }
     }
-    said = Optional.ofNullable(newest);
+    remoteStatus = Optional.ofNullable(newest);
     if (!before.equals(leadership())) {
-      tellListeners();
+      notifyListeners();
     }
   }
 
-  private void tellListeners() {
+  private void notifyListeners() {
     listeners.forEach(Thread::startVirtualThread);
   }
 
   /** Returns the leader if it is in this process. */
-  public Optional<Leadership> ledHere() {
+  public Optional<Leadership> localLeadership() {
     return local
         .leadership()
-        .filter(here -> here.term() == highestTerm.accumulateAndGet(here.term(), Math::max));
+        .filter(leader -> leader.term() == highestTerm.accumulateAndGet(leader.term(), Math::max));
   }
 
-  /** Returns the line to the leader if it is on another node. */
-  Optional<LeaderClient> line() {
-    return ledHere().isPresent() || said.isEmpty()
+  /** Returns the client for the leader, or empty if the leader is local or unknown. */
+  Optional<LeaderClient> leaderClient() {
+    return localLeadership().isPresent() || remoteStatus.isEmpty()
         ? Optional.empty()
-        : Optional.ofNullable(line).filter(known -> known.leadership().term() >= highestTerm.get());
+        : Optional.ofNullable(leaderClient)
+            .filter(client -> client.leadership().term() >= highestTerm.get());
   }
 
-  public boolean isLedElsewhere() {
-    return line().isPresent();
+  /** Returns whether the leader is known to be on another node. */
+  public boolean hasRemoteLeader() {
+    return leaderClient().isPresent();
   }
 
-  public OptionalInt leadingNode() {
-    return ledHere().isPresent()
+  /** Returns the id of the leader's node, or empty if no leader is known. */
+  public OptionalInt leaderNode() {
+    return localLeadership().isPresent()
         ? OptionalInt.of(transport.id())
-        : line().stream().mapToInt(LeaderClient::node).findAny();
-  }
-
-  /** Returns why the leader on another node takes no events. */
-  public Optional<String> shortageElsewhere() {
-    return said.flatMap(LeadWord::shortage);
+        : leaderClient().stream().mapToInt(LeaderClient::node).findAny();
   }
 
   /**
-   * Returns whether the leader is here, and is proven to have led at this {@link System#nanoTime}
-   * or later.
+   * Returns why the remote leader rejects events for lack of disk space, or empty if it does not.
    */
-  public boolean provesLead(long sinceNanos, boolean waits) {
-    Optional<Leadership> before = ledHere();
+  public Optional<String> remoteDiskFullReason() {
+    return remoteStatus.flatMap(LeaderStatus::diskFullReason);
+  }
+
+  /**
+   * Returns whether the leader is local and its leadership is confirmed at or after the given time.
+   *
+   * @param sinceNanos a time on the {@link System#nanoTime} scale
+   * @param blocking whether to wait up to two seconds for the confirmation
+   */
+  public boolean confirmLeadership(long sinceNanos, boolean blocking) {
+    Optional<Leadership> before = localLeadership();
     try {
       return before.isPresent()
-          && check.await(sinceNanos, waits ? LeaderRpc.WAIT : Duration.ofNanos(-1))
-          && before.equals(ledHere());
+          && check.await(sinceNanos, blocking ? LeaderRpc.MAX_WAIT : Duration.ofNanos(-1))
+          && before.equals(localLeadership());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;
@@ -150,15 +164,16 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
 
   @Override
   public Optional<Leadership> leadership() {
-    return ledHere().or(() -> line().map(LeaderClient::leadership));
+    return localLeadership().or(() -> leaderClient().map(LeaderClient::leadership));
   }
 
   @Override
   public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
-    LeaderClient distant = line().filter(known -> known.leadership().term() == term).orElse(null);
-    return distant == null
+    LeaderClient remote =
+        leaderClient().filter(client -> client.leadership().term() == term).orElse(null);
+    return remote == null
         ? local.submit(term, payload)
-        : CompletableFuture.supplyAsync(() -> distant.submit(payload), Thread::startVirtualThread)
+        : CompletableFuture.supplyAsync(() -> remote.submit(payload), Thread::startVirtualThread)
             .exceptionally(e -> new ProposalOutcome.Unknown(e.toString()));
   }
 
@@ -167,13 +182,17 @@ public final class ForwardingReplicationGroup implements ReplicationGroup {
     listeners.add(listener);
   }
 
-  /** Answers the calls of other nodes, until the result is run. */
-  Runnable serve(LeaderService answers) {
-    Runnable withdraw = transport.offer(service, answers);
+  /**
+   * Registers the handler for peer requests.
+   *
+   * @return an action that unregisters it and closes the leader client
+   */
+  Runnable serve(LeaderService handler) {
+    Runnable unregister = transport.offer(serviceName, handler);
     return () -> {
-      withdraw.run();
-      said = Optional.empty();
-      Optional.ofNullable(line).ifPresent(LeaderClient::end);
+      unregister.run();
+      remoteStatus = Optional.empty();
+      Optional.ofNullable(leaderClient).ifPresent(LeaderClient::close);
     };
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
+import io.ottla.cluster.forwarding.LeaderRpc.ProposalResponse;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.PeerConnection;
@@ -23,44 +23,46 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connections to the leader of one group in one term, on another node. Thread-safe.
+ * An RPC client, with a connection pool, for the remote leader of one group in one term.
+ * Thread-safe.
  *
- * <p>Always true: a round is sent once. It counts as not appended only if no byte of it has left
- * this node, or if its leader says so.
+ * <p>Invariant: a proposal is sent at most once. It is reported as not appended only if none of its
+ * bytes were sent, or if the leader returns that outcome.
  */
 final class LeaderClient {
-  private static final Duration ROUND_LIMIT = Duration.ofSeconds(15);
-  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final Duration PROPOSAL_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * A former leader gets this time for its last answers. It may be cut off, and never give them.
+   * How long in-flight calls may continue after closing. A partitioned leader may never respond.
    */
-  private static final long GRACE_MILLIS = 500;
+  private static final long CLOSE_GRACE_MILLIS = 500;
 
-  /** A connection that was idle for longer is checked before it gets a round. */
-  private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  /** A connection that has been idle this long is validated before it is used for a proposal. */
+  private static final long VALIDATE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  private static final int MOST_READS = 8;
+  private static final int MAX_CONCURRENT_READS = 8;
 
   private final int node;
   private final Leadership leadership;
-  private final LineOpener opener;
+  private final ConnectionFactory connectionFactory;
   private final Deque<IdleConnection> idle = new ConcurrentLinkedDeque<>();
-  private final Set<PeerConnection> all = ConcurrentHashMap.newKeySet();
-  private final Semaphore reads = new Semaphore(MOST_READS, true);
-  private final Map<Thread, CompletableFuture<PeerConnection>> opening = new ConcurrentHashMap<>();
-  private volatile boolean ended;
+  private final Set<PeerConnection> connections = ConcurrentHashMap.newKeySet();
+  private final Semaphore readPermits = new Semaphore(MAX_CONCURRENT_READS, true);
+  private final Map<Thread, CompletableFuture<PeerConnection>> pendingConnects =
+      new ConcurrentHashMap<>();
+  private volatile boolean closed;
 
-  interface LineOpener {
+  interface ConnectionFactory {
     PeerConnection open() throws IOException;
   }
 
   private record IdleConnection(PeerConnection connection, long sinceNanos) {}
 
-  LeaderClient(int node, Leadership leadership, LineOpener opener) {
+  LeaderClient(int node, Leadership leadership, ConnectionFactory connectionFactory) {
     this.node = node;
     this.leadership = leadership;
-    this.opener = opener;
+    this.connectionFactory = connectionFactory;
   }
 
   int node() {
@@ -71,31 +73,33 @@ final class LeaderClient {
     return leadership;
   }
 
+  /** Forwards a proposal to the leader and blocks for its outcome. */
   ProposalOutcome submit(ByteBuffer payload) {
     PeerConnection connection;
     try {
-      connection = take(true);
+      connection = acquire(true);
     } catch (IOException e) {
-      return new ProposalOutcome.NotAppended("node " + node + " leads, and cannot be reached");
+      return new ProposalOutcome.NotAppended("the leader on node " + node + " is unreachable");
     }
     try {
       return RpcCodec.decodeResponse(
-              RoundAnswer.class, call(connection, LeaderRpc.ROUND, payload, ROUND_LIMIT))
-          .outcome();
+              ProposalResponse.class,
+              call(connection, LeaderRpc.PROPOSE, payload, PROPOSAL_TIMEOUT))
+          .toOutcome();
     } catch (IOException e) {
       return new ProposalOutcome.Unknown(
-          "node " + node + " leads, and did not say what became of it");
+          "the leader on node " + node + " did not report the outcome");
     }
   }
 
   /**
-   * Makes a call that changes nothing. Reads take turns, so that a thousand readers do not open a
-   * thousand connections.
+   * Sends a read-only request and blocks for the response. Except for {@code CHANGES}, concurrency
+   * is limited so that many readers do not open one connection each.
    */
-  <R> R ask(RpcRequest<R> request) throws IOException {
+  <R> R read(RpcRequest<R> request) throws IOException {
     try {
-      if (!reads.tryAcquire(LIMIT.toNanos(), TimeUnit.NANOSECONDS)) {
-        throw new IOException("node " + node + " is busy");
+      if (!readPermits.tryAcquire(READ_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)) {
+        throw new IOException("too many concurrent reads from node " + node);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -104,7 +108,7 @@ final class LeaderClient {
     try {
       return sendUnthrottled(request);
     } finally {
-      reads.release();
+      readPermits.release();
     }
   }
 
@@ -116,73 +120,75 @@ final class LeaderClient {
     ByteBuffer body = ByteBuffer.wrap(RpcCodec.encodeRequest(request));
     ByteBuffer response;
     try {
-      response = call(take(false), LeaderRpc.REQUEST, body, LIMIT);
+      response = call(acquire(false), LeaderRpc.REQUEST, body, READ_TIMEOUT);
     } catch (EOFException | SocketException e) {
       // The leader may have closed a pooled connection.
-      response = call(take(true), LeaderRpc.REQUEST, body, LIMIT);
+      response = call(acquire(true), LeaderRpc.REQUEST, body, READ_TIMEOUT);
     }
     return RpcCodec.decodeResponse(request, response);
   }
 
   private ByteBuffer call(
-      PeerConnection connection, LeaderRpc kind, ByteBuffer body, Duration limit)
+      PeerConnection connection, LeaderRpc rpc, ByteBuffer body, Duration timeout)
       throws IOException {
     try {
-      return connection.call(kind.request(leadership.term(), body), limit).body();
+      return connection.call(rpc.encodeRequest(leadership.term(), body), timeout).body();
     } finally {
       if (connection.isOpen()) {
         idle.addFirst(new IdleConnection(connection, System.nanoTime()));
       } else {
-        all.remove(connection);
+        connections.remove(connection);
       }
     }
   }
 
-  private PeerConnection take(boolean checks) throws IOException {
-    for (IdleConnection kept = idle.pollFirst(); kept != null && !ended; kept = idle.pollFirst()) {
-      if (!checks
-          || System.nanoTime() - kept.sinceNanos() < QUIET_NANOS
-          || kept.connection().isAlive()) {
-        return kept.connection();
+  private PeerConnection acquire(boolean validate) throws IOException {
+    for (IdleConnection pooled = idle.pollFirst();
+        pooled != null && !closed;
+        pooled = idle.pollFirst()) {
+      if (!validate
+          || System.nanoTime() - pooled.sinceNanos() < VALIDATE_AFTER_IDLE_NANOS
+          || pooled.connection().isAlive()) {
+        return pooled.connection();
       }
-      kept.connection().close();
-      all.remove(kept.connection());
+      pooled.connection().close();
+      connections.remove(pooled.connection());
     }
-    // A node that stands still accepts connections and says nothing. The end of the line ends this
-    // wait.
-    var opened = new CompletableFuture<PeerConnection>();
-    opening.put(Thread.currentThread(), opened);
+    // A paused node accepts connections but never responds. Connect on another thread, so that
+    // close() can cancel the wait.
+    var future = new CompletableFuture<PeerConnection>();
+    pendingConnects.put(Thread.currentThread(), future);
     try {
-      if (ended) {
-        throw new IOException("node " + node + " leads no longer");
+      if (closed) {
+        throw new IOException("node " + node + " is no longer the leader");
       }
-      Thread.startVirtualThread(() -> open(opened));
-      return opened.join();
+      Thread.startVirtualThread(() -> open(future));
+      return future.join();
     } catch (CompletionException | CancellationException e) {
-      throw new IOException("no connection to node " + node, e);
+      throw new IOException("failed to connect to node " + node, e);
     } finally {
-      var _ = opening.remove(Thread.currentThread());
+      var _ = pendingConnects.remove(Thread.currentThread());
     }
   }
 
-  private void open(CompletableFuture<PeerConnection> opened) {
+  private void open(CompletableFuture<PeerConnection> future) {
     try {
-      PeerConnection connection = opener.open();
-      all.add(connection);
-      if (!opened.complete(connection)) {
+      PeerConnection connection = connectionFactory.open();
+      connections.add(connection);
+      if (!future.complete(connection)) {
         connection.close();
       }
     } catch (IOException | RuntimeException | Error e) {
-      opened.completeExceptionally(e);
+      future.completeExceptionally(e);
     }
   }
 
-  /** Takes no more calls, and soon cuts those that are under way. Never blocks. */
-  void end() {
-    ended = true;
-    opening.values().forEach(opened -> opened.cancel(false));
+  /** Rejects new calls, and aborts in-flight calls after a grace period. Never blocks. */
+  void close() {
+    closed = true;
+    pendingConnects.values().forEach(future -> future.cancel(false));
     CompletableFuture.delayedExecutor(
-            GRACE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
-        .execute(() -> all.forEach(PeerConnection::close));
+            CLOSE_GRACE_MILLIS, TimeUnit.MILLISECONDS, Thread::startVirtualThread)
+        .execute(() -> connections.forEach(PeerConnection::close));
   }
 }

@@ -13,20 +13,17 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The calls to the leader of a group. Each request begins with the term that the caller means, as
- * i64.
+ * The RPCs served by a group's leader. Each request starts with the expected leader term, as an
+ * int64.
  */
 enum LeaderRpc {
-  /**
-   * The payload of an entry. The only call that changes anything, and so the only one that is never
-   * repeated.
-   */
-  ROUND(2),
+  /** Proposes an entry. This is the only RPC that modifies state, so it is never retried. */
+  PROPOSE(2),
   /** A read-only {@link RpcRequest}. */
   REQUEST(3);
 
-  /** The longest wait of a leader for its proof, and for changes. */
-  static final Duration WAIT = Duration.ofSeconds(2);
+  /** How long a leader waits for leadership confirmation, or for a change during a long poll. */
+  static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
   private final int kind;
 
@@ -35,22 +32,23 @@ enum LeaderRpc {
   }
 
   /**
-   * The answer to a round. Without a failure, it was applied with one of the two kinds of results.
+   * The response to a proposal. If {@code failure} is empty, the entry was applied, and the
+   * response holds either the command results of a data group or the result of the metadata group.
    */
-  record RoundAnswer(
+  record ProposalResponse(
       Optional<CommandResult> failure,
       long index,
-      List<CommandResult> outcomes,
-      Optional<MetadataResult> result) {
-    static RoundAnswer of(ProposalOutcome outcome) {
+      List<CommandResult> commandResults,
+      Optional<MetadataResult> metadataResult) {
+    static ProposalResponse of(ProposalOutcome outcome) {
       return switch (outcome) {
         case ProposalOutcome.Applied(long index, MetadataResult result) ->
-            new RoundAnswer(Optional.empty(), index, List.of(), Optional.of(result));
-        case ProposalOutcome.Applied(long index, Object each) ->
-            new RoundAnswer(
+            new ProposalResponse(Optional.empty(), index, List.of(), Optional.of(result));
+        case ProposalOutcome.Applied(long index, Object results) ->
+            new ProposalResponse(
                 Optional.empty(),
                 index,
-                ((List<?>) each).stream().map(CommandResult.class::cast).toList(),
+                ((List<?>) results).stream().map(CommandResult.class::cast).toList(),
                 Optional.empty());
         case ProposalOutcome.NotAppended(String reason) ->
             failed(new CommandResult.NotAppended(CommandResult.Reason.NO_LEADER, reason));
@@ -58,20 +56,22 @@ enum LeaderRpc {
       };
     }
 
-    private static RoundAnswer failed(CommandResult failure) {
-      return new RoundAnswer(Optional.of(failure), -1, List.of(), Optional.empty());
+    private static ProposalResponse failed(CommandResult failure) {
+      return new ProposalResponse(Optional.of(failure), -1, List.of(), Optional.empty());
     }
 
-    ProposalOutcome outcome() {
+    ProposalOutcome toOutcome() {
       return switch (failure.orElse(CommandResult.DONE)) {
         case CommandResult.NotAppended(_, String detail) -> new ProposalOutcome.NotAppended(detail);
         case CommandResult.Unknown(String detail) -> new ProposalOutcome.Unknown(detail);
-        default -> new ProposalOutcome.Applied(index, result.isPresent() ? result.get() : outcomes);
+        default ->
+            new ProposalOutcome.Applied(
+                index, metadataResult.isPresent() ? metadataResult.get() : commandResults);
       };
     }
   }
 
-  Frame request(long term, ByteBuffer body) {
+  Frame encodeRequest(long term, ByteBuffer body) {
     Frame frame = Frame.allocate(kind, Long.BYTES + body.remaining());
     frame.body().putLong(term).put(body.duplicate());
     return frame;
@@ -79,8 +79,9 @@ enum LeaderRpc {
 
   static LeaderRpc of(Frame request) throws IOException {
     return Arrays.stream(values())
-        .filter(call -> call.kind == request.kind() && request.body().remaining() > Long.BYTES)
+        .filter(rpc -> rpc.kind == request.kind() && request.body().remaining() > Long.BYTES)
         .findAny()
-        .orElseThrow(() -> new IOException("no such call: kind=" + request.kind()));
+        .orElseThrow(
+            () -> new IOException("unknown or truncated leader RPC: kind=" + request.kind()));
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.forwarding;
 
-import io.ottla.cluster.forwarding.LeaderRpc.RoundAnswer;
+import io.ottla.cluster.forwarding.LeaderRpc.ProposalResponse;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
 import io.ottla.replication.rpc.Frame;
@@ -11,7 +11,10 @@ import io.ottla.replication.rpc.RpcDispatcher;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Answers other nodes while a group is led here, in the term that they mean. Thread-safe. */
+/**
+ * The server side of {@link LeaderRpc}. A request is served only while this node is the group's
+ * leader in the term that the request specifies. Thread-safe.
+ */
 abstract class LeaderService implements PeerService {
   final ForwardingReplicationGroup group;
 
@@ -22,13 +25,13 @@ abstract class LeaderService implements PeerService {
     this.group = group;
   }
 
-  /** Appends a round of another node, in this term or not at all. */
-  abstract ProposalOutcome takeRound(long term, ByteBuffer payload)
+  /** Appends a forwarded proposal, but only in the given term, and blocks for its outcome. */
+  abstract ProposalOutcome handleProposal(long term, ByteBuffer payload)
       throws IOException, InterruptedException;
 
-  final void requireProof() throws IOException {
-    if (!group.provesLead(System.nanoTime(), true)) {
-      throw new IOException("this node cannot prove that it leads");
+  final void requireConfirmedLeadership() throws IOException {
+    if (!group.confirmLeadership(System.nanoTime(), true)) {
+      throw new IOException("this node could not confirm its leadership");
     }
   }
 
@@ -41,7 +44,7 @@ abstract class LeaderService implements PeerService {
   public final ConnectionHandler newHandler() {
     return request -> {
       try {
-        return Frame.of(request.kind(), answer(request));
+        return Frame.of(request.kind(), handleRead(request));
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IOException("this node is stopping", e);
@@ -49,26 +52,26 @@ abstract class LeaderService implements PeerService {
     };
   }
 
-  private byte[] answer(Frame request) throws IOException, InterruptedException {
-    LeaderRpc call = LeaderRpc.of(request);
+  private byte[] handleRead(Frame request) throws IOException, InterruptedException {
+    LeaderRpc rpc = LeaderRpc.of(request);
     ByteBuffer body = request.body();
     long term = body.getLong();
-    String notLeading = "term " + term + " has no leader here";
-    if (call == LeaderRpc.ROUND) {
+    String notLeaderMessage = "this node is not the leader in term " + term;
+    if (rpc == LeaderRpc.PROPOSE) {
       return RpcCodec.encodeResponse(
-          RoundAnswer.of(
-              leads(term)
-                  ? takeRound(term, body.slice())
-                  : new ProposalOutcome.NotAppended(notLeading)));
+          ProposalResponse.of(
+              isLeaderInTerm(term)
+                  ? handleProposal(term, body.slice())
+                  : new ProposalOutcome.NotAppended(notLeaderMessage)));
     }
-    byte[] answer = leads(term) ? dispatcher.dispatch(body) : null;
-    if (answer == null || !leads(term)) {
-      throw new IOException(notLeading);
+    byte[] response = isLeaderInTerm(term) ? dispatcher.dispatch(body) : null;
+    if (response == null || !isLeaderInTerm(term)) {
+      throw new IOException(notLeaderMessage);
     }
-    return answer;
+    return response;
   }
 
-  private boolean leads(long term) {
-    return group.ledHere().filter(here -> here.term() == term).isPresent();
+  private boolean isLeaderInTerm(long term) {
+    return group.localLeadership().filter(leadership -> leadership.term() == term).isPresent();
   }
 }

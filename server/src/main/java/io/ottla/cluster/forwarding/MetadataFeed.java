@@ -21,35 +21,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a cluster's metadata to all nodes, of which only three have a replica. Each asks the
- * leader for the entries that it lacks, and applies them to its view. Thread-safe.
+ * Propagates a cluster's metadata to all nodes, of which only three have a replica. Each node
+ * fetches the entries that it is missing from the leader and applies them to its view. Thread-safe.
  */
 final class MetadataFeed extends LeaderService {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataFeed.class);
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  private static final Duration FETCH_INTERVAL = Duration.ofMillis(20);
 
-  /** A node that lacks an older or a larger entry gets the whole view. */
-  private static final int KEPT_ENTRIES = 256;
+  /** The size of the entry cache. A node that needs an uncached entry receives a full snapshot. */
+  private static final int MAX_CACHED_ENTRIES = 256;
 
-  private static final int LARGEST_KEPT_BYTES = 4096;
+  private static final int MAX_CACHED_ENTRY_BYTES = 4096;
 
   private final Supplier<ClusterView> view;
   private final Consumer<ClusterView> publish;
 
-  /** The newest entries, by the index of the view to which each applies. */
+  /** Recent entries, keyed by the applied index of the view that precedes each. */
   private final ConcurrentSkipListMap<Long, Entry> entries = new ConcurrentSkipListMap<>();
 
   /**
    * Requests the metadata entries that the caller lacks.
    *
-   * @param known the last applied index that the caller has
-   * @param waits whether to long-poll for a change; otherwise the leader confirms its leadership
+   * @param knownVersion the last applied index that the caller has
+   * @param longPoll whether to long-poll for a change; otherwise the leader confirms its leadership
    */
   @JsonTypeName("metadata_changes")
-  private record MetadataChangesRequest(long known, boolean waits)
+  private record MetadataChangesRequest(long knownVersion, boolean longPoll)
       implements RpcRequest<MetadataChanges> {}
 
-  private record MetadataChanges(Optional<ByteBuffer> whole, List<Entry> entries) {}
+  private record MetadataChanges(Optional<ByteBuffer> snapshot, List<Entry> entries) {}
 
   MetadataFeed(
       ForwardingReplicationGroup group, Supplier<ClusterView> view, Consumer<ClusterView> publish) {
@@ -59,24 +59,25 @@ final class MetadataFeed extends LeaderService {
     dispatcher.register(MetadataChangesRequest.class, this::changes);
   }
 
-  /** Called by the apply thread, before the next view is published. */
-  void applies(ClusterView before, Entry entry) {
+  /** Caches an entry. Called by the apply thread before it publishes the resulting view. */
+  void onEntry(ClusterView previousView, Entry entry) {
     ByteBuffer payload = entry.payload();
-    if (payload.remaining() <= LARGEST_KEPT_BYTES) {
-      ByteBuffer own = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
+    if (payload.remaining() <= MAX_CACHED_ENTRY_BYTES) {
+      ByteBuffer copy = ByteBuffer.allocate(payload.remaining()).put(payload.duplicate()).flip();
       entries.put(
-          before.appliedIndex(), new Entry(entry.index(), entry.term(), entry.appendTimeMs(), own));
+          previousView.appliedIndex(),
+          new Entry(entry.index(), entry.term(), entry.appendTimeMs(), copy));
     }
-    entries.headMap(entry.index() - KEPT_ENTRIES).clear();
+    entries.headMap(entry.index() - MAX_CACHED_ENTRIES).clear();
   }
 
-  /** Called after each change of the view or of a leader. */
+  /** Wakes pending long polls. Called after each view or leadership change. */
   synchronized void wake() {
     notifyAll();
   }
 
   @Override
-  ProposalOutcome takeRound(long term, ByteBuffer payload) {
+  ProposalOutcome handleProposal(long term, ByteBuffer payload) {
     return group
         .submit(term, payload)
         .copy()
@@ -87,59 +88,64 @@ final class MetadataFeed extends LeaderService {
 
   private MetadataChanges changes(MetadataChangesRequest request)
       throws IOException, InterruptedException {
-    if (request.waits()) {
-      awaitAfter(request.known());
+    if (request.longPoll()) {
+      awaitChangeAfter(request.knownVersion());
     } else {
-      requireProof();
+      requireConfirmedLeadership();
     }
-    ClusterView now = view.get();
-    List<Entry> lacking = new ArrayList<>();
-    for (long index = request.known();
-        index < now.appliedIndex();
-        index = lacking.getLast().index()) {
-      Entry next = entries.get(index);
-      if (next == null) {
+    ClusterView changes = view.get();
+    List<Entry> missing = new ArrayList<>();
+    for (long index = request.knownVersion();
+        index < changes.appliedIndex();
+        index = missing.getLast().index()) {
+      Entry changeSignal = entries.get(index);
+      if (changeSignal == null) {
         return new MetadataChanges(
-            Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(now))), List.of());
+            Optional.of(ByteBuffer.wrap(MetadataCodec.encodeView(changes))), List.of());
       }
-      lacking.add(next);
+      missing.add(changeSignal);
     }
-    return new MetadataChanges(Optional.empty(), lacking);
+    return new MetadataChanges(Optional.empty(), missing);
   }
 
-  private synchronized void awaitAfter(long index) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + LeaderRpc.WAIT.toNanos();
+  private synchronized void awaitChangeAfter(long index) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + LeaderRpc.MAX_WAIT.toNanos();
     while (view.get().appliedIndex() <= index
-        && group.ledHere().isPresent()
+        && group.localLeadership().isPresent()
         && deadlineNanos - System.nanoTime() > 0) {
       TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
   }
 
-  /** Returns whether the view has all that was confirmed before this call. */
-  boolean prove() {
-    return group.provesLead(System.nanoTime(), true) || fetch(false);
+  /**
+   * Ensures that the view includes every change acknowledged before this call. Returns false on
+   * failure.
+   */
+  boolean catchUp() {
+    return group.confirmLeadership(System.nanoTime(), true) || fetch(false);
   }
 
   /**
-   * Waits a while for the next change at another node, and takes it. The pause lets changes gather.
+   * Long-polls the remote leader and applies its changes, then sleeps so that further changes are
+   * batched.
    */
-  void follow() throws InterruptedException {
-    Thread.sleep(fetch(true) ? PAUSE : PAUSE.multipliedBy(10));
+  void pollOnce() throws InterruptedException {
+    Thread.sleep(fetch(true) ? FETCH_INTERVAL : FETCH_INTERVAL.multipliedBy(10));
   }
 
-  private boolean fetch(boolean waits) {
-    LeaderClient line = group.line().orElse(null);
-    if (line == null) {
+  private boolean fetch(boolean longPoll) {
+    LeaderClient client = group.leaderClient().orElse(null);
+    if (client == null) {
       return false;
     }
     try {
       ClusterView next = view.get();
-      var changes = line.sendUnthrottled(new MetadataChangesRequest(next.appliedIndex(), waits));
-      if (changes.whole().isPresent()) {
-        byte[] whole = new byte[changes.whole().get().remaining()];
-        changes.whole().get().get(whole);
-        next = MetadataCodec.decodeView(whole);
+      var changes =
+          client.sendUnthrottled(new MetadataChangesRequest(next.appliedIndex(), longPoll));
+      if (changes.snapshot().isPresent()) {
+        byte[] snapshot = new byte[changes.snapshot().get().remaining()];
+        changes.snapshot().get().get(snapshot);
+        next = MetadataCodec.decodeView(snapshot);
       }
       for (Entry entry : changes.entries()) {
         next = MetadataStateMachine.applyToView(next, entry);
@@ -147,7 +153,7 @@ final class MetadataFeed extends LeaderService {
       publish.accept(next);
       return true;
     } catch (IOException e) {
-      LOG.debug("the metadata's leader does not answer", e);
+      LOG.debug("failed to fetch metadata from the leader", e);
       return false;
     }
   }

@@ -15,87 +15,95 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Numbers the changes of a data group's partitions, so that other nodes can ask for those that they
- * lack. Thread-safe.
+ * Versions the partition summaries of a data group, so that other nodes can fetch them
+ * incrementally. Thread-safe.
  */
 final class PartitionChangeTracker {
   /**
-   * The partitions that entries have changed since the last look. Apply threads add to it, and wait
-   * for no look.
+   * The partitions modified since the last scan. Apply threads add to it without waiting for a
+   * scan.
    */
-  private final Set<PartitionId> touched = ConcurrentHashMap.newKeySet();
+  private final Set<PartitionId> dirty = ConcurrentHashMap.newKeySet();
 
   private final AtomicReference<CountDownLatch> nextChange =
       new AtomicReference<>(new CountDownLatch(1));
 
-  /** The monitor guards this and the versions. */
-  private Map<PartitionId, VersionedSummary> known = Map.of();
+  /** The summaries as of the last scan. Guarded by {@code this}, as are the versions below. */
+  private Map<PartitionId, VersionedSummary> lastSummaries = Map.of();
 
   private long version;
-  private long lastDrop;
+  private long lastDropVersion;
 
   private record VersionedSummary(long version, PartitionSummary summary) {}
 
   /**
    * Requests the partition summaries that the caller lacks.
    *
-   * @param known the version of the summaries that the caller has
-   * @param waits whether to long-poll for a change; otherwise the leader confirms its leadership
+   * @param knownVersion the version of the summaries that the caller has
+   * @param longPoll whether to long-poll for a change; otherwise the leader confirms its leadership
    */
   @JsonTypeName("partition_changes")
-  record PartitionChangesRequest(long known, boolean waits)
+  record PartitionChangesRequest(long knownVersion, boolean longPoll)
       implements RpcRequest<PartitionChanges> {}
 
   /**
-   * @param isAll whether the summaries are those of all partitions, and not only of the changed
-   *     ones
+   * The partition summaries that changed after the requested version.
+   *
+   * @param isFull whether the list contains all partitions rather than only the changed ones
    */
-  record PartitionChanges(long version, boolean isAll, List<PartitionSummary> summaries) {}
+  record PartitionChanges(long version, boolean isFull, List<PartitionSummary> summaries) {}
 
-  /** Says that readers of the partition must look again, though its summary may be the same. */
-  void touch(PartitionId id) {
-    touched.add(id);
+  /**
+   * Marks the partition as changed, so that remote readers are woken even if its summary is the
+   * same.
+   */
+  void markChanged(PartitionId id) {
+    dirty.add(id);
     nextChange.get().countDown();
   }
 
-  void forget(PartitionId id) {
-    touched.remove(id);
+  void markDropped(PartitionId id) {
+    dirty.remove(id);
     nextChange.get().countDown();
   }
 
-  PartitionChanges changes(LeaderReplica led, PartitionChangesRequest asked)
+  /**
+   * Returns the changes after the requested version. If there are none, a long poll waits for one.
+   */
+  PartitionChanges changes(LeaderReplica leader, PartitionChangesRequest request)
       throws InterruptedException {
-    CountDownLatch next =
+    CountDownLatch changeSignal =
         nextChange.updateAndGet(latch -> latch.getCount() == 0 ? new CountDownLatch(1) : latch);
-    PartitionChanges now = since(led, asked.known());
-    return asked.waits()
-            && now.version() == asked.known()
-            && next.await(LeaderRpc.WAIT.toNanos(), TimeUnit.NANOSECONDS)
-        ? since(led, asked.known())
-        : now;
+    PartitionChanges changes = changesSince(leader, request.knownVersion());
+    return request.longPoll()
+            && changes.version() == request.knownVersion()
+            && changeSignal.await(LeaderRpc.MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS)
+        ? changesSince(leader, request.knownVersion())
+        : changes;
   }
 
-  private synchronized PartitionChanges since(LeaderReplica led, long theirs) {
-    long next = version + 1;
-    Map<PartitionId, VersionedSummary> now = new HashMap<>();
-    for (PartitionSummary summary : led.summaries()) {
-      VersionedSummary before = known.get(summary.id());
-      boolean isSame =
-          !touched.remove(summary.id()) && before != null && before.summary().equals(summary);
-      version = isSame ? version : next;
-      now.put(summary.id(), isSame ? before : new VersionedSummary(next, summary));
+  private synchronized PartitionChanges changesSince(LeaderReplica leader, long knownVersion) {
+    long nextVersion = version + 1;
+    Map<PartitionId, VersionedSummary> current = new HashMap<>();
+    for (PartitionSummary summary : leader.summaries()) {
+      VersionedSummary previous = lastSummaries.get(summary.id());
+      boolean isUnchanged =
+          !dirty.remove(summary.id()) && previous != null && previous.summary().equals(summary);
+      version = isUnchanged ? version : nextVersion;
+      current.put(
+          summary.id(), isUnchanged ? previous : new VersionedSummary(nextVersion, summary));
     }
-    if (!now.keySet().containsAll(known.keySet())) {
-      version = next;
-      lastDrop = next;
+    if (!current.keySet().containsAll(lastSummaries.keySet())) {
+      version = nextVersion;
+      lastDropVersion = nextVersion;
     }
-    known = now;
-    boolean isAll = theirs < lastDrop;
+    lastSummaries = current;
+    boolean isFull = knownVersion < lastDropVersion;
     return new PartitionChanges(
         version,
-        isAll,
-        now.values().stream()
-            .filter(each -> isAll || each.version() > theirs)
+        isFull,
+        current.values().stream()
+            .filter(entry -> isFull || entry.version() > knownVersion)
             .map(VersionedSummary::summary)
             .toList());
   }

@@ -13,25 +13,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a data group needs because its leader may be on another node, and because other nodes use
- * the one here. Thread-safe.
+ * The multi-node support of a data group: reads from its leader if that is remote, and serves other
+ * nodes if it is local. Thread-safe.
  */
 public final class RemoteDataGroup {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteDataGroup.class);
 
   private final ForwardingReplicationGroup group;
   private final ServingCluster cluster;
-  private final Supplier<Optional<PartitionReader>> follower;
-  private final PartitionChangeTracker ledger = new PartitionChangeTracker();
+  private final Supplier<Optional<PartitionReader>> localReplica;
+  private final PartitionChangeTracker changeTracker = new PartitionChangeTracker();
   private final AtomicReference<@Nullable RemotePartitionReader> reader = new AtomicReference<>();
 
   RemoteDataGroup(
       ForwardingReplicationGroup group,
       ServingCluster cluster,
-      Supplier<Optional<PartitionReader>> follower) {
+      Supplier<Optional<PartitionReader>> localReplica) {
     this.group = group;
     this.cluster = cluster;
-    this.follower = follower;
+    this.localReplica = localReplica;
   }
 
   public ForwardingReplicationGroup group() {
@@ -39,51 +39,58 @@ public final class RemoteDataGroup {
   }
 
   Runnable serve() {
-    return group.serve(new DataGroupService(group, cluster, ledger));
+    return group.serve(new DataGroupService(group, cluster, changeTracker));
   }
 
   /** Wakes the readers of a partition on other nodes. Called by the apply thread. */
-  public void changed(PartitionId partition) {
-    ledger.touch(partition);
+  public void onPartitionChanged(PartitionId partition) {
+    changeTracker.markChanged(partition);
   }
 
-  public void dropped(PartitionId partition) {
-    ledger.forget(partition);
+  /** Notifies other nodes that a partition was dropped. */
+  public void onPartitionDropped(PartitionId partition) {
+    changeTracker.markDropped(partition);
   }
 
   /**
-   * Returns a reader with all that was acked before this {@link System#nanoTime}; empty unless
-   * another node leads.
+   * Returns a reader of the remote leader that sees every append acknowledged before the given
+   * time.
+   *
+   * @param sinceNanos a time on the {@link System#nanoTime} scale
+   * @param blocking whether to wait for the read barrier rather than only start it
+   * @return the reader, or empty if there is no remote leader or the barrier has not completed
    */
-  public Optional<PartitionReader> reader(long sinceNanos, boolean waits) {
-    return current().filter(now -> now.proves(sinceNanos, waits)).map(PartitionReader.class::cast);
+  public Optional<PartitionReader> reader(long sinceNanos, boolean blocking) {
+    return currentReader()
+        .filter(remoteReader -> remoteReader.confirmFresh(sinceNanos, blocking))
+        .map(PartitionReader.class::cast);
   }
 
-  /** Asks the leader on another node; empty if there is none, or if it does not answer. */
-  public <T> Optional<T> ask(LeaderQuery<T> question) {
-    RemotePartitionReader now = current().orElse(null);
-    if (now == null) {
+  /** Runs a query on the remote leader. Returns empty if there is none or the request fails. */
+  public <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+    RemotePartitionReader remoteReader = currentReader().orElse(null);
+    if (remoteReader == null) {
       return Optional.empty();
     }
     try {
-      now.watch();
-      return Optional.of(now.ask(question));
+      remoteReader.ensurePolling();
+      return Optional.of(remoteReader.query(query));
     } catch (IOException e) {
-      LOG.debug("the leader does not answer: group={}", group.number(), e);
+      LOG.debug("leader query failed: group={}", group.number(), e);
       return Optional.empty();
     }
   }
 
-  private Optional<RemotePartitionReader> current() {
+  private Optional<RemotePartitionReader> currentReader() {
     return group
-        .line()
+        .leaderClient()
         .map(
-            line ->
+            client ->
                 reader.updateAndGet(
-                    known ->
-                        known != null
-                                && known.line().leadership().term() >= line.leadership().term()
-                            ? known
-                            : new RemotePartitionReader(line, group, cluster, follower)));
+                    cached ->
+                        cached != null
+                                && cached.client().leadership().term() >= client.leadership().term()
+                            ? cached
+                            : new RemotePartitionReader(client, group, cluster, localReplica)));
   }
 }

@@ -1,12 +1,12 @@
 package io.ottla.cluster.forwarding;
 
 import io.ottla.cluster.api.LeaderQuery;
-import io.ottla.cluster.api.LeaderQuery.DamageAt;
-import io.ottla.cluster.api.LeaderQuery.FirstTime;
-import io.ottla.cluster.api.LeaderQuery.LatestTime;
-import io.ottla.cluster.api.LeaderQuery.OffsetAt;
+import io.ottla.cluster.api.LeaderQuery.CorruptRangeAt;
+import io.ottla.cluster.api.LeaderQuery.FirstTimestamp;
+import io.ottla.cluster.api.LeaderQuery.LatestTimestamp;
+import io.ottla.cluster.api.LeaderQuery.ListSegments;
+import io.ottla.cluster.api.LeaderQuery.OffsetForTimestamp;
 import io.ottla.cluster.api.LeaderQuery.OffsetNear;
-import io.ottla.cluster.api.LeaderQuery.SegmentsOf;
 import io.ottla.cluster.api.LeaderQuery.SizeFrom;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.forwarding.PartitionChangeTracker.PartitionChanges;
@@ -43,72 +43,83 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads the partitions of a data group at its leader of one term, on another node. Thread-safe.
+ * Reads the partitions of a data group from its remote leader in one term. Thread-safe.
  *
- * <p>It keeps the summaries of all partitions, so offsets and epochs need no call. A proof brings
- * them up to date. While readers wait, so does each change.
+ * <p>The summaries of all partitions are cached, so offset and epoch lookups need no RPC. The cache
+ * is refreshed by each read barrier, and by long polling while readers are waiting.
  *
- * <p>Always true: a summary's end never goes back, and no read returns a record behind it. So no
- * reader's position is beyond the end.
+ * <p>Invariant: a cached end offset never decreases, and no read returns a record past it. A
+ * reader's position therefore never exceeds the end offset.
  */
 final class RemotePartitionReader implements PartitionReader {
   private static final Logger LOG = LoggerFactory.getLogger(RemotePartitionReader.class);
 
-  /** The pause after changes for which nobody has waited. */
-  private static final long CALM_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  /** The delay before the next poll if no reader was waiting for the partitions that changed. */
+  private static final long BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private final LeaderClient line;
+  private final LeaderClient client;
   private final ForwardingReplicationGroup group;
   private final ServingCluster cluster;
-  private final Supplier<Optional<PartitionReader>> follower;
-  private final ReadBarrier proof = new ReadBarrier(() -> update(false));
-  private final AtomicBoolean isWatching = new AtomicBoolean();
+  private final Supplier<Optional<PartitionReader>> localReplica;
+  private final ReadBarrier readBarrier = new ReadBarrier(() -> fetchChanges(false));
+  private final AtomicBoolean isPolling = new AtomicBoolean();
   private final Map<PartitionId, PartitionSummary> summaries = new ConcurrentHashMap<>();
 
-  /** Changed under the monitor, together with the summaries. */
+  /** The version of the cached summaries. Both are written while synchronized on {@code this}. */
   private volatile long version = -1;
 
   /**
-   * @param follower returns the group's replica on this node, if there is one
+   * Creates a reader with an empty cache.
+   *
+   * @param localReplica supplies the group's local replica, if there is one
    */
   RemotePartitionReader(
-      LeaderClient line,
+      LeaderClient client,
       ForwardingReplicationGroup group,
       ServingCluster cluster,
-      Supplier<Optional<PartitionReader>> follower) {
-    this.line = line;
+      Supplier<Optional<PartitionReader>> localReplica) {
+    this.client = client;
     this.group = group;
     this.cluster = cluster;
-    this.follower = follower;
+    this.localReplica = localReplica;
   }
 
-  LeaderClient line() {
-    return line;
-  }
-
-  /** Returns whether the summaries have all that was acked before this {@link System#nanoTime}. */
-  boolean proves(long sinceNanos, boolean waits) {
-    boolean isProven = waits ? proof.await(sinceNanos) : proof.isConfirmedOrStart(sinceNanos);
-    watch();
-    return isProven;
+  LeaderClient client() {
+    return client;
   }
 
   /**
-   * Follows the leader's changes for as long as readers wait for them. They register before they
-   * look, so each look calls this.
+   * Returns whether the cache reflects every append acknowledged before the given {@link
+   * System#nanoTime}. Starts a read barrier if necessary, and waits for it if {@code blocking} is
+   * set.
    */
-  void watch() {
-    if (!isWatching.get() && isAwaited() && isWatching.compareAndSet(false, true)) {
-      Thread.ofVirtual().name("distant-group-" + group.number()).start(this::follow);
+  boolean confirmFresh(long sinceNanos, boolean blocking) {
+    boolean isConfirmed =
+        blocking ? readBarrier.await(sinceNanos) : readBarrier.isConfirmedOrStart(sinceNanos);
+    ensurePolling();
+    return isConfirmed;
+  }
+
+  /**
+   * Starts long polling the leader if readers are waiting. Readers register before they check for
+   * records, so it is sufficient to call this on every check.
+   */
+  void ensurePolling() {
+    if (!isPolling.get() && hasWaiters() && isPolling.compareAndSet(false, true)) {
+      Thread.ofVirtual().name("remote-group-" + group.number()).start(this::pollChanges);
     }
   }
 
-  private boolean isAwaited() {
-    return group.line().equals(Optional.of(line)) && cluster.waiters().waitsForAny(this::isOfGroup);
+  private boolean hasWaiters() {
+    return group.leaderClient().equals(Optional.of(client))
+        && cluster.waiters().hasWaiters(this::belongsToGroup);
   }
 
-  /** The view says this, as a reader may wait for a partition that the leader has yet to create. */
-  private boolean isOfGroup(PartitionId id) {
+  /**
+   * Uses the metadata, because a reader may wait for a partition that the leader has not created
+   * yet.
+   */
+  private boolean belongsToGroup(PartitionId id) {
     return cluster
         .view()
         .topic(id.topicId())
@@ -119,45 +130,47 @@ final class RemotePartitionReader implements PartitionReader {
         .isPresent();
   }
 
-  private void follow() {
+  private void pollChanges() {
     try {
-      LockSupport.parkNanos(CALM_NANOS / 10); // a reader that has found something is gone by then
+      // Give readers that found records time to unregister.
+      LockSupport.parkNanos(BACKOFF_NANOS / 10);
 
-      while (isAwaited()) {
-        if (!update(true)) {
-          LockSupport.parkNanos(10 * CALM_NANOS);
+      while (hasWaiters()) {
+        if (!fetchChanges(true)) {
+          LockSupport.parkNanos(10 * BACKOFF_NANOS);
         }
       }
     } finally {
-      isWatching.set(false);
+      isPolling.set(false);
     }
-    watch();
+    ensurePolling();
   }
 
-  private boolean update(boolean waits) {
+  private boolean fetchChanges(boolean longPoll) {
     try {
-      PartitionChanges changes = line.sendUnthrottled(new PartitionChangesRequest(version, waits));
-      Set<PartitionId> changed = take(changes);
-      boolean isWanted = cluster.waiters().waitsForAny(changed::contains);
+      PartitionChanges changes =
+          client.sendUnthrottled(new PartitionChangesRequest(version, longPoll));
+      Set<PartitionId> changed = applyChanges(changes);
+      boolean hadWaiters = cluster.waiters().hasWaiters(changed::contains);
       changed.forEach(id -> cluster.waiters().wake(id.topicId(), id.partition()));
-      if (waits && !isWanted && !changed.isEmpty()) {
-        LockSupport.parkNanos(CALM_NANOS);
+      if (longPoll && !hadWaiters && !changed.isEmpty()) {
+        LockSupport.parkNanos(BACKOFF_NANOS);
       }
       return true;
     } catch (IOException e) {
-      LOG.debug("the leader does not tell its changes: group={}", group.number(), e);
+      LOG.debug("failed to fetch partition changes from the leader: group={}", group.number(), e);
       return false;
     }
   }
 
-  private synchronized Set<PartitionId> take(PartitionChanges changes) {
+  private synchronized Set<PartitionId> applyChanges(PartitionChanges changes) {
     Set<PartitionId> changed = new HashSet<>();
     if (changes.version() > version) {
       for (PartitionSummary summary : changes.summaries()) {
         summaries.put(summary.id(), summary);
         changed.add(summary.id());
       }
-      if (changes.isAll()) {
+      if (changes.isFull()) {
         summaries.keySet().retainAll(changed);
       }
       version = changes.version();
@@ -165,87 +178,93 @@ final class RemotePartitionReader implements PartitionReader {
     return changed;
   }
 
-  <T> T ask(LeaderQuery<T> question) throws IOException {
-    return line.ask(question);
+  <T> T query(LeaderQuery<T> query) throws IOException {
+    return client.read(query);
   }
 
   private Optional<PartitionSummary> summary(UUID topicId, int partition) {
     return Optional.ofNullable(summaries.get(new PartitionId(topicId, partition)));
   }
 
-  /** Committed records are the same on all replicas, so one on this node is read if it has them. */
+  /**
+   * Reads from the local replica if it has the offset, as committed records are the same on all
+   * replicas.
+   */
   @Override
   public PartitionRead read(
       UUID topicId, int partition, long offset, int maxBytes, ReadTarget target)
       throws IOException {
-    PartitionSummary known = summary(topicId, partition).orElse(null);
-    if (known == null) {
+    PartitionSummary summary = summary(topicId, partition).orElse(null);
+    if (summary == null) {
       return new PartitionRead.NoSuchPartition();
     }
-    if (offset < known.startOffset() || offset > known.endOffset()) {
-      return new PartitionRead.OutOfRange(known.startOffset(), known.endOffset());
+    if (offset < summary.startOffset() || offset > summary.endOffset()) {
+      return new PartitionRead.OutOfRange(summary.startOffset(), summary.endOffset());
     }
-    long stableOffset = known.lastStableOffset();
-    if (offset >= stableOffset) {
-      return new PartitionRead.Batches(ByteBuffer.allocate(0), known.startOffset(), stableOffset);
+    long lastStableOffset = summary.lastStableOffset();
+    if (offset >= lastStableOffset) {
+      return new PartitionRead.Batches(
+          ByteBuffer.allocate(0), summary.startOffset(), lastStableOffset);
     }
-    PartitionReader near =
-        follower
+    PartitionReader localReader =
+        localReplica
             .get()
             .filter(
-                own ->
-                    own.stableRange(topicId, partition)
+                replica ->
+                    replica
+                        .stableRange(topicId, partition)
                         .filter(range -> range.endOffset() > offset)
                         .isPresent())
             .orElse(null);
     PartitionRead read =
-        near != null
-            ? near.read(topicId, partition, offset, maxBytes)
-            : line.ask(new PartitionReadRequest(known.id(), offset, maxBytes)).orThrow();
+        localReader != null
+            ? localReader.read(topicId, partition, offset, maxBytes)
+            : client.read(new PartitionReadRequest(summary.id(), offset, maxBytes)).orThrow();
     if (!(read instanceof PartitionRead.Batches(ByteBuffer bytes, _, _))) {
-      var _ = proof.await(System.nanoTime()); // retention has overtaken the summary
+      // Retention has advanced past the cached start offset, so refresh the summary.
+      var _ = readBarrier.await(System.nanoTime());
       return read;
     }
     int lengthBytes = 0;
     long nextOffset = offset;
     for (RecordBatch batch : RecordBatches.iterate(bytes)) {
-      if (batch.baseOffset() < stableOffset) {
+      if (batch.baseOffset() < lastStableOffset) {
         lengthBytes += batch.sizeBytes();
         nextOffset = batch.nextOffset();
       }
     }
-    // Compaction may have joined batches from both sides of the known end.
-    if (nextOffset > stableOffset && !proof.await(System.nanoTime())) {
-      throw new IOException("the leader does not tell the end of the partition");
+    // Compaction may have merged batches across the cached last stable offset.
+    if (nextOffset > lastStableOffset && !readBarrier.await(System.nanoTime())) {
+      throw new IOException("failed to fetch the partition's end offset from the leader");
     }
     return new PartitionRead.Batches(
         target.allocate(lengthBytes).put(bytes.slice(bytes.position(), lengthBytes)).flip(),
-        known.startOffset(),
-        Math.max(nextOffset, stableOffset));
+        summary.startOffset(),
+        Math.max(nextOffset, lastStableOffset));
   }
 
   @Override
   public Optional<Range> range(UUID topicId, int partition) {
     return summary(topicId, partition)
-        .map(known -> new Range(known.startOffset(), known.endOffset()));
+        .map(summary -> new Range(summary.startOffset(), summary.endOffset()));
   }
 
   @Override
   public Optional<Range> stableRange(UUID topicId, int partition) {
     return summary(topicId, partition)
-        .map(known -> new Range(known.startOffset(), known.lastStableOffset()));
+        .map(summary -> new Range(summary.startOffset(), summary.lastStableOffset()));
   }
 
   @Override
   public Optional<Extent> extent(UUID topicId, int partition) {
     return summary(topicId, partition)
         .map(
-            known ->
+            summary ->
                 new Extent(
-                    known.startOffset(),
-                    known.endOffset(),
-                    known.sizeBytes(),
-                    Path.of(known.directory())));
+                    summary.startOffset(),
+                    summary.endOffset(),
+                    summary.sizeBytes(),
+                    Path.of(summary.directory())));
   }
 
   @Override
@@ -257,32 +276,36 @@ final class RemotePartitionReader implements PartitionReader {
   public Optional<LeaderEpochCache.EpochEndOffset> endOfEpoch(
       UUID topicId, int partition, int leaderEpoch) {
     return summary(topicId, partition)
-        .map(known -> known.epochs().endOffsetFor(leaderEpoch, known.endOffset()));
+        .map(summary -> summary.epochs().endOffsetFor(leaderEpoch, summary.endOffset()));
   }
 
   @Override
   public int epochBefore(UUID topicId, int partition, long offset) {
     return summary(topicId, partition)
-        .filter(known -> offset > 0 && offset <= known.endOffset())
-        .map(known -> known.epochs().epochAt(offset - 1))
+        .filter(summary -> offset > 0 && offset <= summary.endOffset())
+        .map(summary -> summary.epochs().epochAt(offset - 1))
         .orElse(-1);
   }
 
-  /** The offset that is found becomes a position, so the summary must reach it. */
+  /**
+   * Also refreshes the cache, so that a reader that seeks to the result is not past the cached end
+   * offset.
+   */
   @Override
   public OffsetLookup offsetForTimestamp(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    OffsetLookup found = ask(new OffsetAt(new PartitionId(topicId, partition), timestampMs));
-    if (!proof.await(System.nanoTime())) {
-      throw new IOException("the leader does not tell the end of the partition");
+    OffsetLookup lookup =
+        query(new OffsetForTimestamp(new PartitionId(topicId, partition), timestampMs));
+    if (!readBarrier.await(System.nanoTime())) {
+      throw new IOException("failed to fetch the partition's end offset from the leader");
     }
-    return found;
+    return lookup;
   }
 
   @Override
   public List<SegmentSummary> segments(UUID topicId, int partition) {
     try {
-      return ask(new SegmentsOf(new PartitionId(topicId, partition)));
+      return query(new ListSegments(new PartitionId(topicId, partition)));
     } catch (IOException e) {
       return List.of();
     }
@@ -291,7 +314,7 @@ final class RemotePartitionReader implements PartitionReader {
   @Override
   public Optional<Range> corruptRangeAt(UUID topicId, int partition, long offset) {
     try {
-      return ask(new DamageAt(new PartitionId(topicId, partition), offset));
+      return query(new CorruptRangeAt(new PartitionId(topicId, partition), offset));
     } catch (IOException e) {
       return Optional.empty();
     }
@@ -299,23 +322,23 @@ final class RemotePartitionReader implements PartitionReader {
 
   @Override
   public long sizeBytesFrom(UUID topicId, int partition, long offset) throws IOException {
-    return ask(new SizeFrom(new PartitionId(topicId, partition), offset));
+    return query(new SizeFrom(new PartitionId(topicId, partition), offset));
   }
 
   @Override
   public OffsetLookup offsetOfMaxTimestamp(UUID topicId, int partition) throws IOException {
-    return ask(new LatestTime(new PartitionId(topicId, partition)));
+    return query(new LatestTimestamp(new PartitionId(topicId, partition)));
   }
 
   @Override
   public OptionalLong approximateOffset(UUID topicId, int partition, long timestampMs)
       throws IOException {
-    return ask(new OffsetNear(new PartitionId(topicId, partition), timestampMs));
+    return query(new OffsetNear(new PartitionId(topicId, partition), timestampMs));
   }
 
   @Override
   public OptionalLong firstTimestampMs(UUID topicId, int partition, long fromOffset)
       throws IOException {
-    return ask(new FirstTime(new PartitionId(topicId, partition), fromOffset));
+    return query(new FirstTimestamp(new PartitionId(topicId, partition), fromOffset));
   }
 }

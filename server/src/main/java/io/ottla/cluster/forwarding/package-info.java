@@ -1,6 +1,6 @@
 /**
- * Groups that are led on other nodes: who leads them, and how rounds, reads and the metadata
- * travel. See decision 53.
+ * Access to groups whose leader is on another node: leader tracking, forwarding of proposals and
+ * reads, and metadata propagation. See decision 53.
  */
 @NullMarked
 package io.ottla.cluster.forwarding;

@@ -5,45 +5,46 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * An address to which Kafka's clients are told to connect. Immutable.
+ * An address advertised to Kafka clients. Immutable.
  *
- * @param port the port that leads to the broker's own one; empty if clients reach that directly
+ * @param port the external port that maps to the broker's listener port, or empty to advertise the
+ *     listener port itself
  */
 public record AdvertisedAddress(String host, OptionalInt port) {
-  private static final Pattern FORM =
+  private static final Pattern HOST_AND_PORT =
       Pattern.compile("(?:([\\w.-]+)|\\[([\\w:.%-]+)])(?::([1-9]\\d{0,4}))?");
 
-  /** An address of IPv6 without brackets, which has no port then. */
-  private static final Pattern BARE = Pattern.compile("\\p{XDigit}*:\\p{XDigit}*:[\\w:.%-]*");
+  /** Matches an IPv6 address without brackets, which cannot include a port. */
+  private static final Pattern BARE_IPV6 = Pattern.compile("\\p{XDigit}*:\\p{XDigit}*:[\\w:.%-]*");
 
-  /** Checks the port. */
+  /** Rejects ports above 65535. */
   public AdvertisedAddress {
-    if (port.orElse(0) > KafkaPorts.HIGHEST) {
-      throw new IllegalArgumentException("there is no port " + port.getAsInt());
+    if (port.orElse(0) > KafkaPorts.MAX_PORT) {
+      throw new IllegalArgumentException("port is out of range: " + port.getAsInt());
     }
   }
 
   /**
-   * Reads {@code host} or {@code host:port}.
+   * Parses {@code host} or {@code host:port}. An IPv6 host needs brackets if a port follows.
    *
-   * @throws IllegalArgumentException if the text is neither
+   * @throws IllegalArgumentException if the text is malformed
    */
   public static AdvertisedAddress parse(String text) {
-    if (BARE.matcher(text).matches()) {
+    if (BARE_IPV6.matcher(text).matches()) {
       return new AdvertisedAddress(text, OptionalInt.empty());
     }
-    Matcher parts = FORM.matcher(text);
-    if (!parts.matches()) {
-      throw new IllegalArgumentException("not a host with or without a port: " + text);
+    Matcher matcher = HOST_AND_PORT.matcher(text);
+    if (!matcher.matches()) {
+      throw new IllegalArgumentException("expected host or host:port: " + text);
     }
     return new AdvertisedAddress(
-        parts.group(1) == null ? parts.group(2) : parts.group(1),
-        parts.group(3) == null
+        matcher.group(1) == null ? matcher.group(2) : matcher.group(1),
+        matcher.group(3) == null
             ? OptionalInt.empty()
-            : OptionalInt.of(Integer.parseInt(parts.group(3))));
+            : OptionalInt.of(Integer.parseInt(matcher.group(3))));
   }
 
-  /** The text from which the same address is read. */
+  /** Returns the address in the format accepted by {@link #parse}. */
   @Override
   public String toString() {
     return port.isEmpty()

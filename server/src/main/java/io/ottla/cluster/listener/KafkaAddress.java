@@ -4,22 +4,23 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Where a server listens for Kafka's clients. Immutable.
+ * The Kafka listener configuration of a server. Immutable.
  *
- * @param host the address on which the ports are opened
- * @param advertised where clients are told to connect, for each of a cluster's brokers in this
- *     process; not empty. Its ports hold for the cluster with the usual ports only
- * @param usualPort the first port of the one cluster that has the server's usual ports; empty if no
- *     cluster gets ports without asking for them
+ * @param host the bind address
+ * @param advertised the advertised address for each of a cluster's local brokers; never empty. The
+ *     ports in it apply only to the cluster that uses the default ports
+ * @param defaultPort the first of the default ports, which only one cluster can use; empty if
+ *     clusters must request ports explicitly
  */
-public record KafkaAddress(String host, List<AdvertisedAddress> advertised, OptionalInt usualPort) {
-  /** Creates an address at which clients reach the ports themselves, by one name. */
-  public KafkaAddress(String host, String advertised, OptionalInt usualPort) {
-    this(host, List.of(new AdvertisedAddress(advertised, OptionalInt.empty())), usualPort);
+public record KafkaAddress(
+    String host, List<AdvertisedAddress> advertised, OptionalInt defaultPort) {
+  /** Creates a configuration that advertises a single host with the actual listener ports. */
+  public KafkaAddress(String host, String advertised, OptionalInt defaultPort) {
+    this(host, List.of(new AdvertisedAddress(advertised, OptionalInt.empty())), defaultPort);
   }
 
-  /** Returns the address of a server whose clusters get ports only if they ask for them. */
-  public static KafkaAddress withoutUsualPort(String host) {
+  /** Returns a configuration in which clusters get ports only if they request them. */
+  public static KafkaAddress withoutDefaultPort(String host) {
     return new KafkaAddress(host, host, OptionalInt.empty());
   }
 }

@@ -10,174 +10,183 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The ports on which the brokers of one cluster listen for Kafka's clients: those that they should
- * have, and those that are open. Broker k has the k-th port from the first on. Thread-safe.
+ * Tracks the desired and the bound Kafka listener ports of one cluster's brokers. Broker k uses
+ * port {@code firstPort + k - 1}. Thread-safe.
  */
 public final class KafkaPorts {
-  /** The choice of a cluster that has no ports. */
+  /** The port setting that disables the cluster's Kafka listeners. */
   public static final int NONE = -1;
 
-  /** The choice of the cluster that has the ports which the server's settings name. */
-  public static final int USUAL = -2;
+  /** The port setting that selects the default ports from the server configuration. */
+  public static final int DEFAULT = -2;
 
-  /** The choice of a cluster whose brokers take any free ports. */
+  /** The port setting that selects ephemeral ports. */
   public static final int ANY = 0;
 
-  /** The highest number of a port. */
-  public static final int HIGHEST = 65_535;
+  /** The highest valid TCP port. */
+  public static final int MAX_PORT = 65_535;
 
-  private static final long PAUSE_NANOS = Duration.ofMillis(5).toNanos();
+  private static final long POLL_INTERVAL_NANOS = Duration.ofMillis(5).toNanos();
 
   private final KafkaAddress address;
 
-  /** The ports that are open, by broker. */
-  private final Map<Integer, Integer> open = new ConcurrentHashMap<>();
+  /** The currently bound ports, by broker id. */
+  private final Map<Integer, Integer> boundPorts = new ConcurrentHashMap<>();
 
-  /** The ports that brokers had, by broker. One that took any port gets the same one again. */
-  private final Map<Integer, Integer> former = new ConcurrentHashMap<>();
+  /** The last port bound by each broker, so that a restarted broker reuses its ephemeral port. */
+  private final Map<Integer, Integer> lastBoundPorts = new ConcurrentHashMap<>();
 
-  /** Why ports are not open, by broker. */
-  private final Map<Integer, String> troubles = new ConcurrentHashMap<>();
+  /** The messages of failed binds, by broker id. */
+  private final Map<Integer, String> bindErrors = new ConcurrentHashMap<>();
 
-  private volatile int chosen;
+  private volatile int setting;
 
   /**
-   * Creates the ports of a cluster, none of which is open.
+   * Creates an instance with no bound ports.
    *
-   * @param chosen the first port, or one of {@link #NONE}, {@link #USUAL} and {@link #ANY}
+   * @param setting the first port, {@link #NONE}, {@link #DEFAULT} or {@link #ANY}
    */
-  public KafkaPorts(KafkaAddress address, int chosen) {
+  public KafkaPorts(KafkaAddress address, int setting) {
     this.address = address;
-    this.chosen = chosen;
+    this.setting = setting;
   }
 
-  /** Takes another choice. The ports are opened and closed a moment later. */
-  public void choose(int other) {
-    chosen = other;
-    former.clear();
-    troubles.clear();
-    open.clear();
+  /** Changes the port setting. Listeners are closed and reopened asynchronously. */
+  public void reconfigure(int newSetting) {
+    setting = newSetting;
+    lastBoundPorts.clear();
+    bindErrors.clear();
+    boundPorts.clear();
   }
 
-  /** Returns the choice: the first port, {@link #NONE}, {@link #USUAL} or {@link #ANY}. */
-  public int chosen() {
-    return chosen;
+  /** Returns the port setting: the first port, {@link #NONE}, {@link #DEFAULT} or {@link #ANY}. */
+  public int setting() {
+    return setting;
   }
 
-  /** Returns the first port, or {@link #ANY}; empty if the cluster has none. */
-  public OptionalInt first() {
-    int now = chosen;
-    return switch (now) {
-      case USUAL -> address.usualPort();
+  /** Returns the first port or {@link #ANY}, or empty if the cluster has no listeners. */
+  public OptionalInt firstPort() {
+    int current = setting;
+    return switch (current) {
+      case DEFAULT -> address.defaultPort();
       case NONE -> OptionalInt.empty();
-      default -> OptionalInt.of(now);
+      default -> OptionalInt.of(current);
     };
   }
 
-  /** Returns the port on which a broker should listen, or {@link #ANY}; empty if on none. */
-  public OptionalInt wanted(int broker) {
-    OptionalInt first = first();
-    if (first.isEmpty()) {
-      return first;
+  /**
+   * Returns the port that a broker should bind or {@link #ANY}, or empty if it should not listen.
+   */
+  public OptionalInt desiredPort(int broker) {
+    OptionalInt firstPort = firstPort();
+    if (firstPort.isEmpty()) {
+      return firstPort;
     }
     return OptionalInt.of(
-        first.getAsInt() == ANY ? former.getOrDefault(broker, ANY) : first.getAsInt() + broker - 1);
+        firstPort.getAsInt() == ANY
+            ? lastBoundPorts.getOrDefault(broker, ANY)
+            : firstPort.getAsInt() + broker - 1);
   }
 
   /**
-   * Returns where clients are told to find a broker of this process.
+   * Returns the advertised address of a local broker.
    *
-   * @param index the broker's place among those of this process, from 0
+   * @param index the broker's zero-based index among the local brokers
    */
   public AdvertisedAddress advertised(int index) {
-    List<AdvertisedAddress> all = address.advertised();
-    AdvertisedAddress one = all.get(index < all.size() ? index : 0);
-    return first().equals(address.usualPort())
-        ? one
-        : new AdvertisedAddress(one.host(), OptionalInt.empty());
+    List<AdvertisedAddress> addresses = address.advertised();
+    AdvertisedAddress selected = addresses.get(index < addresses.size() ? index : 0);
+    return firstPort().equals(address.defaultPort())
+        ? selected
+        : new AdvertisedAddress(selected.host(), OptionalInt.empty());
   }
 
   /**
-   * Returns whether the first port serves all of so many brokers in this process. It does if
-   * clients are told a port, but there is not one for each broker.
+   * Returns whether the first port serves all local brokers. This is the case if a port is
+   * advertised explicitly but there are fewer advertised addresses than brokers.
    */
-  public boolean isOneForAll(int brokers) {
-    return address.advertised().size() < brokers && advertised(0).port().isPresent();
+  public boolean usesSinglePort(int brokerCount) {
+    return address.advertised().size() < brokerCount && advertised(0).port().isPresent();
   }
 
-  /** Notes that a broker listens. */
-  public void opened(int broker, int port) {
-    former.put(broker, port);
-    troubles.remove(broker);
-    open.put(broker, port);
+  /** Records that a broker is listening on the port. */
+  public void onBound(int broker, int port) {
+    lastBoundPorts.put(broker, port);
+    bindErrors.remove(broker);
+    boundPorts.put(broker, port);
   }
 
-  /** Notes that a broker does not listen any more. */
-  public void closed(int broker) {
-    open.remove(broker);
-    troubles.remove(broker);
+  /** Records that a broker has stopped listening. */
+  public void onClosed(int broker) {
+    boundPorts.remove(broker);
+    bindErrors.remove(broker);
   }
 
   /**
-   * Notes that a broker cannot listen.
+   * Records that a broker failed to bind its port.
    *
-   * @param reason a clause that names the port
-   * @return whether this was not known yet
+   * @param reason a message fragment that includes the port
+   * @return true if the reason differs from the one already recorded for the broker
    */
-  public boolean failed(int broker, String reason) {
-    former.remove(broker);
-    return !reason.equals(troubles.put(broker, reason));
+  public boolean onBindFailed(int broker, String reason) {
+    lastBoundPorts.remove(broker);
+    return !reason.equals(bindErrors.put(broker, reason));
   }
 
-  /** Notes that all running brokers listen that should. */
-  public void settled() {
-    troubles.clear();
+  /**
+   * Clears all bind errors. Called once every running broker has the listener that it should have.
+   */
+  public void clearBindErrors() {
+    bindErrors.clear();
   }
 
-  /** Returns all ports that are open. */
-  public Collection<Integer> open() {
-    return List.copyOf(open.values());
+  /** Returns a snapshot of the bound ports. */
+  public Collection<Integer> boundPorts() {
+    return List.copyOf(boundPorts.values());
   }
 
   /** Returns the port on which a broker listens; empty if it does not. */
   public OptionalInt portOf(int broker) {
-    Integer port = open.get(broker);
+    Integer port = boundPorts.get(broker);
     return port == null ? OptionalInt.empty() : OptionalInt.of(port);
   }
 
   /**
-   * Waits until these brokers listen, or until it is known why they cannot.
+   * Blocks until each broker's listener is in the desired state or has failed, or the timeout
+   * elapses.
    *
-   * @param running the brokers of this process that run
+   * @param runningBrokers the ids of the running local brokers
    */
-  public void await(List<Integer> running, Duration longest) {
+  public void awaitListeners(List<Integer> runningBrokers, Duration timeout) {
     long startNanos = System.nanoTime();
-    while (!running.stream().allMatch(this::isSettled)
-        && System.nanoTime() - startNanos < longest.toNanos()) {
-      LockSupport.parkNanos(PAUSE_NANOS);
+    while (!runningBrokers.stream().allMatch(this::isReadyOrFailed)
+        && System.nanoTime() - startNanos < timeout.toNanos()) {
+      LockSupport.parkNanos(POLL_INTERVAL_NANOS);
     }
   }
 
   /**
-   * Returns whether one of these brokers still waits for its first port. It does not if ports could
-   * not be opened, as the server then goes on without them.
+   * Returns whether any of the brokers has yet to bind its port for the first time. Returns false
+   * after a bind error, because the server then continues without the listeners.
    */
-  public boolean areOpening(List<Integer> running) {
-    return troubles.isEmpty()
-        && running.stream()
-            .anyMatch(broker -> wanted(broker).isPresent() && !former.containsKey(broker));
+  public boolean isInitialBindPending(List<Integer> runningBrokers) {
+    return bindErrors.isEmpty()
+        && runningBrokers.stream()
+            .anyMatch(
+                broker -> desiredPort(broker).isPresent() && !lastBoundPorts.containsKey(broker));
   }
 
-  private boolean isSettled(int broker) {
-    return wanted(broker).isPresent() == open.containsKey(broker) || troubles.containsKey(broker);
+  private boolean isReadyOrFailed(int broker) {
+    return desiredPort(broker).isPresent() == boundPorts.containsKey(broker)
+        || bindErrors.containsKey(broker);
   }
 
-  /** Returns why a broker does not listen on its port, as a clause; empty if none has failed. */
-  public Optional<String> trouble() {
-    return troubles.values().stream().min(String::compareTo);
+  /** Returns the message of one of the current bind errors, or empty if there are none. */
+  public Optional<String> bindError() {
+    return bindErrors.values().stream().min(String::compareTo);
   }
 
-  /** The addresses on which the ports are opened, and which clients are told. */
+  /** Returns the bind and advertised addresses. */
   public KafkaAddress address() {
     return address;
   }

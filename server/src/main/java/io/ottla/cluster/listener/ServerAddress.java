@@ -1,9 +1,10 @@
 package io.ottla.cluster.listener;
 
 /**
- * Where clients reach this server. Immutable.
+ * The client-facing addresses of this server. Immutable.
  *
- * @param host the address for HTTP
- * @param port the port for HTTP
+ * @param host the HTTP host
+ * @param port the HTTP port
+ * @param kafka the Kafka listener configuration
  */
 public record ServerAddress(String host, int port, KafkaAddress kafka) {}

@@ -1,4 +1,4 @@
-/** The ports on which the brokers of clusters listen for Kafka's clients. */
+/** The addresses, port assignment and state of the brokers' Kafka listeners. */
 @NullMarked
 package io.ottla.cluster.listener;
 

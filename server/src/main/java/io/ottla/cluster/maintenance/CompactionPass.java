@@ -15,24 +15,23 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 
 /**
- * Compacts one partition once, at its group's leader. First it finds the latest offset of every key
- * in the closed segments that are dirty. Then it goes through the closed segments, the oldest
- * first, and has each run of segments rewritten without superseded records. Used once, by one
- * thread.
+ * One compaction pass over a partition, run on its group's leader. It first builds a map from each
+ * key to its latest offset in the dirty closed segments. It then scans the closed segments, oldest
+ * first, and submits a command for each {@link CompactionRun} to rewrite it without superseded
+ * records. An instance is used once, by one thread.
  *
- * <h2>What goes</h2>
+ * <h2>Removal rules</h2>
  *
- * A record is removed if a later record below {@link #upTo} has the same key. A tombstone that is
- * the latest record of its key is removed if its whole segment is older than the tombstone
- * retention. Records without a key stay.
+ * A record is removed if a later record below {@link #mapEndOffset} has the same key. A tombstone
+ * that is the latest record for its key is removed once its entire segment is older than the
+ * tombstone retention. Records without a key are retained.
  *
- * <h2>Why no older value comes back</h2>
+ * <h2>Why deleted values cannot reappear</h2>
  *
- * A tombstone is removed in the same entry as the older records of its key, or in a later entry.
- * The pass begins with the oldest segment, and continues only after the entry that it submitted was
- * applied. Below the clean offset, no two records have the same key. An entry may still be applied
- * late, under another leader. It then removes only records that were superseded when it was
- * decided, and these stay superseded.
+ * A tombstone is never removed before the older records for its key, because the pass starts at the
+ * oldest segment and waits for each command to be applied. Keys are unique below the clean offset.
+ * A command may still be applied late, under another leader, but it removes only records that were
+ * already superseded when it was created.
  */
 final class CompactionPass {
   private static final int READ_BYTES = 1 << 20;
@@ -43,26 +42,26 @@ final class CompactionPass {
   private final Compression compression;
   private final PassLimits limits;
   private final Predicate<DataCommand.Compact> submit;
-  private final LatestOffsets latest;
+  private final LatestOffsets offsetMap;
 
-  /** The offset below which the latest offset of every key is known. */
-  private long upTo;
+  /** The exclusive end of the range covered by the offset map. */
+  private long mapEndOffset;
 
   /**
    * The limits of a pass. Immutable.
    *
-   * @param ageMs returns the age, in milliseconds, of an append time
-   * @param tombstoneRetentionMs the least time, in milliseconds, for which tombstones stay
-   * @param memoryBytes the most memory, in bytes, for the latest offsets
+   * @param ageMs maps an append time to its age in milliseconds
+   * @param tombstoneRetentionMs the minimum time for which tombstones are retained
+   * @param memoryBytes the maximum size of the offset map
    */
   record PassLimits(LongUnaryOperator ageMs, long tombstoneRetentionMs, int memoryBytes) {}
 
   /**
-   * Creates a pass that has not started.
+   * Creates a pass without running it.
    *
-   * @param segmentBytes the most bytes that joined segments may have together
-   * @param reader reads the leader's replica
-   * @param submit has all replicas carry out the command, and waits; returns false if they did not
+   * @param segmentBytes the maximum total size of segments that are merged
+   * @param reader reads the leader replica
+   * @param submit replicates a command, waits for it, and returns whether it succeeded
    */
   CompactionPass(
       PartitionId id,
@@ -77,36 +76,36 @@ final class CompactionPass {
     this.compression = compression;
     this.limits = limits;
     this.submit = submit;
-    this.latest = new LatestOffsets(limits.memoryBytes());
+    this.offsetMap = new LatestOffsets(limits.memoryBytes());
   }
 
   /**
    * Compacts the partition if at least half of the bytes in closed segments are dirty.
    *
-   * @param cleanOffset the offset below which no two records have the same key
-   * @return the new clean offset, or the old one if not everything was done
+   * @param cleanOffset the offset below which keys are unique
+   * @return the new clean offset, or the old one if the pass was skipped or incomplete
    * @throws IOException if the replica cannot be read
    */
   long run(long cleanOffset) throws IOException {
-    // The segment with the stable end is left alone, as the active one is.
-    long stableOffset =
+    // Treat the segment that contains the last stable offset as active, so it is not compacted.
+    long lastStableOffset =
         reader
             .stableRange(id.topicId(), id.partition())
             .map(PartitionReader.Range::endOffset)
             .orElse(0L);
     List<SegmentSummary> segments =
         reader.segments(id.topicId(), id.partition()).stream()
-            .filter(segment -> segment.baseOffset() <= stableOffset)
+            .filter(segment -> segment.baseOffset() <= lastStableOffset)
             .toList();
-    if (!isWorthIt(segments, cleanOffset)) {
+    if (!isDirtyEnough(segments, cleanOffset)) {
       return cleanOffset;
     }
-    upTo = findLatest(Math.max(cleanOffset, startOffset()), activeOffset(segments));
+    mapEndOffset = buildOffsetMap(Math.max(cleanOffset, startOffset()), activeBaseOffset(segments));
     CompactionRun run = null;
-    for (int i = 0; i < segments.size() - 1 && segments.get(i).baseOffset() < upTo; i++) {
+    for (int i = 0; i < segments.size() - 1 && segments.get(i).baseOffset() < mapEndOffset; i++) {
       SegmentSummary segment = segments.get(i);
       long nextOffset = segments.get(i + 1).baseOffset();
-      if (run != null && !run.takes(segment, nextOffset)) {
+      if (run != null && !run.canAdd(segment, nextOffset)) {
         if (!rewrite(run)) {
           return cleanOffset;
         }
@@ -115,102 +114,108 @@ final class CompactionPass {
       if (run == null) {
         run = new CompactionRun(segment, segmentBytes, limits);
       }
-      decide(run, segment, nextOffset);
+      addSegment(run, segment, nextOffset);
       if (run.isFull()) {
         rewrite(run);
         return cleanOffset;
       }
     }
-    return run == null || rewrite(run) ? upTo : cleanOffset;
+    return run == null || rewrite(run) ? mapEndOffset : cleanOffset;
   }
 
-  private static long activeOffset(List<SegmentSummary> segments) {
+  private static long activeBaseOffset(List<SegmentSummary> segments) {
     return segments.getLast().baseOffset();
   }
 
-  private static boolean isWorthIt(List<SegmentSummary> segments, long cleanOffset) {
-    long bytes = 0;
+  private static boolean isDirtyEnough(List<SegmentSummary> segments, long cleanOffset) {
+    long totalBytes = 0;
     long dirtyBytes = 0;
     for (int i = 0; i < segments.size() - 1; i++) {
       long sizeBytes = segments.get(i).sizeBytes();
-      bytes += sizeBytes;
+      totalBytes += sizeBytes;
       dirtyBytes += segments.get(i + 1).baseOffset() > cleanOffset ? sizeBytes : 0;
     }
-    return dirtyBytes > 0 && dirtyBytes >= bytes - dirtyBytes;
+    return dirtyBytes > 0 && dirtyBytes >= totalBytes - dirtyBytes;
   }
 
   /**
-   * Records the latest offsets of keys. Returns the offset at which the memory was full, or {@code
-   * nextOffset} if there was room for all keys.
+   * Adds the keys in the range to the offset map. Returns the offset of the first record that did
+   * not fit, or {@code nextOffset} if all did.
    */
-  private long findLatest(long offset, long nextOffset) throws IOException {
+  private long buildOffsetMap(long offset, long nextOffset) throws IOException {
     long[] end = {nextOffset};
-    read(
+    forEachRecord(
         offset,
         nextOffset,
         record -> {
-          boolean isNoted = record.key() == null || latest.put(record.key(), record.offset());
-          if (!isNoted) {
+          boolean fits = record.key() == null || offsetMap.put(record.key(), record.offset());
+          if (!fits) {
             end[0] = record.offset();
           }
-          return isNoted;
+          return fits;
         });
     return end[0];
   }
 
-  /** Tells the run which records of its next segment are removed. */
-  private void decide(CompactionRun run, SegmentSummary segment, long nextOffset)
+  /** Adds a segment to the run, marking each record as retained or removed. */
+  private void addSegment(CompactionRun run, SegmentSummary segment, long nextOffset)
       throws IOException {
-    run.begin(segment, nextOffset);
-    boolean isOld =
+    run.beginSegment(segment, nextOffset);
+    boolean tombstonesExpired =
         limits.ageMs().applyAsLong(segment.lastAppendTimeMs()) > limits.tombstoneRetentionMs();
-    read(
+    forEachRecord(
         Math.max(segment.baseOffset(), startOffset()),
         nextOffset,
         record -> {
-          run.add(record.offset(), goes(record, isOld));
+          run.addRecord(record.offset(), shouldRemove(record, tombstonesExpired));
           return true;
         });
-    run.end();
+    run.endSegment();
   }
 
-  private boolean goes(StoredRecord record, boolean isOld) {
-    if (record.key() == null || record.offset() >= upTo) {
+  private boolean shouldRemove(StoredRecord record, boolean tombstonesExpired) {
+    if (record.key() == null || record.offset() >= mapEndOffset) {
       return false;
     }
-    return latest.latest(record.key()) > record.offset() || (isOld && record.value() == null);
+    return offsetMap.latest(record.key()) > record.offset()
+        || (tombstonesExpired && record.value() == null);
   }
 
-  /** Has a run rewritten, if that gains anything. Returns false if the rewrite was not done. */
+  /**
+   * Submits the rewrite of a run, unless it would change nothing. Returns false if the rewrite
+   * failed.
+   */
   private boolean rewrite(CompactionRun run) {
-    return !run.isWorthIt()
+    return !run.needsRewrite()
         || submit.test(
-            new DataCommand.Compact(id.topicId(), id.partition(), run.compaction(compression)));
+            new DataCommand.Compact(id.topicId(), id.partition(), run.build(compression)));
   }
 
   private long startOffset() throws IOException {
     return reader
         .range(id.topicId(), id.partition())
-        .orElseThrow(() -> new IOException("not there any more"))
+        .orElseThrow(() -> new IOException("partition no longer exists"))
         .startOffset();
   }
 
-  /** Passes the records of a range of the log to {@code goOn}, until it returns false. */
-  private void read(long offset, long nextOffset, Predicate<StoredRecord> goOn) throws IOException {
-    long at = offset;
-    while (at < nextOffset) {
-      PartitionRead read = reader.read(id.topicId(), id.partition(), at, READ_BYTES);
+  /** Visits the records in {@code [offset, nextOffset)} until the visitor returns false. */
+  private void forEachRecord(long offset, long nextOffset, Predicate<StoredRecord> visitor)
+      throws IOException {
+    long readOffset = offset;
+    while (readOffset < nextOffset) {
+      PartitionRead read = reader.read(id.topicId(), id.partition(), readOffset, READ_BYTES);
       if (!(read instanceof PartitionRead.Batches batches) || !batches.bytes().hasRemaining()) {
-        throw new IOException("not there any more: offset=%d: %s".formatted(at, read));
+        throw new IOException(
+            "offset is no longer available: offset=%d result=%s".formatted(readOffset, read));
       }
       for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
         for (StoredRecord record : batch.records()) {
-          boolean isWanted = record.offset() >= at && record.offset() < nextOffset;
-          if (isWanted && !goOn.test(record)) {
+          boolean isInRange = record.offset() >= readOffset && record.offset() < nextOffset;
+          if (isInRange && !visitor.test(record)) {
             return;
           }
         }
-        at = Math.max(at, batch.nextOffset());
+        readOffset = Math.max(readOffset, batch.nextOffset());
       }
     }
   }

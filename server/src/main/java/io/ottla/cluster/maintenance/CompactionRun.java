@@ -6,121 +6,124 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.segment.SegmentSummary;
 
 /**
- * A run of neighbouring segments that are rewritten as one segment, and the records to remove from
- * them. A run has one owner.
+ * A sequence of adjacent segments that compaction rewrites as one segment, and the records to
+ * remove from them. Not thread-safe.
  *
- * <p>Small segments are joined into one. A large segment that loses no records ends the run and
- * stays as it is. A segment whose tombstones must stay is not joined with much younger segments.
- * The new segment takes the append time of its youngest record, so the tombstones would never be
- * old enough to be removed.
+ * <p>Small segments are merged. A large segment with nothing to remove ends the run and is left
+ * unchanged. A segment within the tombstone retention is not merged with much newer ones: the
+ * merged segment takes the append time of its newest record, so repeated merging would keep the
+ * tombstones from ever expiring.
  */
 final class CompactionRun {
-  private static final int AGES_PER_TOMBSTONE_LIFE = 4;
-  private static final long OLD = Long.MIN_VALUE;
+  private static final int BUCKETS_PER_RETENTION = 4;
+  private static final long EXPIRED_BUCKET = Long.MIN_VALUE;
 
   private final long firstBaseOffset;
   private final long maxBytes;
   private final CompactionPass.PassLimits limits;
-  private final long age;
-  private final RetainedOffsets.Builder kept;
+  private final long ageBucket;
+  private final RetainedOffsets.Builder retainedOffsets;
   private long nextOffset;
   private long sizeBytes;
-  private int segments;
-  private boolean loses;
+  private int segmentCount;
+  private boolean hasRemovals;
   private boolean full;
   private boolean ended;
 
-  /** The segment whose records are being added. The next two fields belong to it. */
+  /** The segment whose records are being added. The next two fields describe it. */
   private SegmentSummary segment;
 
   private long segmentNextOffset;
-  private boolean segmentLoses;
+  private boolean segmentHasRemovals;
 
   /**
-   * Creates a run that has no segment yet.
+   * Creates an empty run.
    *
-   * @param first the first segment of the run
-   * @param maxBytes the most bytes that several segments may have together
+   * @param first the segment that will be added first
+   * @param maxBytes the maximum total size of segments that are merged
    */
   CompactionRun(SegmentSummary first, long maxBytes, CompactionPass.PassLimits limits) {
     this.segment = first;
     this.firstBaseOffset = first.baseOffset();
     this.maxBytes = maxBytes;
     this.limits = limits;
-    this.age = ageOf(first);
-    this.kept = new RetainedOffsets.Builder(firstBaseOffset);
+    this.ageBucket = ageBucketOf(first);
+    this.retainedOffsets = new RetainedOffsets.Builder(firstBaseOffset);
     this.nextOffset = firstBaseOffset;
   }
 
-  /** Returns whether the next segment may join the run. */
-  boolean takes(SegmentSummary next, long itsNextOffset) {
+  /** Returns whether the next segment can be merged into this run. */
+  boolean canAdd(SegmentSummary next, long endOffset) {
     return !ended
         && !full
         && sizeBytes + next.sizeBytes() <= maxBytes
-        && itsNextOffset - firstBaseOffset <= Integer.MAX_VALUE
-        && ageOf(next) == age;
-  }
-
-  /** Begins the next segment, whose records follow. */
-  void begin(SegmentSummary next, long itsNextOffset) {
-    segment = next;
-    segmentNextOffset = itsNextOffset;
-    segmentLoses = false;
+        && endOffset - firstBaseOffset <= Integer.MAX_VALUE
+        && ageBucketOf(next) == ageBucket;
   }
 
   /**
-   * Adds the next record of the segment.
-   *
-   * @param goes whether the record is to be removed; it stays if there is no room to note that
+   * Starts a segment. Call {@link #addRecord} for each of its records, then {@link #endSegment}.
    */
-  void add(long offset, boolean goes) {
-    if (goes && kept.remove(offset)) {
-      segmentLoses = true;
+  void beginSegment(SegmentSummary next, long endOffset) {
+    segment = next;
+    segmentNextOffset = endOffset;
+    segmentHasRemovals = false;
+  }
+
+  /**
+   * Adds the next record of the current segment.
+   *
+   * @param remove whether to remove the record; it is retained anyway if no more removals can be
+   *     tracked
+   */
+  void addRecord(long offset, boolean remove) {
+    if (remove && retainedOffsets.remove(offset)) {
+      segmentHasRemovals = true;
     } else {
-      kept.retain(offset);
-      full |= goes;
+      retainedOffsets.retain(offset);
+      full |= remove;
     }
   }
 
-  /** Ends the segment, after its last record. */
-  void end() {
-    if (!segmentLoses && segment.sizeBytes() > maxBytes / 2) {
+  /** Finishes the current segment. */
+  void endSegment() {
+    if (!segmentHasRemovals && segment.sizeBytes() > maxBytes / 2) {
       ended = true;
       return;
     }
     nextOffset = segmentNextOffset;
     sizeBytes += segment.sizeBytes();
-    segments++;
-    loses |= segmentLoses;
+    segmentCount++;
+    hasRemovals |= segmentHasRemovals;
   }
 
   /**
-   * Returns whether there was no room to note every removal. The segments that follow must then
-   * wait.
+   * Returns whether some removals could not be tracked. Later segments must then wait for the next
+   * pass.
    */
   boolean isFull() {
     return full;
   }
 
-  /** Returns whether rewriting the run gains anything. */
-  boolean isWorthIt() {
-    return loses || segments > 1;
+  /** Returns whether a rewrite would remove records or merge segments. */
+  boolean needsRewrite() {
+    return hasRemovals || segmentCount > 1;
   }
 
-  /** Returns the compaction to carry out. The run cannot be used afterwards. */
-  Compaction compaction(Compression compression) {
-    return new Compaction(firstBaseOffset, nextOffset, compression, kept.build());
+  /** Builds the compaction to execute. The run cannot be used afterwards. */
+  Compaction build(Compression compression) {
+    return new Compaction(firstBaseOffset, nextOffset, compression, retainedOffsets.build());
   }
 
   /**
-   * Returns the age class of a segment; only segments of one class may be joined. The segments
-   * whose tombstones may be removed form one class. Each other class covers a period of time.
+   * Returns the age bucket of a segment. Only segments in the same bucket are merged. All segments
+   * past the tombstone retention are in one bucket, and each other bucket covers a fixed time span.
    */
-  private long ageOf(SegmentSummary of) {
-    if (limits.ageMs().applyAsLong(of.lastAppendTimeMs()) > limits.tombstoneRetentionMs()) {
-      return OLD;
+  private long ageBucketOf(SegmentSummary summary) {
+    if (limits.ageMs().applyAsLong(summary.lastAppendTimeMs()) > limits.tombstoneRetentionMs()) {
+      return EXPIRED_BUCKET;
     }
-    long stretchMs = Math.max(1, limits.tombstoneRetentionMs() / AGES_PER_TOMBSTONE_LIFE);
-    return Math.floorDiv(of.lastAppendTimeMs(), stretchMs);
+    long bucketMs = Math.max(1, limits.tombstoneRetentionMs() / BUCKETS_PER_RETENTION);
+    return Math.floorDiv(summary.lastAppendTimeMs(), bucketMs);
   }
 }

@@ -29,41 +29,37 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds superseded records of compacted partitions on each data group's leader, and has all
- * replicas remove them. It has its own platform thread. Reading and hashing take long, and would
- * keep a virtual thread's carrier from the requests.
+ * The log cleaner: finds superseded records in compacted partitions on each local leader, and
+ * replicates commands that remove them. It runs on a platform thread, because long reads and
+ * hashing would occupy a virtual thread carrier that requests need.
  *
- * <p>Only the leader decides, by the guarded clock. Every replica rewrites the same segments
- * because the group's log says so. A partition's clean offset is remembered for one term of its
- * leader. The next leader begins with the start of the partition's log.
+ * <p>Only the leader selects records, using the guarded clock. All replicas rewrite the same
+ * segments when they apply the command. A partition's clean offset is valid for one leader term, so
+ * a new leader begins at the log start offset.
  *
- * <p>If the leader finds damage in a partition, it does not compact that partition for the rest of
- * its term.
+ * <p>A partition in which corruption is found is skipped for the rest of the term.
  */
 public final class Compactor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
 
-  /**
-   * The most memory, in bytes, for the latest offsets of one partition's keys. This is enough for
-   * about 786,000 keys in a pass.
-   */
-  private static final int MEMORY_BYTES = 24 << 20;
+  /** The maximum size of the offset map, enough for about 786,000 keys per pass. */
+  private static final int OFFSET_MAP_BYTES = 24 << 20;
 
-  /** The clean offset of a partition that is not compacted because of damage. */
-  private static final long LEFT_ALONE = Long.MAX_VALUE;
+  /** The sentinel clean offset of a partition that is skipped because of corruption. */
+  private static final long UNCLEANABLE = Long.MAX_VALUE;
 
   private final ServingCluster cluster;
   private final GuardedClock clock;
   private final PartitionHolds holds;
   private final RecurringTask task;
   private final Duration tombstoneRetention;
-  private final Map<PartitionId, Clean> clean = new ConcurrentHashMap<>();
+  private final Map<PartitionId, CleanOffset> cleanOffsets = new ConcurrentHashMap<>();
 
   private final AtomicLong compactions = new AtomicLong();
   private final AtomicLong compactedBytes = new AtomicLong();
 
-  /** The offset up to which a partition is clean, as the leader of that term found it. */
-  private record Clean(long term, long offset) {}
+  /** The offset below which a partition is compacted, and the leader term in which it is valid. */
+  private record CleanOffset(long term, long offset) {}
 
   Compactor(
       ServingCluster cluster,
@@ -82,41 +78,41 @@ public final class Compactor implements AutoCloseable {
     task.start(Thread.ofPlatform().daemon());
   }
 
-  /** The number of passes that have found new closed segments in a partition. */
+  /** Returns the number of passes that advanced a partition's clean offset. */
   long compactions() {
     return compactions.get();
   }
 
-  /** The number of bytes that these passes have removed on the leader. */
+  /** Returns the number of bytes that those passes removed on the leader. */
   long compactedBytes() {
     return compactedBytes.get();
   }
 
   /**
-   * Runs one pass over every compacted partition whose group has a leader. Called by one thread at
-   * a time.
+   * Runs one pass over each compacted partition with a local leader. Must not be called
+   * concurrently.
    */
   public void sweep() {
     Set<PartitionId> seen = new HashSet<>();
     for (DataGroup group : cluster.dataGroups()) {
       Optional<Leadership> leadership = group.replication().leadership();
-      Optional<LeaderReplica> led = group.ledHere();
-      if (leadership.isEmpty() || led.isEmpty()) {
+      Optional<LeaderReplica> leader = group.localLeader();
+      if (leadership.isEmpty() || leader.isEmpty()) {
         continue;
       }
-      for (var partition : led.get().configs().entrySet()) {
+      for (var partition : leader.get().configs().entrySet()) {
         if (partition.getValue().compacted() && !task.isClosed()) {
           seen.add(partition.getKey());
           compact(
               group,
               leadership.get().term(),
-              led.get().reader(),
+              leader.get().reader(),
               partition.getKey(),
               partition.getValue());
         }
       }
     }
-    clean.keySet().retainAll(seen);
+    cleanOffsets.keySet().retainAll(seen);
   }
 
   private void compact(
@@ -125,10 +121,11 @@ public final class Compactor implements AutoCloseable {
     if (topic.isEmpty()) {
       return;
     }
-    Clean before = clean.get(id);
-    long cleanOffset = before == null || before.term() != term ? 0 : before.offset();
+    CleanOffset previous = cleanOffsets.get(id);
+    long cleanOffset = previous == null || previous.term() != term ? 0 : previous.offset();
     var limits =
-        new CompactionPass.PassLimits(clock::ageMs, tombstoneRetention.toMillis(), MEMORY_BYTES);
+        new CompactionPass.PassLimits(
+            clock::ageMs, tombstoneRetention.toMillis(), OFFSET_MAP_BYTES);
     var pass =
         new CompactionPass(
             id,
@@ -138,39 +135,43 @@ public final class Compactor implements AutoCloseable {
             limits,
             command -> submit(group, term, command));
     try {
-      long sizeBytes = sizeBytes(reader, id);
-      long nowClean = pass.run(cleanOffset);
-      clean.put(id, new Clean(term, nowClean));
-      if (nowClean != cleanOffset) {
-        long nowBytes = sizeBytes(reader, id);
+      long bytesBefore = sizeBytes(reader, id);
+      long newCleanOffset = pass.run(cleanOffset);
+      cleanOffsets.put(id, new CleanOffset(term, newCleanOffset));
+      if (newCleanOffset != cleanOffset) {
+        long bytesAfter = sizeBytes(reader, id);
         compactions.incrementAndGet();
-        compactedBytes.addAndGet(Math.max(0, sizeBytes - nowBytes));
+        compactedBytes.addAndGet(Math.max(0, bytesBefore - bytesAfter));
         LOG.info(
             "compacted: topic={} partition={} cleanOffset={} bytesBefore={} bytes={}",
             topic.get().name(),
             id.partition(),
-            nowClean,
-            sizeBytes,
-            nowBytes);
+            newCleanOffset,
+            bytesBefore,
+            bytesAfter);
       }
     } catch (CorruptBatchException | LinkageError e) {
-      clean.put(id, new Clean(term, LEFT_ALONE));
+      cleanOffsets.put(id, new CleanOffset(term, UNCLEANABLE));
       LOG.warn(
-          "not compacted: topic={} partition={} reason={}",
+          "compaction failed, skipping partition for this term: topic={} partition={} reason={}",
           topic.get().name(),
           id.partition(),
           e.getMessage());
     } catch (IOException e) {
-      // The broker stops, or the partition is dropped or trimmed. The next sweep tries again.
-      LOG.debug("not compacted: topic={}", topic.get().name(), e);
+      // The broker is stopping, or the partition was dropped or trimmed. The next sweep retries.
+      LOG.debug("compaction aborted: topic={}", topic.get().name(), e);
     }
   }
 
-  /** Has the command carried out, unless a backup still has to read the partition. */
+  /**
+   * Replicates the command, unless leadership was lost or a backup holds the partition. Returns
+   * whether it succeeded.
+   */
   private boolean submit(DataGroup group, long term, DataCommand.Compact command) {
-    boolean leads = group.replication().leadership().filter(now -> now.term() == term).isPresent();
+    boolean isLeader =
+        group.replication().leadership().filter(current -> current.term() == term).isPresent();
     PartitionId id = new PartitionId(command.topicId(), command.partition());
-    if (!leads || task.isClosed() || !holds.beginRemoval(id)) {
+    if (!isLeader || task.isClosed() || !holds.beginRemoval(id)) {
       return false;
     }
     try {
@@ -181,8 +182,7 @@ public final class Compactor implements AutoCloseable {
   }
 
   /**
-   * Returns the compression of a topic's records. Records of internal topics are not compressed, as
-   * when they are appended.
+   * Returns the compression for rewritten batches. Internal topics are uncompressed, as on append.
    */
   private static Compression compressionOf(Topic topic) {
     return topic.internal() ? Compression.NONE : topic.config().compression().orNone();

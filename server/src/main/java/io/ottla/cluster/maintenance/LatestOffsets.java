@@ -5,65 +5,66 @@ import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
 /**
- * The latest offset of each key, in bounded memory. The hash table uses open addressing and 128
- * bits of the key's SHA-256, so that nobody can construct keys that collide. It has one owner.
+ * A bounded map from record key to latest offset, used by compaction. It is an open-addressing hash
+ * table that stores 128 bits of each key's SHA-256, so that clients cannot feasibly craft
+ * collisions. Not thread-safe.
  *
- * <p>A slot takes 24 bytes. A table that is three quarters full doubles its size, up to its bound.
+ * <p>A slot takes 24 bytes. The table doubles at a load factor of 0.75, up to its size limit.
  */
 final class LatestOffsets {
   static final int SLOT_BYTES = 3 * Long.BYTES;
 
-  /** The result of {@link #latest} for a key that was never put. */
+  /** Returned by {@link #latest} for an absent key. */
   static final long NONE = -1;
 
-  private static final int FIRST_SLOTS = 1024;
+  private static final int INITIAL_SLOTS = 1024;
 
   private final MessageDigest digest;
   private final int maxKeys;
 
   /**
-   * The slots, each with the two halves of the hash and the offset + 1. The last number is 0 in a
-   * free slot.
+   * Three longs per slot: the two halves of the hash, then the offset plus 1, or 0 if the slot is
+   * free.
    */
   private long[] slots;
 
-  private int keys;
+  private int keyCount;
 
   /**
-   * Creates an empty table.
+   * Creates an empty map.
    *
-   * @param maxBytes the most bytes that the table may take at its full size
+   * @param maxBytes the maximum size of the table
    */
   LatestOffsets(int maxBytes) {
     int maxSlots = Integer.highestOneBit(Math.max(2, maxBytes / SLOT_BYTES));
-    this.maxKeys = usableOf(maxSlots);
-    this.slots = new long[3 * Math.min(FIRST_SLOTS, maxSlots)];
+    this.maxKeys = capacityOf(maxSlots);
+    this.slots = new long[3 * Math.min(INITIAL_SLOTS, maxSlots)];
     try {
       this.digest = MessageDigest.getInstance("SHA-256");
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("every Java has it", e);
+      throw new IllegalStateException("SHA-256 is not available", e);
     }
   }
 
   /**
-   * Records the key's offset, which must be higher than all offsets before it.
+   * Records the key's offset. Offsets must be added in increasing order.
    *
-   * @return false if there is no room for another key; then nothing is recorded
+   * @return false if the key is new and the map is full, in which case the map is unchanged
    */
   boolean put(ByteBuffer key, long offset) {
     ByteBuffer hash = hash(key);
     long high = hash.getLong();
     long low = hash.getLong();
-    int slot = slotOf(high, low);
+    int slot = findSlot(high, low);
     if (slots[slot + 2] == 0) {
-      if (keys == maxKeys) {
+      if (keyCount == maxKeys) {
         return false;
       }
-      if (keys == usableOf(slots.length / 3)) {
+      if (keyCount == capacityOf(slots.length / 3)) {
         grow();
-        slot = slotOf(high, low);
+        slot = findSlot(high, low);
       }
-      keys++;
+      keyCount++;
       slots[slot] = high;
       slots[slot + 1] = low;
     }
@@ -74,10 +75,10 @@ final class LatestOffsets {
   /** Returns the key's latest offset, or {@link #NONE}. */
   long latest(ByteBuffer key) {
     ByteBuffer hash = hash(key);
-    return slots[slotOf(hash.getLong(), hash.getLong()) + 2] - 1;
+    return slots[findSlot(hash.getLong(), hash.getLong()) + 2] - 1;
   }
 
-  private static int usableOf(int slotCount) {
+  private static int capacityOf(int slotCount) {
     return Math.max(1, slotCount / 4 * 3);
   }
 
@@ -86,25 +87,27 @@ final class LatestOffsets {
     return ByteBuffer.wrap(digest.digest());
   }
 
-  /** Returns the position of the slot that has this hash, or of the free slot for it. */
-  private int slotOf(long high, long low) {
+  /**
+   * Returns the array index of the slot that holds the hash, or of the free slot where it belongs.
+   */
+  private int findSlot(long high, long low) {
     int slotCount = slots.length / 3;
     int slot = (int) low & (slotCount - 1);
     while (true) {
-      int at = 3 * slot;
-      if (slots[at + 2] == 0 || (slots[at] == high && slots[at + 1] == low)) {
-        return at;
+      int index = 3 * slot;
+      if (slots[index + 2] == 0 || (slots[index] == high && slots[index + 1] == low)) {
+        return index;
       }
       slot = (slot + 1) & (slotCount - 1);
     }
   }
 
   private void grow() {
-    long[] old = slots;
-    slots = new long[old.length * 2];
-    for (int at = 0; at < old.length; at += 3) {
-      if (old[at + 2] != 0) {
-        System.arraycopy(old, at, slots, slotOf(old[at], old[at + 1]), 3);
+    long[] oldSlots = slots;
+    slots = new long[oldSlots.length * 2];
+    for (int index = 0; index < oldSlots.length; index += 3) {
+      if (oldSlots[index + 2] != 0) {
+        System.arraycopy(oldSlots, index, slots, findSlot(oldSlots[index], oldSlots[index + 1]), 3);
       }
     }
   }

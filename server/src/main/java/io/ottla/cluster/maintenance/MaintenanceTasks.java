@@ -13,88 +13,90 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * The background tasks of one cluster, each on its own thread. They are the reconciler, the
- * retention sweep, the expiry and the shortening of producers, the compactor and the scrubber.
- * Thread-safe.
+ * Owns the background tasks of one cluster: reconciliation, retention, producer expiry, producer
+ * state eviction, compaction and scrubbing. Each runs on its own thread. Thread-safe.
  */
 public final class MaintenanceTasks implements AutoCloseable {
-  private static final Duration EXPIRY_PAUSE = Duration.ofMinutes(10);
-  private static final Duration SHORTENING_PAUSE = Duration.ofSeconds(1);
+  private static final Duration EXPIRY_INTERVAL = Duration.ofMinutes(10);
+  private static final Duration EVICTION_INTERVAL = Duration.ofSeconds(1);
 
   private final Reconciler reconciler;
   private final ProducerExpiry producerExpiry;
   private final Compactor compactor;
   private final Scrubber scrubber;
-  private final RetentionSweeper sweeper;
-  private final RecurringTask retention;
-  private final RecurringTask expiry;
-  private final RecurringTask shortening;
+  private final RetentionSweeper retentionSweeper;
+  private final RecurringTask retentionTask;
+  private final RecurringTask expiryTask;
+  private final RecurringTask evictionTask;
 
   /**
-   * The intervals and limits of the background tasks.
+   * The intervals and limits of the maintenance tasks.
    *
-   * @param retentionInterval the time between two searches for records that exceed their retention
-   * @param compactionInterval the time between two searches for superseded records
-   * @param tombstoneRetention the least time for which compaction leaves a tombstone
-   * @param scrubPace the pace that the scrubbers of all clusters share
+   * @param retentionInterval the interval between retention checks
+   * @param compactionInterval the interval between compaction checks
+   * @param tombstoneRetention the minimum time for which compaction retains a tombstone
+   * @param scrubThrottler the rate limiter shared by the scrubbers of all clusters
    */
-  public record UpkeepPace(
+  public record MaintenanceConfig(
       Duration retentionInterval,
       Duration compactionInterval,
       Duration tombstoneRetention,
-      ScrubThrottler scrubPace) {}
+      ScrubThrottler scrubThrottler) {}
 
   /**
-   * The memory for producers.
+   * The limits that trigger producer state eviction and early expiry.
    *
-   * @param windows the memory for the sequence windows of all partitions
-   * @param hasMany returns whether so many producers are registered that unused ones expire early
+   * @param memory the memory budget for the sequence windows of all partitions
+   * @param hasManyProducers returns whether enough producers are registered for unused ones to
+   *     expire early
    */
-  public record Producers(ProducerMemory windows, BooleanSupplier hasMany) {}
+  public record ProducerLimits(ProducerMemory memory, BooleanSupplier hasManyProducers) {}
 
   /**
-   * Creates the background tasks of a cluster, without starting them.
+   * Creates the tasks without starting them.
    *
-   * @param holds the partitions whose records must stay for a backup
-   * @param stores returns the stores of all replicas in this process, including those that do not
-   *     lead
+   * @param holds the partitions that backups protect from record removal
+   * @param stateMachines supplies the state machines of all local replicas, including followers
    */
   public MaintenanceTasks(
       ServingCluster cluster,
       GuardedClock clock,
-      UpkeepPace pace,
-      Producers producers,
+      MaintenanceConfig config,
+      ProducerLimits producerLimits,
       PartitionHolds holds,
-      IdleTracker activity,
-      Supplier<Collection<DataGroupStateMachine>> stores) {
+      IdleTracker idleTracker,
+      Supplier<Collection<DataGroupStateMachine>> stateMachines) {
     String name = cluster.name();
-    this.reconciler = new Reconciler(cluster, activity);
-    this.sweeper = new RetentionSweeper(cluster, clock, holds);
-    this.retention =
-        new RecurringTask("retention-" + name, pace.retentionInterval(), sweeper::sweep);
-    this.producerExpiry = new ProducerExpiry(cluster, producers.hasMany(), clock);
-    this.expiry = new RecurringTask("producer-expiry-" + name, EXPIRY_PAUSE, producerExpiry::sweep);
-    this.shortening =
+    this.reconciler = new Reconciler(cluster, idleTracker);
+    this.retentionSweeper = new RetentionSweeper(cluster, clock, holds);
+    this.retentionTask =
+        new RecurringTask("retention-" + name, config.retentionInterval(), retentionSweeper::sweep);
+    this.producerExpiry = new ProducerExpiry(cluster, producerLimits.hasManyProducers(), clock);
+    this.expiryTask =
+        new RecurringTask("producer-expiry-" + name, EXPIRY_INTERVAL, producerExpiry::sweep);
+    this.evictionTask =
         new RecurringTask(
             "producer-shortening-" + name,
-            SHORTENING_PAUSE,
-            activity,
-            new ProducerStateEviction(cluster, producers.windows(), clock)::sweep);
+            EVICTION_INTERVAL,
+            idleTracker,
+            new ProducerStateEviction(cluster, producerLimits.memory(), clock)::sweep);
     this.compactor =
-        new Compactor(cluster, clock, holds, pace.compactionInterval(), pace.tombstoneRetention());
+        new Compactor(
+            cluster, clock, holds, config.compactionInterval(), config.tombstoneRetention());
     this.scrubber =
         new Scrubber(
             name,
-            stores,
+            stateMachines,
             () -> cluster.dataGroups().stream().anyMatch(group -> group.accumulator().hasQueued()),
-            pace.scrubPace());
+            config.scrubThrottler());
   }
 
+  /** Starts the threads of all tasks. */
   public void start() {
     reconciler.start();
-    retention.start(Thread.ofVirtual());
-    expiry.start(Thread.ofVirtual());
-    shortening.start(Thread.ofVirtual());
+    retentionTask.start(Thread.ofVirtual());
+    expiryTask.start(Thread.ofVirtual());
+    evictionTask.start(Thread.ofVirtual());
     compactor.start();
     scrubber.start();
   }
@@ -111,24 +113,24 @@ public final class MaintenanceTasks implements AutoCloseable {
     return compactor;
   }
 
-  /** Returns the work that the tasks have done so far. */
-  public MaintenanceStats counts() {
-    Scrubber.ScrubCounts scrubbed = scrubber.counts();
+  /** Returns a snapshot of the tasks' cumulative counters. */
+  public MaintenanceStats stats() {
+    Scrubber.ScrubStats scrubStats = scrubber.stats();
     return new MaintenanceStats(
-        sweeper.expiredRecords(),
+        retentionSweeper.expiredRecords(),
         compactor.compactions(),
         compactor.compactedBytes(),
-        scrubbed.bytes(),
-        scrubbed.damaged(),
-        scrubbed.repaired());
+        scrubStats.bytes(),
+        scrubStats.corruptRanges(),
+        scrubStats.repairedRanges());
   }
 
   /** Closes all tasks, so that none of them begins another run. */
   @Override
   public void close() {
-    retention.close();
-    expiry.close();
-    shortening.close();
+    retentionTask.close();
+    expiryTask.close();
+    evictionTask.close();
     compactor.close();
     scrubber.close();
     reconciler.close();

@@ -25,152 +25,165 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expires producers that have sent nothing for {@link #IDLE}. The metadata decides this once. Then
- * every data group that remembers such a producer forgets it, and accepts nothing more from it. A
- * late retry is therefore refused, and never appended twice. While more than half of the allowed
- * number of producers are registered, unused ones expire after {@link #UNUSED}. Used by one thread
- * at a time.
+ * Expires producers that have been idle for {@link #IDLE_TIMEOUT}. Not thread-safe.
  *
- * <p>Nothing is decided while a data group has no leader, since the producer may be in use there.
+ * <p>The expiry is first committed to the metadata. Each data group that has state for the producer
+ * then drops it and fences the producer, so a late retry is rejected instead of duplicated. While
+ * more than half of the maximum number of producers are registered, those that were never used
+ * expire after {@link #UNUSED_TIMEOUT}. No registered producer expires while any data group is
+ * leaderless, because it may be active there.
  *
- * <p>Kafka producers are not registered, so the metadata has nothing to decide about them. Each
- * data group forgets those that have sent it nothing for {@link #KAFKA_IDLE}.
+ * <p>Kafka producers are not registered in the metadata. Each data group expires them independently
+ * after {@link #KAFKA_IDLE_TIMEOUT}.
  */
 public final class ProducerExpiry {
   /** The time after which an idle producer expires. */
-  static final Duration IDLE = Duration.ofDays(7);
+  static final Duration IDLE_TIMEOUT = Duration.ofDays(7);
 
   /**
-   * The time after which a producer that never sent anything expires, while many are registered. It
-   * has no batch whose retry could be appended twice.
+   * The shorter timeout for producers that never sent a batch, used while many are registered. It
+   * is safe because they have no batch that a retry could duplicate.
    */
-  static final Duration UNUSED = Duration.ofHours(1);
+  static final Duration UNUSED_TIMEOUT = Duration.ofHours(1);
 
-  /** The time after which a data group forgets an idle Kafka producer, as long as in Kafka. */
-  static final Duration KAFKA_IDLE = Duration.ofHours(24);
+  /**
+   * The idle timeout of Kafka producers. Matches the default of {@code producer.id.expiration.ms}.
+   */
+  static final Duration KAFKA_IDLE_TIMEOUT = Duration.ofHours(24);
 
   private static final Logger LOG = LoggerFactory.getLogger(ProducerExpiry.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final int MOST_AT_ONCE = 1_000;
-  private static final int MOST_ROUNDS = 100;
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(10);
+  private static final int MAX_IDS_PER_COMMAND = 1_000;
+  private static final int MAX_COMMANDS_PER_SWEEP = 100;
 
   private final ServingCluster cluster;
-  private final BooleanSupplier hasMany;
+  private final BooleanSupplier hasManyProducers;
   private final GuardedClock clock;
 
   /**
-   * Creates an expiry for the producers of a cluster.
+   * Creates the expiry task of a cluster.
    *
-   * @param hasMany returns whether so many producers are registered that unused ones expire early
+   * @param hasManyProducers returns whether enough producers are registered for unused ones to
+   *     expire early
    */
-  ProducerExpiry(ServingCluster cluster, BooleanSupplier hasMany, GuardedClock clock) {
+  ProducerExpiry(ServingCluster cluster, BooleanSupplier hasManyProducers, GuardedClock clock) {
     this.cluster = cluster;
-    this.hasMany = hasMany;
+    this.hasManyProducers = hasManyProducers;
     this.clock = clock;
   }
 
-  /** Checks all producers once. */
+  /** Checks all producers and expires the idle ones. Blocks while the commands are replicated. */
   public void sweep() {
     Map<Long, Long> lastUsedMs = new HashMap<>();
     boolean complete =
-        cluster.viewIsCurrent()
-            && cluster.isAdministeredHere()
-            && !cluster.view().producers().isEmpty();
-    List<? extends DataGroup> asked = cluster.dataGroups();
-    for (DataGroup group : asked) {
-      Optional<Map<Long, Long>> used =
-          complete ? group.ask(new LeaderQuery.ProducersLastUsed()) : Optional.empty();
-      complete = used.isPresent();
-      used.ifPresent(
-          found -> found.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
+        cluster.isViewCurrent() && cluster.isController() && !cluster.view().producers().isEmpty();
+    List<? extends DataGroup> groups = cluster.dataGroups();
+    for (DataGroup group : groups) {
+      Optional<Map<Long, Long>> response =
+          complete ? group.queryLeader(new LeaderQuery.ProducersLastUsed()) : Optional.empty();
+      complete = response.isPresent();
+      response.ifPresent(
+          times -> times.forEach((id, usedMs) -> lastUsedMs.merge(id, usedMs, Math::max)));
     }
-    // A group that has split meanwhile has answered for only a part of its partitions.
-    if (complete && cluster.provesView() && cluster.dataGroups().size() == asked.size()) {
-      List<Long> idle = idle(lastUsedMs);
-      for (int from = 0; from < idle.size(); from += MOST_AT_ONCE) {
-        expire(idle.subList(from, Math.min(idle.size(), from + MOST_AT_ONCE)));
+    // If a group was split in the meantime, its response may cover only some of its partitions.
+    if (complete && cluster.awaitCurrentView() && cluster.dataGroups().size() == groups.size()) {
+      List<Long> idleIds = findIdleProducers(lastUsedMs);
+      for (int from = 0; from < idleIds.size(); from += MAX_IDS_PER_COMMAND) {
+        expire(idleIds.subList(from, Math.min(idleIds.size(), from + MAX_IDS_PER_COMMAND)));
       }
     }
-    if (cluster.viewIsCurrent()) {
-      tellDataGroups();
+    if (cluster.isViewCurrent()) {
+      propagateToDataGroups();
     }
-    forgetKafkaProducers(cluster, KAFKA_IDLE);
+    expireKafkaProducers(cluster, KAFKA_IDLE_TIMEOUT);
   }
 
   /**
-   * Has the data groups forget the Kafka producers that were idle for this time. Nothing happens
-   * while the clock does not yet believe that so much time has passed.
+   * Expires idle Kafka producers in the data groups with a local leader. Does nothing until the
+   * guarded clock has confirmed that the timeout has really elapsed.
    */
-  static void forgetKafkaProducers(ServingCluster cluster, Duration idle) {
+  static void expireKafkaProducers(ServingCluster cluster, Duration idleTimeout) {
     GuardedClock clock = cluster.clock();
-    ExpireKafkaProducers command = new ExpireKafkaProducers(clock.millis() - idle.toMillis());
-    if (clock.ageMs(command.idleBeforeMs()) < idle.toMillis()) {
+    ExpireKafkaProducers command =
+        new ExpireKafkaProducers(clock.millis() - idleTimeout.toMillis());
+    if (clock.ageMs(command.idleBeforeMs()) < idleTimeout.toMillis()) {
       return;
     }
     for (DataGroup group : cluster.dataGroups()) {
-      if (group.ledHere().filter(led -> led.wouldExpire(command)).isPresent()) {
+      if (group.localLeader().filter(leader -> leader.wouldExpire(command)).isPresent()) {
         group.accumulator().submitAndAwait(List.of(command));
       }
     }
   }
 
-  private List<Long> idle(Map<Long, Long> lastUsedMs) {
-    long unusedMs = (hasMany.getAsBoolean() ? UNUSED : IDLE).toMillis();
-    List<Long> idle = new ArrayList<>();
+  private List<Long> findIdleProducers(Map<Long, Long> lastUsedMs) {
+    long unusedTimeoutMs =
+        (hasManyProducers.getAsBoolean() ? UNUSED_TIMEOUT : IDLE_TIMEOUT).toMillis();
+    List<Long> idleIds = new ArrayList<>();
     for (Producer producer : cluster.view().producers()) {
       Long usedMs = lastUsedMs.get(producer.id());
       boolean isIdle =
           usedMs == null
-              ? clock.ageMs(producer.createdAtMs()) > unusedMs
-              : clock.ageMs(Math.max(usedMs, producer.createdAtMs())) > IDLE.toMillis();
-      if (isIdle && idle.size() < MOST_AT_ONCE * MOST_ROUNDS) {
-        idle.add(producer.id());
+              ? clock.ageMs(producer.createdAtMs()) > unusedTimeoutMs
+              : clock.ageMs(Math.max(usedMs, producer.createdAtMs())) > IDLE_TIMEOUT.toMillis();
+      if (isIdle && idleIds.size() < MAX_IDS_PER_COMMAND * MAX_COMMANDS_PER_SWEEP) {
+        idleIds.add(producer.id());
       }
     }
-    return idle;
+    return idleIds;
   }
 
-  private void expire(List<Long> idle) {
-    if (!idle.isEmpty()
-        && cluster.submit(new MetadataCommand.ExpireProducers(idle), TIMEOUT)
+  private void expire(List<Long> idleIds) {
+    if (!idleIds.isEmpty()
+        && cluster.submit(new MetadataCommand.ExpireProducers(idleIds), SUBMIT_TIMEOUT)
             instanceof ServiceResult.Ok) {
-      LOG.info("producers expired: cluster={} producers={}", cluster.name(), idle.size());
+      LOG.info("producers expired: cluster={} producers={}", cluster.name(), idleIds.size());
     }
   }
 
-  /** Has each data group forget the producers that the metadata no longer has. */
-  private void tellDataGroups() {
+  /**
+   * Removes the producers that have expired in the metadata from the data groups with a local
+   * leader.
+   */
+  private void propagateToDataGroups() {
     ClusterView view = cluster.view();
     for (DataGroup group : cluster.dataGroups()) {
-      LongPredicate isGone = id -> view.hasRegisteredProducer(id) && view.producer(id).isEmpty();
-      List<Long> gone =
-          group.ledHere().map(LeaderReplica::producersLastUsedMs).orElse(Map.of()).keySet().stream()
-              .filter(isGone::test)
-              .limit(MOST_AT_ONCE)
+      LongPredicate isExpired = id -> view.hasRegisteredProducer(id) && view.producer(id).isEmpty();
+      List<Long> expiredIds =
+          group
+              .localLeader()
+              .map(LeaderReplica::producersLastUsedMs)
+              .orElse(Map.of())
+              .keySet()
+              .stream()
+              .filter(isExpired::test)
+              .limit(MAX_IDS_PER_COMMAND)
               .toList();
-      if (!gone.isEmpty()) {
+      if (!expiredIds.isEmpty()) {
         group
             .accumulator()
-            .submitAndAwait(List.of(new DataCommand.ExpireProducers(withNeighbours(gone, isGone))));
+            .submitAndAwait(
+                List.of(
+                    new DataCommand.ExpireProducers(withAdjacentExpired(expiredIds, isExpired))));
       }
     }
   }
 
   /**
-   * Returns these expired producers and the expired ones directly below them, at most {@link
-   * #MOST_AT_ONCE} more. A data group keeps expired ids as ranges. Without the ids of producers
-   * that it never knew, each producer would be a range of its own, for ever.
+   * Returns the given ids plus up to {@link #MAX_IDS_PER_COMMAND} expired ids directly below them.
+   * A data group stores expired ids as ranges, which could never merge without the ids of producers
+   * that did not write to that group.
    */
-  static List<Long> withNeighbours(List<Long> gone, LongPredicate isGone) {
-    Set<Long> all = new TreeSet<>(gone);
-    int most = all.size() + MOST_AT_ONCE;
-    for (long id : gone) {
-      for (long below = id - 1; all.size() < most && isGone.test(below); below--) {
-        if (!all.add(below)) {
+  static List<Long> withAdjacentExpired(List<Long> expiredIds, LongPredicate isExpired) {
+    Set<Long> ids = new TreeSet<>(expiredIds);
+    int maxSize = ids.size() + MAX_IDS_PER_COMMAND;
+    for (long id : expiredIds) {
+      for (long below = id - 1; ids.size() < maxSize && isExpired.test(below); below--) {
+        if (!ids.add(below)) {
           break;
         }
       }
     }
-    return List.copyOf(all);
+    return List.copyOf(ids);
   }
 }

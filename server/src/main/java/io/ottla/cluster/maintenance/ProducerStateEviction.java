@@ -11,36 +11,40 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has data groups forget older sequences while the memory for them is short. This first affects
- * producers that were idle for {@link #IDLE}. While {@link ProducerMemory#isFull} holds, it affects
- * all producers, and each sweep keeps half as many sequences as the one before. Of Kafka producers
- * little is remembered, so those that were idle for {@link #KAFKA_IDLE} are forgotten as a whole.
- * Used by one thread at a time.
+ * Evicts old sequence numbers from producer state under memory pressure. Not thread-safe.
  *
- * <p>The command is an entry of the group's log, so all replicas forget the same sequences. No
- * entry is written while the leader has nothing to forget. A retry of a forgotten sequence is
- * refused, and never appended twice.
+ * <p>Producers that have been idle for {@link #IDLE_THRESHOLD} are trimmed first. While {@link
+ * ProducerMemory#isFull} is true, all producers are trimmed, and each sweep halves the number of
+ * retained sequences. The state of a Kafka producer is too small to trim, so it is evicted entirely
+ * after {@link #KAFKA_IDLE_TIMEOUT}.
+ *
+ * <p>Eviction is a replicated command, so all replicas evict the same sequences. It is submitted
+ * only if the leader has something to evict. A retry of an evicted sequence is rejected instead of
+ * duplicated.
  */
 public final class ProducerStateEviction {
-  /** The time without a batch to a partition after which a producer is shortened first. */
-  static final Duration IDLE = Duration.ofMinutes(10);
+  /**
+   * The time since a producer's last append to a partition after which its state there is trimmed
+   * first.
+   */
+  static final Duration IDLE_THRESHOLD = Duration.ofMinutes(10);
 
   /**
-   * The time after which an idle Kafka producer is forgotten. Clients repeat a batch for two
-   * minutes unless told otherwise, and a repetition must still be recognized.
+   * The time after which an idle Kafka producer is evicted. It must exceed the time for which
+   * clients retry a batch, two minutes by default, so that duplicates are still detected.
    */
-  static final Duration KAFKA_IDLE = Duration.ofHours(1);
+  static final Duration KAFKA_IDLE_TIMEOUT = Duration.ofHours(1);
 
-  /** The number of latest sequences that always stay. */
-  static final int LEAST_KEPT = 16;
+  /** The number of most recent sequences that are never evicted. */
+  static final int MIN_RETAINED_SEQUENCES = 16;
 
   private static final Logger LOG = LoggerFactory.getLogger(ProducerStateEviction.class);
-  private static final int ALL_KEPT = 1024;
+  private static final int MAX_RETAINED_SEQUENCES = 1024;
 
   private final ServingCluster cluster;
   private final ProducerMemory memory;
   private final InstantSource clock;
-  private int keep = ALL_KEPT;
+  private int retainedSequences = MAX_RETAINED_SEQUENCES;
 
   ProducerStateEviction(ServingCluster cluster, ProducerMemory memory, InstantSource clock) {
     this.cluster = cluster;
@@ -48,38 +52,39 @@ public final class ProducerStateEviction {
     this.clock = clock;
   }
 
-  /** Checks the memory once, and has sequences forgotten if it is short. */
+  /** Evicts producer state if memory is low. Blocks while the commands are replicated. */
   public void sweep() {
     if (!memory.isUnderPressure()) {
-      keep = ALL_KEPT;
+      retainedSequences = MAX_RETAINED_SEQUENCES;
       return;
     }
-    ProducerExpiry.forgetKafkaProducers(cluster, KAFKA_IDLE);
-    submit(new EvictSequences(clock.millis() - IDLE.toMillis(), LEAST_KEPT));
+    ProducerExpiry.expireKafkaProducers(cluster, KAFKA_IDLE_TIMEOUT);
+    submit(new EvictSequences(clock.millis() - IDLE_THRESHOLD.toMillis(), MIN_RETAINED_SEQUENCES));
     if (memory.isFull()) {
-      keep = Math.max(LEAST_KEPT, keep / 2);
-      if (submit(new EvictSequences(Long.MAX_VALUE, keep))) {
+      retainedSequences = Math.max(MIN_RETAINED_SEQUENCES, retainedSequences / 2);
+      if (submit(new EvictSequences(Long.MAX_VALUE, retainedSequences))) {
         LOG.warn(
-            "memory for producers was short: cluster={} heldBytes={} sequencesKept={}",
+            "evicted producer state under memory pressure: cluster={} usedBytes={}"
+                + " retainedSequences={}",
             cluster.name(),
             memory.usedBytes(),
-            keep);
+            retainedSequences);
       }
     }
   }
 
   /**
-   * Submits the command to the groups whose leader would forget something. Returns whether there
-   * was such a group.
+   * Submits the command to each group whose local leader has state to evict. Returns whether any
+   * did.
    */
   private boolean submit(EvictSequences command) {
-    boolean any = false;
+    boolean submitted = false;
     for (DataGroup group : cluster.dataGroups()) {
-      if (group.ledHere().filter(led -> led.wouldEvict(command)).isPresent()) {
+      if (group.localLeader().filter(leader -> leader.wouldEvict(command)).isPresent()) {
         group.accumulator().submitAndAwait(List.of(command));
-        any = true;
+        submitted = true;
       }
     }
-    return any;
+    return submitted;
   }
 }

@@ -35,120 +35,124 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes each data group hold exactly the partitions and queues that the metadata wants. It compares
- * the leader's partitions with the view, and submits idempotent creates, alterations and drops
- * until they match. Each cluster has one thread for this. It runs a pass after each change, and
- * once a second while the deployment is active.
+ * Reconciles the partitions and queues of each data group with the metadata. It compares the local
+ * leader's state with the view and submits idempotent create, alter and drop commands until they
+ * match. One thread per cluster runs a pass after each change, and once per second while the
+ * deployment is active.
  *
- * <p>Always true: a partition is dropped only if its topic can never be visible again. The metadata
- * knows a topic before any group has its partitions, also one that is being restored, and its UUID
- * is never reused. So it is enough that a view lacks the topic, if that view is proven to be newer
- * than the partition.
+ * <p>Invariant: a partition is dropped only if its topic can never become visible again. A topic,
+ * even one being restored, is added to the metadata before its partitions are created, and topic
+ * ids are never reused. It is therefore sufficient that the topic is absent from a view that a read
+ * barrier has confirmed to be newer than the partition.
  *
- * <p>A restore that no request on the leading node runs has lost its process or its lead, and is
- * abandoned. If its request goes on elsewhere, that request is refused.
+ * <p>A restore that is not running on the controller was orphaned by a crash or a controller
+ * change, and is abandoned. If its request is still running on another node, that request fails.
  */
 public final class Reconciler implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Reconciler.class);
-  private static final Duration IDLE = Duration.ofSeconds(1);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
-  private static final Duration LOOK_ELSEWHERE = Duration.ofMillis(20);
+  private static final Duration PASS_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration REMOTE_POLL_INTERVAL = Duration.ofMillis(20);
   private static final int COMMANDS_PER_ENTRY = 500;
 
   private final ServingCluster cluster;
   private final Loop loop;
-  private final WakeupSignal nudge;
+  private final WakeupSignal wakeupSignal;
   private final Object monitor = new Object();
   private boolean closed; // guarded by monitor
-  private long passes; // guarded by monitor
+  private long completedPasses; // guarded by monitor
 
-  Reconciler(ServingCluster cluster, IdleTracker activity) {
-    this.nudge = new WakeupSignal(activity);
+  Reconciler(ServingCluster cluster, IdleTracker idleTracker) {
+    this.wakeupSignal = new WakeupSignal(idleTracker);
     this.cluster = cluster;
-    this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::turn);
+    this.loop = Loop.create(Thread.ofVirtual(), "reconciler-" + cluster.name(), this::runOnce);
   }
 
   void start() {
     loop.start();
   }
 
-  /** Asks for another pass soon, since something changed. Never blocks. */
-  public void nudge() {
-    nudge.signal();
+  /** Requests another pass as soon as possible. Never blocks. */
+  public void wakeUp() {
+    wakeupSignal.signal();
   }
 
   /** Returns the number of completed passes. */
-  public long passes() {
+  public long completedPasses() {
     synchronized (monitor) {
-      return passes;
+      return completedPasses;
     }
   }
 
   /**
-   * Waits until more than {@code seen} passes are complete. Returns early at the deadline, or if
-   * the reconciler is closed. The passes of other nodes are not told here, so it then returns soon.
+   * Blocks until more than {@code passCount} passes have completed, the deadline passes or the
+   * reconciler is closed. In a multi-node cluster, remote passes cannot be observed, so this only
+   * sleeps briefly and the caller must poll.
+   *
+   * @param deadlineNanos the deadline on the {@link System#nanoTime} scale
    */
-  public void awaitPassAfter(long seen, long deadlineNanos) throws InterruptedException {
-    if (cluster.isSpread()) {
-      Thread.sleep(LOOK_ELSEWHERE);
+  public void awaitPassAfter(long passCount, long deadlineNanos) throws InterruptedException {
+    if (cluster.isMultiNode()) {
+      Thread.sleep(REMOTE_POLL_INTERVAL);
       return;
     }
     synchronized (monitor) {
-      long remaining = deadlineNanos - System.nanoTime();
-      while (passes <= seen && !closed && remaining > 0) {
-        TimeUnit.NANOSECONDS.timedWait(monitor, remaining);
-        remaining = deadlineNanos - System.nanoTime();
+      long remainingNanos = deadlineNanos - System.nanoTime();
+      while (completedPasses <= passCount && !closed && remainingNanos > 0) {
+        TimeUnit.NANOSECONDS.timedWait(monitor, remainingNanos);
+        remainingNanos = deadlineNanos - System.nanoTime();
       }
     }
   }
 
   /** Returns whether each partition of the topic exists on the leader of its group. */
   public boolean isServed(Topic topic) {
-    return configs(topic)
-        .filter(present -> IntStream.range(0, topic.partitions()).allMatch(present::containsKey))
+    return fetchConfigs(topic)
+        .filter(actual -> IntStream.range(0, topic.partitions()).allMatch(actual::containsKey))
         .isPresent();
   }
 
-  /**
-   * Returns whether each partition of the topic exists on the leader of its group, with the topic's
-   * settings.
-   */
+  /** Like {@link #isServed}, but also requires each partition to have the topic's configuration. */
   public boolean isConfigured(Topic topic) {
-    PartitionConfig wanted = PartitionConfig.of(topic.config());
-    return configs(topic)
+    PartitionConfig desired = PartitionConfig.of(topic.config());
+    return fetchConfigs(topic)
         .filter(
-            present ->
+            actual ->
                 IntStream.range(0, topic.partitions())
-                    .mapToObj(present::get)
-                    .allMatch(wanted::equals))
+                    .mapToObj(actual::get)
+                    .allMatch(desired::equals))
         .isPresent();
   }
 
   /**
-   * Returns whether all data groups of the topic have a leader, and no leader has a partition of
-   * the topic any more.
+   * Returns whether the leaders of all the topic's data groups report that its partitions are
+   * dropped.
    */
-  public boolean isGone(Topic topic) {
-    return configs(topic).filter(Map::isEmpty).isPresent();
+  public boolean isDropped(Topic topic) {
+    return fetchConfigs(topic).filter(Map::isEmpty).isPresent();
   }
 
-  /** Returns the topic's partitions at their leaders; empty if one of its groups has none. */
-  private Optional<Map<Integer, PartitionConfig>> configs(Topic topic) {
-    Map<Integer, PartitionConfig> present = new HashMap<>();
+  /**
+   * Fetches the topic's partition configurations from the leaders. Returns empty if any is
+   * unavailable.
+   */
+  private Optional<Map<Integer, PartitionConfig>> fetchConfigs(Topic topic) {
+    Map<Integer, PartitionConfig> actual = new HashMap<>();
     for (int number :
         new HashSet<>(cluster.view().topic(topic.id()).orElse(topic).groupOfPartition())) {
-      var ofGroup = cluster.dataGroup(number).ask(new LeaderQuery.TopicConfigs(topic.id()));
-      if (ofGroup.isEmpty()) {
+      var groupConfigs =
+          cluster.dataGroup(number).queryLeader(new LeaderQuery.TopicConfigs(topic.id()));
+      if (groupConfigs.isEmpty()) {
         return Optional.empty();
       }
-      present.putAll(ofGroup.get());
+      actual.putAll(groupConfigs.get());
     }
-    return Optional.of(present);
+    return Optional.of(actual);
   }
 
-  private boolean turn() throws InterruptedException {
-    nudge.await(IDLE);
-    pass();
+  private boolean runOnce() throws InterruptedException {
+    wakeupSignal.await(PASS_INTERVAL);
+    reconcileAll();
     return !isClosed();
   }
 
@@ -158,115 +162,119 @@ public final class Reconciler implements AutoCloseable {
     }
   }
 
-  private void pass() throws InterruptedException {
-    if (cluster.viewIsCurrent()) {
-      abandonLostRestore();
+  private void reconcileAll() throws InterruptedException {
+    if (cluster.isViewCurrent()) {
+      abandonOrphanedRestore();
       for (DataGroup group : cluster.dataGroups()) {
-        reconcileOrComplain(group);
+        tryReconcile(group);
       }
     }
     synchronized (monitor) {
-      passes++;
+      completedPasses++;
       monitor.notifyAll();
     }
   }
 
-  private void abandonLostRestore() {
-    // In this order: a restore runs here before the view has it.
+  private void abandonOrphanedRestore() {
+    // Read the view first: a restore is registered locally before it appears in the view.
     Optional<Topic> restoring = cluster.view().restoringTopics().stream().findAny();
-    if (restoring.isPresent() && cluster.isAdministeredHere() && !cluster.isRestoredHere()) {
-      var answer =
-          cluster.submit(new MetadataCommand.AbandonRestore(restoring.get().id()), PATIENCE);
-      LOG.info("restore abandoned: cluster={} outcome={}", cluster.name(), answer);
+    if (restoring.isPresent() && cluster.isController() && !cluster.hasLocalRestore()) {
+      var result =
+          cluster.submit(new MetadataCommand.AbandonRestore(restoring.get().id()), SUBMIT_TIMEOUT);
+      LOG.info("restore abandoned: cluster={} outcome={}", cluster.name(), result);
     }
   }
 
   /**
-   * Reconciles one group, and logs a failure so that the other groups continue. The next pass tries
-   * again.
+   * Reconciles one group. Failures are logged so that other groups proceed, and the next pass
+   * retries.
    */
-  private void reconcileOrComplain(DataGroup group) throws InterruptedException {
+  private void tryReconcile(DataGroup group) throws InterruptedException {
     try {
       reconcile(group);
     } catch (RuntimeException | Error e) {
-      LOG.error("not reconciled: cluster={} group={}", cluster.name(), group.number(), e);
+      LOG.error("reconciliation failed: cluster={} group={}", cluster.name(), group.number(), e);
     }
   }
 
   private void reconcile(DataGroup group) throws InterruptedException {
-    // A later leader may have a newer view, so nothing that is decided here must reach it.
+    // Bind the commands to the current term, because a later leader may have a newer view.
     Optional<Leadership> leadership = group.replication().leadership();
-    Optional<LeaderReplica> led = group.ledHere();
-    if (led.isEmpty() || leadership.isEmpty() || !cluster.viewIsCurrent()) {
+    Optional<LeaderReplica> leader = group.localLeader();
+    if (leader.isEmpty() || leadership.isEmpty() || !cluster.isViewCurrent()) {
       return;
     }
-    Map<PartitionId, PartitionConfig> present = led.get().configs();
-    List<DataCommand> commands = difference(group.number(), present, cluster.view());
+    Map<PartitionId, PartitionConfig> actual = leader.get().configs();
+    List<DataCommand> commands = diffPartitions(group.number(), actual, cluster.view());
     if (commands.stream().anyMatch(DataCommand.DropPartition.class::isInstance)) {
-      if (!cluster.provesView()) {
+      if (!cluster.awaitCurrentView()) {
         return;
       }
-      commands = difference(group.number(), present, cluster.view());
+      commands = diffPartitions(group.number(), actual, cluster.view());
     }
-    commands.addAll(queueDifference(group.number(), led.get().queues().keys()));
-    // This reads the view last, and goes alone. So the group gets commands of older views only
-    // before
-    // its split, and those of newer views only after it.
+    commands.addAll(diffQueues(group.number(), leader.get().queues().keys()));
+    // A split command is computed last and submitted by itself. Commands based on older views thus
+    // always precede the split, and those based on newer views follow it.
     commands =
-        splitStep(group.number(), led.get().splitCheckpoints()).map(List::of).orElse(commands);
-    if (led.get().queues().hasElapsedDelays(cluster.clock().millis())) {
+        nextSplitCommand(group.number(), leader.get().splitCheckpoints())
+            .map(List::of)
+            .orElse(commands);
+    if (leader.get().queues().hasElapsedDelays(cluster.clock().millis())) {
       group.accumulator().submitAndAwait(List.of());
     }
     for (int from = 0; from < commands.size(); from += COMMANDS_PER_ENTRY) {
-      List<DataCommand> part =
+      List<DataCommand> chunk =
           commands.subList(from, Math.min(from + COMMANDS_PER_ENTRY, commands.size()));
-      var outcome = group.accumulator().submitInTerm(leadership.get().term(), part);
+      var outcome = group.accumulator().submitInTerm(leadership.get().term(), chunk);
       LOG.debug(
           "reconciled: cluster={} group={} commands={} outcome={}",
           cluster.name(),
           group.number(),
-          part.size(),
+          chunk.size(),
           outcome);
     }
   }
 
   /**
-   * Returns the command that hands partitions to the group's children, or that drops them once the
-   * children have them.
+   * Returns the command that transfers partitions to the group's children or, once the split is
+   * complete, drops the split checkpoints. Returns empty if neither is due.
    */
-  private Optional<DataCommand> splitStep(int group, SplitCheckpoints seeds) {
+  private Optional<DataCommand> nextSplitCommand(int group, SplitCheckpoints checkpoints) {
     ClusterView view = cluster.view();
     ClusterIdentity identity = view.identity().orElseThrow();
-    int size = identity.dataGroupCount();
-    if (group > identity.parentCount() || seeds.groupCount() >= size) {
-      return seeds.isAvailableFor(size) && cluster.hasFinishedSplit(size)
-          ? Optional.of(new DataCommand.DropSplitCheckpoints(size))
+    int groupCount = identity.dataGroupCount();
+    if (group > identity.parentCount() || checkpoints.groupCount() >= groupCount) {
+      return checkpoints.isAvailableFor(groupCount) && cluster.hasFinishedSplit(groupCount)
+          ? Optional.of(new DataCommand.DropSplitCheckpoints(groupCount))
           : Optional.empty();
     }
     SortedMap<Integer, List<PartitionId>> children = new TreeMap<>();
     for (int child = group + identity.parentCount();
-        child <= size;
+        child <= groupCount;
         child += identity.parentCount()) {
       children.put(child, new ArrayList<>());
     }
     for (Topic topic : view.topics()) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        List<PartitionId> ofChild = children.get(topic.groupOfPartition().get(partition));
-        if (ofChild != null) {
-          ofChild.add(new PartitionId(topic.id(), partition));
+        List<PartitionId> childPartitions = children.get(topic.groupOfPartition().get(partition));
+        if (childPartitions != null) {
+          childPartitions.add(new PartitionId(topic.id(), partition));
         }
       }
     }
-    return Optional.of(new DataCommand.SplitGroup(size, children));
+    return Optional.of(new DataCommand.SplitGroup(groupCount, children));
   }
 
-  /** Returns the commands that open and close queues. A close needs the same proof as a drop. */
-  private List<DataCommand> queueDifference(int group, Set<QueueKey> present)
+  /**
+   * Returns the commands that open and close queues. Like a drop, a close requires a read barrier.
+   */
+  private List<DataCommand> diffQueues(int group, Set<QueueKey> actual)
       throws InterruptedException {
-    boolean closes = !wantedQueues(group).keySet().containsAll(present) && cluster.provesView();
-    Map<QueueKey, QueueCommand> changes = wantedQueues(group);
-    for (QueueKey key : present) {
-      if (changes.remove(key) == null && closes) {
+    boolean mayClose =
+        !desiredQueues(group).keySet().containsAll(actual) && cluster.awaitCurrentView();
+    Map<QueueKey, QueueCommand> changes = desiredQueues(group);
+    for (QueueKey key : actual) {
+      if (changes.remove(key) == null && mayClose) {
         changes.put(key, new QueueCommand.Close());
       }
     }
@@ -275,33 +283,34 @@ public final class Reconciler implements AutoCloseable {
     return commands;
   }
 
-  private Map<QueueKey, QueueCommand> wantedQueues(int group) {
+  private Map<QueueKey, QueueCommand> desiredQueues(int group) {
     ClusterView view = cluster.view();
-    Map<QueueKey, QueueCommand> wanted = new HashMap<>();
-    for (QueueSource source : view.queues().stream().flatMap(q -> q.sources().stream()).toList()) {
+    Map<QueueKey, QueueCommand> desired = new HashMap<>();
+    for (QueueSource source :
+        view.queues().stream().flatMap(queue -> queue.sources().stream()).toList()) {
       Topic topic = view.topic(source.topic()).orElse(null);
       for (int partition = 0; topic != null && partition < topic.partitions(); partition++) {
         if (topic.groupOfPartition().get(partition) == group) {
-          wanted.put(
+          desired.put(
               new QueueKey(topic.id(), partition, source.id()),
               new QueueCommand.Open(source.startOffset(topic, partition), false));
         }
       }
     }
-    return wanted;
+    return desired;
   }
 
   /**
-   * Returns the commands that make a group match the view. The partitions of topics that are being
-   * restored are left alone.
+   * Returns the commands that make a group's partitions match the view, ignoring topics being
+   * restored.
    */
-  private static List<DataCommand> difference(
-      int group, Map<PartitionId, PartitionConfig> present, ClusterView view) {
+  private static List<DataCommand> diffPartitions(
+      int group, Map<PartitionId, PartitionConfig> actual, ClusterView view) {
     List<DataCommand> commands = new ArrayList<>();
-    Set<PartitionId> wanted = new HashSet<>();
+    Set<PartitionId> desired = new HashSet<>();
     for (Topic topic : view.restoringTopics()) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        wanted.add(new PartitionId(topic.id(), partition));
+        desired.add(new PartitionId(topic.id(), partition));
       }
     }
     for (Topic topic : view.topics()) {
@@ -310,23 +319,24 @@ public final class Reconciler implements AutoCloseable {
         PartitionId id = new PartitionId(topic.id(), partition);
         if (view.identity().orElseThrow().parentCount() > 0
             || topic.groupOfPartition().get(partition) == group) {
-          wanted.add(id); // one of a child is handed over, and never dropped
+          // A child group's partition is transferred by the split, never dropped.
+          desired.add(id);
         }
         if (topic.groupOfPartition().get(partition) != group) {
           continue;
         }
-        if (!present.containsKey(id)) {
+        if (!actual.containsKey(id)) {
           commands.add(
               new DataCommand.CreatePartition(topic.id(), topic.name(), partition, config));
-        } else if (!present.get(id).equals(config)) {
+        } else if (!actual.get(id).equals(config)) {
           commands.add(new DataCommand.AlterPartition(topic.id(), partition, config));
         }
       }
     }
-    // Drops come first, so that a topic that is created again finds its directory's name free.
+    // Drop first, so that a recreated topic can reuse the directory name.
     List<DataCommand> drops = new ArrayList<>();
-    for (PartitionId id : present.keySet()) {
-      if (!wanted.contains(id)) {
+    for (PartitionId id : actual.keySet()) {
+      if (!desired.contains(id)) {
         drops.add(new DataCommand.DropPartition(id.topicId(), id.partition()));
       }
     }
@@ -340,6 +350,6 @@ public final class Reconciler implements AutoCloseable {
       closed = true;
       monitor.notifyAll();
     }
-    nudge.signal();
+    wakeupSignal.signal();
   }
 }

@@ -20,12 +20,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Finds the records on each data group's leader that exceed the retention time or size, and has all
- * replicas trim them. Used by one thread at a time.
+ * Enforces time-based and size-based retention on the data groups with a local leader. Not
+ * thread-safe.
  *
- * <p>Only the leader decides, by the cluster's guarded clock, which no jump of the wall clock
- * affects. Every replica trims because the group's log says so. A start offset therefore never
- * decreases.
+ * <p>Only the leader computes the new log start offset, using the guarded clock, which is immune to
+ * wall clock jumps. All replicas trim when they apply the replicated command, so the log start
+ * offset never decreases.
  */
 public final class RetentionSweeper {
   private final ServingCluster cluster;
@@ -39,50 +39,54 @@ public final class RetentionSweeper {
     this.holds = holds;
   }
 
-  /** The number of records that were removed because they exceeded their retention. */
+  /** Returns the total number of records removed by retention. */
   long expiredRecords() {
     return expiredRecords.get();
   }
 
-  /** Checks every group that has a leader once. */
+  /**
+   * Applies retention once to each group with a local leader. Blocks while the commands are
+   * replicated.
+   */
   public void sweep() {
     for (DataGroup group : cluster.dataGroups()) {
-      group.ledHere().ifPresent(led -> sweep(group, led));
+      group.localLeader().ifPresent(leader -> sweep(group, leader));
     }
   }
 
   /**
-   * Trims the partitions of a group, except those that a backup still has to read. If disks are
-   * full, these are trimmed too, and the backup fails.
+   * Trims the partitions of a group, skipping those held by a backup. If the disks are full, held
+   * partitions are trimmed as well, which fails the backup.
    */
-  private void sweep(DataGroup group, LeaderReplica led) {
-    boolean needsSpace = group.shortage().isPresent();
+  private void sweep(DataGroup group, LeaderReplica leader) {
+    boolean needsSpace = group.diskFullReason().isPresent();
     List<DataCommand> trims = new ArrayList<>();
-    List<PartitionId> begun = new ArrayList<>();
-    long records = 0;
+    List<PartitionId> startedRemovals = new ArrayList<>();
+    long recordCount = 0;
     try {
-      for (var partition : led.configs().entrySet()) {
+      for (var partition : leader.configs().entrySet()) {
         PartitionId id = partition.getKey();
-        OptionalLong offset = newStartOffset(id, partition.getValue(), led.reader(), clock::ageMs);
+        OptionalLong offset =
+            newStartOffset(id, partition.getValue(), leader.reader(), clock::ageMs);
         if (offset.isPresent()) {
           boolean mayRemove = holds.beginRemoval(id);
           if (mayRemove) {
-            begun.add(id);
+            startedRemovals.add(id);
           }
           if (mayRemove || needsSpace) {
             trims.add(new DataCommand.TrimFront(id.topicId(), id.partition(), offset.getAsLong()));
-            records += recordsBefore(offset.getAsLong(), id, led.reader());
+            recordCount += recordsBefore(offset.getAsLong(), id, leader.reader());
           }
         }
       }
       if (!trims.isEmpty()) {
-        CommandResult outcome = group.accumulator().submitAndAwait(trims);
-        if (outcome.equals(CommandResult.DONE) || outcome.equals(CommandResult.NO_SUCH_PARTITION)) {
-          expiredRecords.addAndGet(records);
+        CommandResult result = group.accumulator().submitAndAwait(trims);
+        if (result.equals(CommandResult.DONE) || result.equals(CommandResult.NO_SUCH_PARTITION)) {
+          expiredRecords.addAndGet(recordCount);
         }
       }
     } finally {
-      begun.forEach(holds::endRemoval);
+      startedRemovals.forEach(holds::endRemoval);
     }
   }
 
@@ -94,15 +98,15 @@ public final class RetentionSweeper {
   }
 
   /**
-   * Returns the new start offset of a partition if its oldest records exceed the retention time or
-   * size. Returns empty if the partition is only compacted, since the newest record of a key then
-   * stays, however old it is.
+   * Returns the partition's new log start offset, or empty if no records exceed the retention
+   * limits. Always empty for a compact-only partition, which retains the latest record for each key
+   * indefinitely.
    *
-   * @param ageMs returns the age, in milliseconds, of an append time
+   * @param ageMs maps an append time to its age in milliseconds
    */
   static OptionalLong newStartOffset(
       PartitionId id, PartitionConfig config, PartitionReader reader, LongUnaryOperator ageMs) {
-    // The end comes first, so that a record that is appended after it stays.
+    // Read the end offset before the segments, so that concurrently appended records are retained.
     Optional<PartitionReader.Range> range = reader.range(id.topicId(), id.partition());
     List<SegmentSummary> segments = reader.segments(id.topicId(), id.partition());
     return config.retentionEnabled() && range.isPresent()

@@ -1,34 +1,31 @@
 package io.ottla.cluster.maintenance;
 
 /**
- * The limit, in bytes per second, that the scrubbers of all clusters in a process share.
- * Thread-safe; the fields are guarded by the object itself.
+ * A token bucket that limits the combined read rate of all scrubbers in a process. Thread-safe; the
+ * fields are guarded by {@code this}.
  */
 public final class ScrubThrottler {
   private static final double NANOS_PER_SECOND = 1e9;
 
   private final long bytesPerSecond;
   private double availableBytes;
-  private long countedAtNanos = System.nanoTime();
+  private long lastRefillNanos = System.nanoTime();
 
   public ScrubThrottler(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
   }
 
-  /**
-   * Returns the number of bytes that may be read now. This is at most the amount for one second,
-   * however long nothing was read.
-   */
+  /** Returns the number of bytes that may be read now. Bursts are limited to one second's worth. */
   synchronized long available() {
     long nowNanos = System.nanoTime();
-    double more = (nowNanos - countedAtNanos) / NANOS_PER_SECOND * (double) bytesPerSecond;
-    countedAtNanos = nowNanos;
-    availableBytes = Math.min((double) bytesPerSecond, availableBytes + more);
+    double refillBytes = (nowNanos - lastRefillNanos) / NANOS_PER_SECOND * (double) bytesPerSecond;
+    lastRefillNanos = nowNanos;
+    availableBytes = Math.min((double) bytesPerSecond, availableBytes + refillBytes);
     return Math.max(0, (long) availableBytes);
   }
 
-  /** Records the number of bytes that were read, which may be more than were available. */
-  synchronized void took(long bytes) {
+  /** Deducts the bytes that were read. The balance may become negative. */
+  synchronized void consume(long bytes) {
     availableBytes -= (double) bytes;
   }
 }

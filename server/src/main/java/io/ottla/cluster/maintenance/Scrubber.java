@@ -19,172 +19,176 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads everything that a cluster's replicas hold, slowly, one replica after the other, in endless
- * rounds. It finds and repairs damage on disk while another replica still has the bytes. Known
- * damage is retried regularly, even under load.
+ * Continuously reads all local replicas of a cluster, one at a time and at a throttled rate, to
+ * detect and repair corruption while another replica still has an intact copy. Repairs of known
+ * corruption are retried periodically, even under load.
  *
- * <p>The scrubber has its own platform thread. Before that thread is started, another one may call
- * {@link #step}. The scrubber's position is only in memory, so a restart begins a new round.
+ * <p>Runs on a dedicated platform thread. Until that is started, another thread may call {@link
+ * #step}. Progress is not persisted, so a restart begins a new pass.
  */
 public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  private static final Duration STEP_INTERVAL = Duration.ofMillis(250);
 
   /**
-   * The least time between the starts of two rounds, so that small logs are not read all the time.
+   * The minimum time between the starts of two passes, so that small logs are not reread
+   * constantly.
    */
-  private static final long ROUND_NANOS = Duration.ofSeconds(20).toNanos();
+  private static final long MIN_PASS_INTERVAL_NANOS = Duration.ofSeconds(20).toNanos();
 
-  private static final long RETRY_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long REPAIR_RETRY_NANOS = Duration.ofSeconds(5).toNanos();
 
-  /** The number of steps that are skipped under load before the next one reads. */
-  private static final int STEPS_UNDER_LOAD = 20;
+  /** The maximum number of consecutive steps that are skipped under load. */
+  private static final int MAX_SKIPPED_STEPS = 20;
 
-  private final Supplier<Collection<DataGroupStateMachine>> stores;
+  private final Supplier<Collection<DataGroupStateMachine>> stateMachines;
   private final BooleanSupplier busy;
-  private final ScrubThrottler pace;
+  private final ScrubThrottler throttler;
   private final RecurringTask task;
 
-  /** Idle between two rounds. */
-  private final IdleTracker reading = new IdleTracker(PAUSE.multipliedBy(4));
+  /** Lets the task sleep between passes. */
+  private final IdleTracker idleTracker = new IdleTracker(STEP_INTERVAL.multipliedBy(4));
 
-  private final Deque<PartitionReplica> toDo = new ArrayDeque<>();
-  private Optional<ScrubCursor> next = Optional.empty();
-  private long roundAtNanos = System.nanoTime() - ROUND_NANOS;
-  private long retriedAtNanos = System.nanoTime() - RETRY_NANOS;
-  private int passedOver;
-  private volatile ScrubCounts counts = new ScrubCounts(0, 0, 0, 0);
+  private final Deque<PartitionReplica> remainingReplicas = new ArrayDeque<>();
+  private Optional<ScrubCursor> resumePoint = Optional.empty();
+  private long passStartNanos = System.nanoTime() - MIN_PASS_INTERVAL_NANOS;
+  private long lastRetryNanos = System.nanoTime() - REPAIR_RETRY_NANOS;
+  private int skippedSteps;
+  private volatile ScrubStats stats = new ScrubStats(0, 0, 0, 0);
 
   /**
-   * The totals since the scrubber was created. Immutable.
+   * Cumulative counters since the scrubber was created. Immutable.
    *
-   * @param rounds the completed rounds over all replicas
-   * @param bytes the bytes that were read
-   * @param damaged the damaged ranges that were found; a range counts again if it is still damaged
-   *     in a later round
-   * @param repaired the ranges that were repaired
+   * @param passes the completed passes over all replicas
+   * @param bytes the bytes read
+   * @param corruptRanges the corrupt ranges found; an unrepaired range is counted again in each
+   *     pass
+   * @param repairedRanges the ranges repaired
    */
-  record ScrubCounts(long rounds, long bytes, long damaged, long repaired) {}
+  record ScrubStats(long passes, long bytes, long corruptRanges, long repairedRanges) {}
 
   /**
-   * Creates a scrubber that has not started.
+   * Creates a scrubber without starting it.
    *
-   * @param stores returns the stores of all replicas in this process, including those that do not
-   *     lead
-   * @param busy returns whether clients are waiting for the disk
+   * @param stateMachines supplies the state machines of all local replicas, including followers
+   * @param busy returns whether client requests are waiting for the disk
    */
   Scrubber(
       String cluster,
-      Supplier<Collection<DataGroupStateMachine>> stores,
+      Supplier<Collection<DataGroupStateMachine>> stateMachines,
       BooleanSupplier busy,
-      ScrubThrottler pace) {
-    this.stores = stores;
+      ScrubThrottler throttler) {
+    this.stateMachines = stateMachines;
     this.busy = busy;
-    this.pace = pace;
-    this.task = new RecurringTask("scrubber-" + cluster, PAUSE, reading, this::step);
+    this.throttler = throttler;
+    this.task = new RecurringTask("scrubber-" + cluster, STEP_INTERVAL, idleTracker, this::step);
   }
 
   void start() {
     task.start(Thread.ofPlatform().daemon());
   }
 
-  ScrubCounts counts() {
-    return counts;
+  ScrubStats stats() {
+    return stats;
   }
 
-  /** Reads as much as the pace allows. Called by one thread at a time. */
+  /** Scrubs as many bytes as the throttler allows. Must not be called concurrently. */
   void step() {
-    retryKnown();
-    if (busy.getAsBoolean() && passedOver < STEPS_UNDER_LOAD) {
-      passedOver++;
-      reading.markActive();
+    retryRepairsIfDue();
+    if (busy.getAsBoolean() && skippedSteps < MAX_SKIPPED_STEPS) {
+      skippedSteps++;
+      idleTracker.markActive();
       return;
     }
-    passedOver = 0;
-    long available = pace.available();
-    while (available > 0 && !task.isClosed() && hasMore()) {
-      long bytes = scrub(toDo.peek(), available);
-      pace.took(bytes);
-      available -= bytes;
+    skippedSteps = 0;
+    long availableBytes = throttler.available();
+    while (availableBytes > 0 && !task.isClosed() && continueOrStartPass()) {
+      long bytes = scrub(remainingReplicas.peek(), availableBytes);
+      throttler.consume(bytes);
+      availableBytes -= bytes;
     }
-    if (!toDo.isEmpty()) {
-      reading.markActive();
+    if (!remainingReplicas.isEmpty()) {
+      idleTracker.markActive();
     }
   }
 
-  private boolean hasMore() {
-    if (!toDo.isEmpty()) {
+  private boolean continueOrStartPass() {
+    if (!remainingReplicas.isEmpty()) {
       return true;
     }
     long nowNanos = System.nanoTime();
-    if (nowNanos - roundAtNanos < ROUND_NANOS) {
+    if (nowNanos - passStartNanos < MIN_PASS_INTERVAL_NANOS) {
       return false;
     }
-    roundAtNanos = nowNanos;
-    stores.get().forEach(store -> toDo.addAll(store.partitions()));
-    next = Optional.empty();
-    return !toDo.isEmpty();
+    passStartNanos = nowNanos;
+    stateMachines
+        .get()
+        .forEach(stateMachine -> remainingReplicas.addAll(stateMachine.partitions()));
+    resumePoint = Optional.empty();
+    return !remainingReplicas.isEmpty();
   }
 
-  /** Continues with a replica. Returns the number of bytes that were read. */
+  /** Scrubs a replica from the resume point, and returns the number of bytes read. */
   private long scrub(PartitionReplica replica, long maxBytes) {
     try {
-      ScrubResult scrubbed = replica.repair().scrub(next, maxBytes);
-      next = scrubbed.next();
-      count(scrubbed.bytesRead(), scrubbed.corruptCount(), scrubbed.repairedCount());
-      if (next.isEmpty()) {
-        leave();
+      ScrubResult result = replica.repair().scrub(resumePoint, maxBytes);
+      resumePoint = result.next();
+      addToStats(result.bytesRead(), result.corruptCount(), result.repairedCount());
+      if (resumePoint.isEmpty()) {
+        finishReplica();
       }
-      return scrubbed.bytesRead();
+      return result.bytesRead();
     } catch (IOException e) {
-      // The broker stops, or the partition is dropped or trimmed. The next round tries again.
-      LOG.debug("not scrubbed: topic={} partition={}", replica.topicName(), replica.partition(), e);
-      leave();
+      // The broker is stopping, or the partition was dropped or trimmed. The next pass retries.
+      LOG.debug(
+          "scrub aborted: topic={} partition={}", replica.topicName(), replica.partition(), e);
+      finishReplica();
       return 0;
     }
   }
 
-  private void leave() {
-    toDo.remove();
-    next = Optional.empty();
-    if (toDo.isEmpty()) {
-      ScrubCounts before = counts;
-      counts =
-          new ScrubCounts(before.rounds() + 1, before.bytes(), before.damaged(), before.repaired());
+  private void finishReplica() {
+    remainingReplicas.remove();
+    resumePoint = Optional.empty();
+    if (remainingReplicas.isEmpty()) {
+      ScrubStats before = stats;
+      stats =
+          new ScrubStats(
+              before.passes() + 1, before.bytes(), before.corruptRanges(), before.repairedRanges());
     }
   }
 
-  private void retryKnown() {
+  private void retryRepairsIfDue() {
     long nowNanos = System.nanoTime();
-    if (nowNanos - retriedAtNanos < RETRY_NANOS) {
+    if (nowNanos - lastRetryNanos < REPAIR_RETRY_NANOS) {
       return;
     }
-    retriedAtNanos = nowNanos;
-    for (DataGroupStateMachine store : stores.get()) {
-      for (PartitionReplica replica : store.partitions()) {
-        retry(replica.repair());
+    lastRetryNanos = nowNanos;
+    for (DataGroupStateMachine stateMachine : stateMachines.get()) {
+      for (PartitionReplica replica : stateMachine.partitions()) {
+        retryRepair(replica.repair());
       }
     }
   }
 
-  private void retry(LogRepair repair) {
+  private void retryRepair(LogRepair repair) {
     try {
       if (!repair.knownCorruptRanges().isEmpty() && !task.isClosed()) {
-        count(0, 0, repair.retryRepairs());
+        addToStats(0, 0, repair.retryRepairs());
       }
     } catch (IOException e) {
-      LOG.debug("not repaired", e);
+      LOG.debug("repair attempt failed", e);
     }
   }
 
-  private void count(long bytes, int damaged, int repaired) {
-    ScrubCounts before = counts;
-    counts =
-        new ScrubCounts(
-            before.rounds(),
+  private void addToStats(long bytes, int corruptRanges, int repairedRanges) {
+    ScrubStats before = stats;
+    stats =
+        new ScrubStats(
+            before.passes(),
             before.bytes() + bytes,
-            before.damaged() + damaged,
-            before.repaired() + repaired);
+            before.corruptRanges() + corruptRanges,
+            before.repairedRanges() + repairedRanges);
   }
 
   @Override

@@ -1,7 +1,7 @@
 package io.ottla.cluster.membership;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -14,57 +14,64 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * What the nodes of a deployment agree on before any entry, if it was founded with clusters. All of
- * them have the same file. Immutable.
+ * The initial state of the controller quorum, for a deployment that was bootstrapped with existing
+ * clusters. Every node stores an identical copy. Immutable.
  *
- * <p>The deployment's id is the digest of this file. So a node notices if the file is missing or
- * another one. Its replica then counts as lost, and is rebuilt from the others.
+ * <p>The deployment id is the digest of this file, so a node can detect a missing or different
+ * file. Its quorum replica is then treated as lost and rebuilt from the others.
  *
- * @param nonce makes each agreement another one
+ * @param nonce a random value that makes the deployment id unique
  */
 record BootstrapState(
     @JsonProperty("nonce") UUID nonce, @JsonProperty("view") DeploymentView view) {
-  private static final String NAME = ".first-agreement";
+  private static final String FILE_NAME = ".first-agreement";
 
-  /** The version of ids that are digests. Those of deployments without clusters are random. */
-  private static final int DIGEST = 3;
+  /**
+   * The UUID version of digest-based ids. Deployments bootstrapped without clusters have random
+   * ids.
+   */
+  private static final int DIGEST_UUID_VERSION = 3;
 
   static Path path(Path dataDirectory) {
-    return dataDirectory.resolve(NAME);
+    return dataDirectory.resolve(FILE_NAME);
   }
 
   /**
-   * Returns the agreement on clusters that all nodes have.
+   * Creates the initial state for clusters that already exist on all nodes.
    *
-   * @param tokens the content of the file of tokens
+   * @param tokens the content of the token file
    */
-  static BootstrapState on(
-      List<ClusterIdentity> clusters, int nextClusterNumber, int nodes, String tokens) {
-    List<Integer> all = IntStream.rangeClosed(1, nodes).boxed().toList();
-    List<Listed> listed =
-        clusters.stream().map(each -> new Listed(each, all, OptionalInt.empty())).toList();
+  static BootstrapState create(
+      List<ClusterIdentity> clusters, int nextClusterNumber, int nodeCount, String tokens) {
+    List<Integer> nodeIds = IntStream.rangeClosed(1, nodeCount).boxed().toList();
+    List<ClusterEntry> entries =
+        clusters.stream()
+            .map(identity -> new ClusterEntry(identity, nodeIds, OptionalInt.empty()))
+            .toList();
     return new BootstrapState(
         UUID.randomUUID(),
         new DeploymentView(
-            -1, nextClusterNumber, listed, List.of(), List.of(), tokens, Optional.empty()));
+            -1, nextClusterNumber, entries, List.of(), List.of(), tokens, Optional.empty()));
   }
 
-  /** Writes the file durably. Returns the id of the deployment that is founded with it. */
+  /** Durably writes the file and returns the deployment id derived from it. */
   UUID write(Disk disk, Path dataDirectory) throws IOException {
     byte[] bytes = NodeJson.write(this);
     disk.writeDurably(path(dataDirectory), bytes);
     return UUID.nameUUIDFromBytes(bytes);
   }
 
-  /** Returns what a deployment agreed on first; empty if that is lost here. */
-  static Optional<DeploymentView> read(Disk disk, Path dataDirectory, UUID deployment)
+  /**
+   * Returns the deployment's initial view, or empty if the local file is missing or does not match.
+   */
+  static Optional<DeploymentView> read(Disk disk, Path dataDirectory, UUID deploymentId)
       throws IOException {
-    if (deployment.version() != DIGEST) {
+    if (deploymentId.version() != DIGEST_UUID_VERSION) {
       return Optional.of(DeploymentView.EMPTY);
     }
     Path path = path(dataDirectory);
     byte[] bytes = disk.exists(path) ? disk.readAll(path) : new byte[0];
-    return UUID.nameUUIDFromBytes(bytes).equals(deployment)
+    return UUID.nameUUIDFromBytes(bytes).equals(deploymentId)
         ? Optional.of(NodeJson.read(ByteBuffer.wrap(bytes), BootstrapState.class).view())
         : Optional.empty();
   }

@@ -2,7 +2,7 @@ package io.ottla.cluster.membership;
 
 import java.util.UUID;
 
-/** Stops and starts a broker of a node, on behalf of another node. Thread-safe. */
+/** Stops or starts a local broker at the request of another node. Thread-safe. */
 @FunctionalInterface
 public interface BrokerControl {
   /** The actions on a broker. */
@@ -12,6 +12,10 @@ public interface BrokerControl {
     START
   }
 
-  /** Returns why it could not be done; empty if it is done. */
+  /**
+   * Performs the action on a broker.
+   *
+   * @return an error message, or an empty string on success
+   */
   String control(UUID clusterId, int broker, BrokerAction action);
 }

@@ -7,46 +7,49 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 
-/** What a node says of its brokers. Immutable. */
-public record BrokersStatus(NodeCapacity room, Map<UUID, ClusterWord> clusters) {
-  /** The word of a node that has not opened its clusters yet. */
+/** The status that a node reports to its peers about its capacity and brokers. Immutable. */
+public record BrokersStatus(NodeCapacity capacity, Map<UUID, ClusterStatus> clusters) {
+  /** The status of a node that has not opened its clusters yet. */
   public static final BrokersStatus NONE = new BrokersStatus(NodeCapacity.UNKNOWN, Map.of());
 
   /**
-   * A node's part of one cluster.
+   * The status of one cluster on the reporting node.
    *
-   * @param kafka where Kafka's clients find the node
-   * @param leads the groups that are led there, by number
-   * @param copies how far the copies to this node are, in percent, by move
+   * @param kafkaAddress the address that the node advertises to Kafka clients
+   * @param leaders the leaders on the node, by group number
+   * @param brokers the brokers on the node, by broker id
+   * @param copyProgress the progress of incoming file transfers in percent, by reassignment id
    */
-  public record ClusterWord(
-      Optional<NodeAddress> kafka,
-      Map<Integer, LeadWord> leads,
-      Map<Integer, BrokerWord> brokers,
-      Map<Long, Integer> copies) {}
+  public record ClusterStatus(
+      Optional<NodeAddress> kafkaAddress,
+      Map<Integer, LeaderStatus> leaders,
+      Map<Integer, LocalBrokerStatus> brokers,
+      Map<Long, Integer> copyProgress) {}
 
   /**
-   * The lead of a group.
+   * The status of a group leader on the reporting node.
    *
-   * @param shortage why the group takes no events, if its leader's disk is full
+   * @param diskFullReason why the group rejects events if the leader's disk is full, otherwise
+   *     empty
    */
-  public record LeadWord(int broker, long term, Optional<String> shortage) {}
+  public record LeaderStatus(int broker, long term, Optional<String> diskFullReason) {}
 
   /**
-   * A broker of the node.
+   * The status of a broker on the reporting node.
    *
-   * @param since the stay of the broker that is meant, as {@link BrokerAssignment} has it
+   * @param sinceIndex identifies the {@link BrokerAssignment} that this status refers to
    */
-  public record BrokerWord(long since, boolean runs, boolean isWhole, long bytes) {}
+  public record LocalBrokerStatus(
+      long sinceIndex, boolean isRunning, boolean isInSync, long sizeBytes) {}
 
-  public Optional<ClusterWord> cluster(UUID id) {
+  public Optional<ClusterStatus> cluster(UUID id) {
     return Optional.ofNullable(clusters.get(id));
   }
 
-  /** Returns what is said of a broker in this stay. */
-  public Optional<BrokerWord> broker(BrokerName name, BrokerAssignment home) {
+  /** Returns the broker's status, or empty if none is reported for the given assignment. */
+  public Optional<LocalBrokerStatus> broker(BrokerName name, BrokerAssignment assignment) {
     return cluster(name.cluster())
-        .map(word -> word.brokers().get(name.broker()))
-        .filter(word -> word.since() == home.since());
+        .map(status -> status.brokers().get(name.broker()))
+        .filter(status -> status.sinceIndex() == assignment.sinceIndex());
   }
 }

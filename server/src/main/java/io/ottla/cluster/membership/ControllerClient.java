@@ -16,8 +16,8 @@ import java.util.function.Supplier;
  * Submits commands to the controller, which may be this node or another one. Thread-safe.
  *
  * <p>A command blocks until it is committed and visible in the local {@link ControllerQuorum#view}.
- * It throws {@link CommandRefusedException} if it was rejected. After any other {@link IOException}
- * its outcome is unknown.
+ * It throws {@link CommandRejectedException} if it was rejected. After any other {@link
+ * IOException} its outcome is unknown.
  */
 public final class ControllerClient {
   private final ControllerQuorum quorum;
@@ -31,12 +31,12 @@ public final class ControllerClient {
   }
 
   /**
-   * Returns the home of each broker of a new cluster; empty if the nodes have no room for so many.
+   * Chooses a node for each broker of a new cluster. Returns empty if the nodes lack the capacity.
    */
-  public Optional<List<Integer>> place(int brokers) {
+  public Optional<List<Integer>> place(int brokerCount) {
     return members.count() < ClusterLayout.CELL_BROKERS
         ? Optional.of(members.ids())
-        : placement.get().ofNewCluster(brokers / ClusterLayout.CELL_BROKERS);
+        : placement.get().placeNewCluster(brokerCount / ClusterLayout.CELL_BROKERS);
   }
 
   /**
@@ -56,88 +56,102 @@ public final class ControllerClient {
         .orElseThrow();
   }
 
-  /** Has all nodes take another choice of ports for Kafka's clients. */
-  public void listenOn(UUID clusterId, int kafkaPort) throws IOException, InterruptedException {
-    quorum.submit(DeploymentCommand.listenOn(clusterId, kafkaPort));
+  /** Changes a cluster's Kafka port setting on all nodes. */
+  public void setKafkaPort(UUID clusterId, int kafkaPort) throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.setKafkaPort(clusterId, kafkaPort));
   }
 
-  /** Removes a cluster from the deployment. Each node then removes its part of it. */
+  /**
+   * Removes a cluster from the deployment. Each node then deletes its local data of that cluster.
+   */
   public void delete(UUID clusterId) throws IOException, InterruptedException {
     quorum.submit(DeploymentCommand.delete(clusterId));
   }
 
-  /** Notes that this node has made its broker of a cluster. */
-  public void made(UUID clusterId) throws IOException, InterruptedException {
-    quorum.submit(DeploymentCommand.made(clusterId, members.id()));
+  /**
+   * Records in the controller quorum that this node has created its broker directories for a
+   * cluster.
+   */
+  public void markProvisioned(UUID clusterId) throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.markProvisioned(clusterId, members.id()));
   }
 
   /**
-   * Begins to split the cells of a cluster, which has this identity from then on.
+   * Starts splitting the cells of a cluster.
    *
-   * @throws CommandRefusedException if that is not possible now
+   * @param newIdentity the cluster's identity from now on, including the new brokers
+   * @throws CommandRejectedException if the cluster cannot be split at this time
    */
-  public void split(ClusterIdentity larger) throws IOException, InterruptedException {
+  public void split(ClusterIdentity newIdentity) throws IOException, InterruptedException {
     var begin =
         new TopologyCommand.BeginSplit(
-            larger.clusterId(), larger.parentCount(), larger.dataGroupCount());
-    Optional<String> objection = placement.get().objection(begin);
-    if (objection.isPresent()) {
-      throw new CommandRefusedException(objection.get());
+            newIdentity.clusterId(), newIdentity.parentCount(), newIdentity.dataGroupCount());
+    Optional<String> error = placement.get().validateSplit(begin);
+    if (error.isPresent()) {
+      throw new CommandRejectedException(error.get());
     }
-    requireLevel(FeatureLevel.SPLITS);
-    quorum.submit(DeploymentCommand.split(larger, begin));
+    ensureFeatureLevel(FeatureLevel.SPLITS);
+    quorum.submit(DeploymentCommand.split(newIdentity, begin));
   }
 
-  /** Changes the topology. Then this node's view has the change. */
-  public void change(TopologyCommand change) throws IOException, InterruptedException {
-    quorum.submit(DeploymentCommand.place(change));
+  /** Commits a topology change, and blocks until the local view includes it. */
+  public void changeTopology(TopologyCommand command) throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.updateTopology(command));
   }
 
   /**
-   * Gives the place of a lost node to the one that waits to join.
+   * Replaces a lost node with the new node that is waiting to join.
    *
-   * @throws IOException if there is not exactly one such node, or if the nodes cannot agree
+   * @throws IOException if not exactly one node is waiting, or if the change cannot be committed
    */
   public void replace(int node) throws IOException, InterruptedException {
-    List<NodeStatus> waiting = members.waitingToJoin();
-    if (waiting.size() != 1) {
-      throw new CommandRefusedException(
-          "one new node must wait to take the place of node %d, and %d do: start it with --peer and"
-                  .formatted(node, waiting.size())
+    List<NodeStatus> candidates = members.waitingToJoin();
+    if (candidates.size() != 1) {
+      throw new CommandRejectedException(
+          ("replacing node %d requires exactly one waiting new node, found %d: start it with"
+                      + " --peer and")
+                  .formatted(node, candidates.size())
               + " --join, and an empty data directory");
     }
-    quorum.submit(DeploymentCommand.replace(node, waiting.getFirst().uuid()));
+    quorum.submit(DeploymentCommand.replaceNode(node, candidates.getFirst().uuid()));
   }
 
   /**
-   * Makes sure that all nodes may write the formats of a {@link FeatureLevel}. Older builds cannot
-   * come back after this.
+   * Raises the deployment's {@link FeatureLevel} to at least {@code level}, which allows all nodes
+   * to write its formats. Versions that do not support the level cannot rejoin afterwards.
    *
-   * @throws CommandRefusedException if a node does not say that it reads them
+   * @throws CommandRejectedException if the level must be raised, and a node is unreachable or does
+   *     not support it
    */
-  public void requireLevel(int level) throws IOException, InterruptedException {
-    if (quorum.view().topology().formatLevel() < level) {
-      Map<Integer, NodeStatus> words = members.words();
-      List<Integer> older =
+  public void ensureFeatureLevel(int level) throws IOException, InterruptedException {
+    if (quorum.view().topology().featureLevel() < level) {
+      Map<Integer, NodeStatus> statuses = members.words();
+      List<Integer> unsupportedNodes =
           members.ids().stream()
-              .filter(node -> !words.containsKey(node) || words.get(node).view().reads() < level)
+              .filter(
+                  node ->
+                      !statuses.containsKey(node)
+                          || statuses.get(node).quorum().maxFeatureLevel() < level)
               .toList();
-      if (!older.isEmpty()) {
-        throw new CommandRefusedException(
-            "all nodes must run a build that reads format level %d: start or upgrade the nodes %s"
-                .formatted(level, older));
+      if (!unsupportedNodes.isEmpty()) {
+        throw new CommandRejectedException(
+            ("all nodes must run a version that supports feature level %d: start or upgrade nodes"
+                    + " %s")
+                .formatted(level, unsupportedNodes));
       }
-      change(new TopologyCommand.RaiseLevel(level));
+      changeTopology(new TopologyCommand.RaiseFeatureLevel(level));
     }
   }
 
   /**
-   * Replaces the content of the file of tokens on all nodes. Then this node's view has it.
+   * Replaces the content of the token file on all nodes by compare-and-set. Blocks until the local
+   * view includes the change.
    *
-   * @param before the content that this node knew
-   * @throws CommandRefusedException if another node has changed them meanwhile
+   * @param expected the content that the change is based on
+   * @throws CommandRejectedException if another node has changed the tokens in the meantime
    */
-  public void shareTokens(String before, String after) throws IOException, InterruptedException {
-    quorum.submit(DeploymentCommand.tokens(before, after));
+  public void replicateTokens(String expected, String updated)
+      throws IOException, InterruptedException {
+    quorum.submit(DeploymentCommand.updateTokens(expected, updated));
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.DeploymentGroup.AppliedCommand;
-import io.ottla.cluster.membership.DeploymentGroup.OwnVote;
+import io.ottla.cluster.membership.DeploymentGroup.LocalVoter;
 import io.ottla.cluster.membership.DeploymentState.Result;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
@@ -33,30 +33,31 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * This node's part in what the nodes agree on: its vote if it has one, its view, and its commands.
- * Thread-safe; one thread of its own follows the view.
+ * This node's access to the controller quorum. It runs the local voter if one is assigned to this
+ * node, maintains the view of the committed state, and submits commands. Thread-safe; a dedicated
+ * thread keeps the view up to date.
  */
 public final class ControllerQuorum {
   private static final Logger LOG = LoggerFactory.getLogger(ControllerQuorum.class);
-  private static final Duration SUBMIT_LIMIT = Duration.ofSeconds(10);
-  private static final Duration IDLE = Duration.ofMillis(250);
-  private static final long PAUSE_MILLIS = 50;
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
+  private static final long RETRY_BACKOFF_MILLIS = 50;
 
   private final Membership members;
   private final Runnable publishStatus;
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private final NodeConfig config;
-  private final NodeRpc calls;
-  private final WakeupSignal nudge = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
+  private final NodeRpc rpc;
+  private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
   private final DeploymentGroup group;
-  private final DeploymentViewCache agreed;
+  private final DeploymentViewCache viewCache;
   private final NodeLinks links;
-  private final ReadBarrier proof = new ReadBarrier(this::prove);
+  private final ReadBarrier readBarrier = new ReadBarrier(this::catchUp);
 
-  /** Open while the thread does not run. */
-  private volatile CountDownLatch ended = new CountDownLatch(0);
+  /** At zero whenever the background thread is not running. */
+  private volatile CountDownLatch stopped = new CountDownLatch(0);
 
-  private QuorumStatus said = QuorumStatus.NONE;
+  private QuorumStatus lastReportedStatus = QuorumStatus.NONE;
   private volatile boolean hasCaughtUp;
   private volatile boolean closed;
 
@@ -64,80 +65,84 @@ public final class ControllerQuorum {
       Membership members,
       NodeConfig config,
       NodeFiles files,
-      NodeRpc calls,
+      NodeRpc rpc,
       PeerQueries peers,
       Runnable publishStatus)
       throws IOException {
     this.members = members;
     this.publishStatus = publishStatus;
     this.config = config;
-    this.calls = calls;
-    this.group = new DeploymentGroup(members.file(), nudge::signal);
-    this.agreed =
-        new DeploymentViewCache(files, members.deploymentId(), group, peers, nudge::signal);
+    this.rpc = rpc;
+    this.group = new DeploymentGroup(members.file(), wakeupSignal::signal);
+    this.viewCache =
+        new DeploymentViewCache(files, members.deploymentId(), group, peers, wakeupSignal::signal);
     this.links = members.connect(group.network());
   }
 
   void start() throws IOException {
-    prepare(view());
-    startVote();
-    calls.register(SubmitRequest.class, this::submitForAnother);
-    ended = new CountDownLatch(1);
-    Loop.create(Thread.ofPlatform().daemon(), "agreed-view", this::turn).start();
+    applyMembership(view());
+    maybeStartVoter();
+    rpc.register(SubmitRequest.class, this::handleForwardedCommand);
+    stopped = new CountDownLatch(1);
+    Loop.create(Thread.ofPlatform().daemon(), "agreed-view", this::runOnce).start();
   }
 
-  /** Calls the listener after each change of the leading node or of the clusters. */
+  /**
+   * Adds a listener that is called on a new virtual thread whenever the controller or the {@link
+   * #view} changes.
+   */
   public void onChange(Runnable listener) {
     listeners.add(listener);
   }
 
-  /** Returns whether this node leads the deployment, as far as it knows. Never blocks. */
+  /** Returns whether this node is the controller, based on local state only. Does not block. */
   public boolean isLeading() {
-    return group.isLeading();
+    return group.isLeader();
   }
 
   /**
-   * Waits until it is proven that this node led the deployment at the time of this call.
+   * Blocks until it is confirmed that this node was the controller at the time of this call.
    *
-   * @return false if that could not be proven in time
+   * @return false if that could not be confirmed within the timeout
    */
-  public boolean stillLeads(Duration longest) throws InterruptedException {
-    return group.stillLeads(longest);
+  public boolean confirmLeadership(Duration timeout) throws InterruptedException {
+    return group.confirmLeadership(timeout);
   }
 
-  /** Hands the leadership of the deployment to another node, if there is one. */
+  /** Transfers controller leadership to another node, if one is available. */
   public void stepDown() {
-    group.handOver();
+    group.transferLeadership();
   }
 
-  /** The clusters of the deployment, as far as this node knows. */
+  /** Returns the locally cached deployment state, which may lag behind the controller. */
   public DeploymentView view() {
-    return agreed.view();
+    return viewCache.view();
   }
 
-  /** Looks at once if another node knows more. */
-  void heard(Map<Integer, NodeStatus> words) {
-    if (words.values().stream().anyMatch(word -> !agreed.has(word.view().index()))) {
-      nudge.signal();
+  /** Wakes the background thread if a peer reports a newer view. */
+  void onStatuses(Map<Integer, NodeStatus> statuses) {
+    if (statuses.values().stream()
+        .anyMatch(status -> !viewCache.hasApplied(status.quorum().appliedIndex()))) {
+      wakeupSignal.signal();
     }
   }
 
-  private boolean turn() throws InterruptedException {
-    nudge.await(IDLE);
+  private boolean runOnce() throws InterruptedException {
+    wakeupSignal.await(POLL_INTERVAL);
     if (closed) {
-      ended.countDown();
+      stopped.countDown();
       return false;
     }
-    boolean isNew = agreed.follow(members.words(), this::prepare);
-    members.renewMembers(view()); // again, if the file could not be written
+    boolean viewChanged = viewCache.refresh(members.words(), this::applyMembership);
+    members.updateMembers(view()); // Retries in case node.json could not be written earlier.
     try {
-      startVote();
+      maybeStartVoter();
     } catch (IOException e) {
-      throw new UncheckedIOException("this node's vote cannot start", e);
+      throw new UncheckedIOException("failed to start the local quorum voter", e);
     } finally {
-      QuorumStatus now = word();
-      if (isNew || !now.equals(said)) {
-        said = now;
+      QuorumStatus current = status();
+      if (viewChanged || !current.equals(lastReportedStatus)) {
+        lastReportedStatus = current;
         publishStatus.run();
         listeners.forEach(Thread::startVirtualThread);
       }
@@ -145,155 +150,160 @@ public final class ControllerQuorum {
     return true;
   }
 
-  /** Refuses former nodes and votes, before this node says that it has the view. */
-  private void prepare(DeploymentView next) {
-    members.renewMembers(next);
-    if (group.vote().isPresent() && !group.vote().equals(ownVote(next))) {
-      LOG.info("this node's vote has gone to another one");
+  /**
+   * Fences the nodes and voters that a view replaces. Must run before this node reports having that
+   * view.
+   */
+  private void applyMembership(DeploymentView next) {
+    members.updateMembers(next);
+    if (group.voter().isPresent() && !group.voter().equals(localVoter(next))) {
+      LOG.info("stopping the local quorum voter because it was reassigned");
       group.stop();
     }
-    links.renew(voters(next));
+    links.update(voters(next));
   }
 
   private List<BrokerAssignment> voters(DeploymentView view) {
     return view.topology()
-        .homesOf(
+        .assignmentsOf(
             BrokerName.VOTERS, Math.min(ClusterLayout.CELL_BROKERS, members.file().nodes().size()));
   }
 
-  private Optional<OwnVote> ownVote(DeploymentView view) {
+  private Optional<LocalVoter> localVoter(DeploymentView view) {
     List<BrokerAssignment> voters = voters(view);
     return voters.stream()
-        .filter(home -> home.node() == members.id())
+        .filter(assignment -> assignment.node() == members.id())
         .findAny()
-        .map(home -> new OwnVote(voters.indexOf(home) + 1, home.since()));
+        .map(assignment -> new LocalVoter(voters.indexOf(assignment) + 1, assignment.sinceIndex()));
   }
 
   /**
-   * The vote's former home may have voted. So it first starts here when both other voters refuse
-   * that one.
+   * Starts the voter assigned to this node, if any. A reassigned voter may already have voted on
+   * its previous node, so its first start waits until both other voters have fenced that node.
    */
-  private void startVote() throws IOException {
+  private void maybeStartVoter() throws IOException {
     DeploymentView view = view();
-    OwnVote own = ownVote(view).orElse(null);
-    if (own == null || group.vote().isPresent()) {
+    LocalVoter voter = localVoter(view).orElse(null);
+    if (voter == null || group.voter().isPresent()) {
       return;
     }
-    Map<Integer, NodeStatus> words = members.words();
-    if (own.since() == 0
-        || config.disk().exists(own.directory(config))
+    Map<Integer, NodeStatus> statuses = members.words();
+    if (voter.sinceIndex() == 0
+        || config.disk().exists(voter.directory(config))
         || voters(view).stream()
             .map(BrokerAssignment::node)
             .filter(node -> node != members.id())
             .allMatch(
-                node -> words.containsKey(node) && words.get(node).view().index() >= own.since())) {
-      group.start(config, own, own.since() > 0 || members.file().joined());
+                node ->
+                    statuses.containsKey(node)
+                        && statuses.get(node).quorum().appliedIndex() >= voter.sinceIndex())) {
+      group.start(config, voter, voter.sinceIndex() > 0 || members.file().joined());
     }
   }
 
-  QuorumStatus word() {
-    OptionalLong wholeVote =
+  QuorumStatus status() {
+    OptionalLong inSyncVoter =
         group
-            .vote()
-            .filter(_ -> isWhole())
-            .map(own -> OptionalLong.of(own.since()))
+            .voter()
+            .filter(_ -> isInSync())
+            .map(voter -> OptionalLong.of(voter.sinceIndex()))
             .orElse(OptionalLong.empty());
     return new QuorumStatus(
         view().appliedIndex(),
-        wholeVote,
-        group.leadingTerm(),
+        inSyncVoter,
+        group.leaderTerm(),
         view().topology().removed(),
-        view().topology().formatLevel(),
-        FeatureLevel.NEWEST);
+        view().topology().featureLevel(),
+        FeatureLevel.LATEST);
   }
 
-  /**
-   * Returns whether the view has caught up since this start, and its source has all that was agreed
-   * on.
-   */
-  public boolean isWhole() {
-    LongStream sources =
-        group.vote().isEmpty()
+  /** Returns whether the view has caught up since startup and is fed by an in-sync voter. */
+  public boolean isInSync() {
+    LongStream sourceIndexes =
+        group.voter().isEmpty()
             ? members.words().values().stream()
-                .map(NodeStatus::view)
-                .filter(word -> word.wholeVote().isPresent())
-                .mapToLong(QuorumStatus::index)
-            : group.isWhole() ? LongStream.of(group.view().appliedIndex()) : LongStream.empty();
-    OptionalLong newest = sources.max();
-    if (newest.isPresent() && agreed.has(newest.getAsLong())) {
+                .map(NodeStatus::quorum)
+                .filter(status -> status.inSyncVoterSince().isPresent())
+                .mapToLong(QuorumStatus::appliedIndex)
+            : group.isInSync() ? LongStream.of(group.view().appliedIndex()) : LongStream.empty();
+    OptionalLong latestIndex = sourceIndexes.max();
+    if (latestIndex.isPresent() && viewCache.hasApplied(latestIndex.getAsLong())) {
       hasCaughtUp = true;
     }
-    return newest.isPresent() && hasCaughtUp;
+    return latestIndex.isPresent() && hasCaughtUp;
   }
 
-  /** Returns the node that leads the deployment; empty while this node knows none. */
-  public OptionalInt leadingNode() {
-    if (group.isLeading()) {
+  /** Returns the node number of the controller, or empty if none is known. */
+  public OptionalInt controllerId() {
+    if (group.isLeader()) {
       return OptionalInt.of(members.id());
     }
-    IntStream known =
-        group.vote().isPresent()
-            ? group.leadingVote().stream().map(vote -> voters(view()).get(vote - 1).node())
+    IntStream candidates =
+        group.voter().isPresent()
+            ? group.leaderVoterId().stream().map(voter -> voters(view()).get(voter - 1).node())
             : members.words().values().stream()
-                .filter(word -> word.view().leadingTerm() > 0)
-                .max(Comparator.comparingLong(word -> word.view().leadingTerm()))
+                .filter(status -> status.quorum().leaderTerm() > 0)
+                .max(Comparator.comparingLong(status -> status.quorum().leaderTerm()))
                 .stream()
                 .mapToInt(NodeStatus::id);
-    return known.filter(node -> node != members.id()).findAny();
+    return candidates.filter(node -> node != members.id()).findAny();
   }
 
-  /** Hands the lead to this node, if the one here has it. */
-  public void handTo(int node) {
+  /** Transfers controller leadership to the given node, if this node is the controller. */
+  public void transferLeadershipTo(int node) {
     List<Integer> voters = voters(view()).stream().map(BrokerAssignment::node).toList();
     if (voters.contains(node)) {
-      group.handTo(voters.indexOf(node) + 1);
+      group.transferLeadershipTo(voters.indexOf(node) + 1);
     }
   }
 
   /**
-   * Waits until the {@link #view} has all that was agreed on before this call. False if that takes
-   * seconds.
+   * Blocks until the {@link #view} includes every entry that was committed before this call.
+   *
+   * @return false if that cannot be confirmed within a few seconds
    */
-  public boolean provesView() {
-    return proof.await(System.nanoTime());
+  public boolean awaitCurrentView() {
+    return readBarrier.await(System.nanoTime());
   }
 
-  private boolean prove() {
-    return leadingNode().stream().anyMatch(agreed::prove);
+  private boolean catchUp() {
+    return controllerId().stream().anyMatch(viewCache::awaitCurrent);
   }
 
   /**
    * Submits a command here or at the leading node, and waits until the view here shows it.
    *
-   * @throws CommandRefusedException if the nodes have refused it
+   * @throws CommandRejectedException if the nodes have refused it
    * @throws IOException if it was not submitted, as far as is known; the message says why
    */
   Result submit(DeploymentCommand command) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
-    String reason = "no node leads the deployment";
+    String reason = "the deployment has no controller";
     AppliedCommand applied = null;
-    while (applied == null && System.nanoTime() - startNanos < SUBMIT_LIMIT.toNanos() && !closed) {
-      OptionalInt leading = leadingNode();
+    while (applied == null
+        && System.nanoTime() - startNanos < SUBMIT_TIMEOUT.toNanos()
+        && !closed) {
+      OptionalInt controller = controllerId();
       try {
-        if (leading.isPresent()) {
+        if (controller.isPresent()) {
           applied =
-              leading.getAsInt() == members.id()
-                  ? group.submit(command, SUBMIT_LIMIT)
-                  : calls.ask(leading.getAsInt(), new SubmitRequest(command));
+              controller.getAsInt() == members.id()
+                  ? group.submit(command, SUBMIT_TIMEOUT)
+                  : rpc.call(controller.getAsInt(), new SubmitRequest(command));
         }
       } catch (IOException e) {
         reason = e.getMessage();
       }
-      TimeUnit.MILLISECONDS.sleep(applied == null ? PAUSE_MILLIS : 0);
+      TimeUnit.MILLISECONDS.sleep(applied == null ? RETRY_BACKOFF_MILLIS : 0);
     }
     if (applied == null) {
-      throw new IOException("the nodes could not agree in time: " + reason);
+      throw new IOException("the controller quorum did not commit the change in time: " + reason);
     }
-    if (!applied.result().refusal().isEmpty()) {
-      throw new CommandRefusedException(applied.result().refusal());
+    if (!applied.result().error().isEmpty()) {
+      throw new CommandRejectedException(applied.result().error());
     }
-    if (!agreed.await(applied.index(), SUBMIT_LIMIT)) {
-      throw new IOException("this node does not hear what the others have agreed on");
+    if (!viewCache.awaitApplied(applied.index(), SUBMIT_TIMEOUT)) {
+      throw new IOException("the change was committed, but did not reach this node in time");
     }
     return applied.result();
   }
@@ -307,18 +317,18 @@ public final class ControllerQuorum {
     }
   }
 
-  private AppliedCommand submitForAnother(SubmitRequest request)
+  private AppliedCommand handleForwardedCommand(SubmitRequest request)
       throws IOException, InterruptedException {
-    return group.submit(request.command(), SUBMIT_LIMIT);
+    return group.submit(request.command(), SUBMIT_TIMEOUT);
   }
 
-  /** Returns when no file is written any more. */
+  /** Stops the voter and the background thread, and blocks until they no longer write any files. */
   void close() throws IOException {
     closed = true;
-    nudge.signal();
+    wakeupSignal.signal();
     group.close();
     try {
-      ended.await();
+      stopped.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

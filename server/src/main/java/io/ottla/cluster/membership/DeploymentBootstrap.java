@@ -14,183 +14,205 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Decides which deployment a new node belongs to. Immutable.
+ * Bootstraps a new deployment, or joins a new node to an existing one. Immutable.
  *
- * <p>Always true: a deployment is founded only when all nodes of the list are there, all are new,
- * and all have the same list. The node with the first address founds it, or the one that has
- * clusters, once the others have copied their brokers ({@link SingleNodeMigration}). It forces its
- * own file before it tells the others, who adopt what it says. So no node founds a deployment
- * alone, and a crash in between ends with all nodes in one deployment.
+ * <p>Invariant: a deployment is created only when all nodes in the join list are reachable, are
+ * new, and have the same list. The first node in the list creates it. If a node has existing
+ * clusters, that node creates it instead, after the others have copied their brokers ({@link
+ * SingleNodeMigration}). The creator fsyncs its {@code node.json} before it reports the deployment,
+ * which the other nodes then adopt. An isolated node therefore never creates a deployment, and all
+ * nodes end up in the same one even after a crash.
  */
 final class DeploymentBootstrap {
   private final NodeConfig config;
   private final NodeFiles files;
-  private final SingleNodeMigration growth;
+  private final SingleNodeMigration migration;
 
-  DeploymentBootstrap(NodeConfig config, NodeFiles files, SingleNodeMigration growth) {
+  DeploymentBootstrap(NodeConfig config, NodeFiles files, SingleNodeMigration migration) {
     this.config = config;
     this.files = files;
-    this.growth = growth;
+    this.migration = migration;
   }
 
   /**
-   * The state of a founding.
+   * The result of one bootstrap attempt.
    *
-   * @param file the node's file, which names its deployment if there is one now
-   * @param waitsFor what the node waits for, as a sentence; empty if it belongs to a deployment
+   * @param file the node file, which includes the deployment id once the node is a member
+   * @param waitReason a message that describes what the node is waiting for, or an empty string if
+   *     it is a member
    */
-  record FoundingStep(NodeFile file, String waitsFor) {}
+  record BootstrapStep(NodeFile file, String waitReason) {}
 
   /**
-   * Takes a step with what the nodes of the list say.
+   * Attempts to create or join a deployment, based on the latest node statuses.
    *
-   * @param words the answers by address, that of this node included; an address without an answer
-   *     is missing
-   * @throws IOException if the nodes contradict each other, so that only a person can decide
+   * @param statuses the statuses by address, including this node's and omitting unreachable nodes
+   * @throws IOException if the nodes are in conflict and an operator must intervene
    */
-  FoundingStep step(NodeFile own, Map<String, NodeStatus> words) throws IOException {
+  BootstrapStep step(NodeFile nodeFile, Map<String, NodeStatus> statuses) throws IOException {
     Set<UUID> deployments = new HashSet<>();
-    Optional<NodeStatus> ours = Optional.empty();
-    Set<UUID> aware = new HashSet<>();
-    for (NodeStatus word : words.values()) {
-      if (word.isMember()) {
-        deployments.add(word.deploymentId());
-        ours = word.nodes().contains(own.uuid()) ? Optional.of(word) : ours;
+    Optional<NodeStatus> admittingPeer = Optional.empty();
+    Set<UUID> awareNodes = new HashSet<>();
+    for (NodeStatus status : statuses.values()) {
+      if (status.isMember()) {
+        deployments.add(status.deploymentId());
+        admittingPeer =
+            status.nodes().contains(nodeFile.uuid()) ? Optional.of(status) : admittingPeer;
       }
-      if (!word.isMember() || word.nodes().contains(own.uuid())) {
-        aware.add(word.uuid());
+      if (!status.isMember() || status.nodes().contains(nodeFile.uuid())) {
+        awareNodes.add(status.uuid());
       }
     }
     if (deployments.size() > 1) {
-      throw new IOException("the nodes of join belong to several deployments: " + describe(words));
+      throw new IOException(
+          "the nodes in the join list belong to different deployments: " + describe(statuses));
     }
-    if (ours.isPresent()) {
-      NodeStatus word = ours.get();
-      int id = word.nodes().indexOf(own.uuid()) + 1;
-      // The node whose place this one takes may have voted. All others must refuse it by now.
-      List<String> unaware = new ArrayList<>();
-      for (int other = 1; other <= word.nodes().size(); other++) {
+    if (admittingPeer.isPresent()) {
+      NodeStatus status = admittingPeer.get();
+      int id = status.nodes().indexOf(nodeFile.uuid()) + 1;
+      // A node that this one replaces may have voted, so all other nodes must fence it first.
+      List<String> unawareNodes = new ArrayList<>();
+      for (int other = 1; other <= status.nodes().size(); other++) {
         if (other != id
-            && !word.view().removed().contains(other)
-            && !aware.contains(word.nodes().get(other - 1))) {
-          unaware.add("node " + other);
+            && !status.quorum().removedNodes().contains(other)
+            && !awareNodes.contains(status.nodes().get(other - 1))) {
+          unawareNodes.add("node " + other);
         }
       }
-      return word.replaced().contains(id) && !unaware.isEmpty()
-          ? new FoundingStep(
-              own, "waiting until this node is known to " + String.join(", ", unaware))
-          : member(own.memberOf(word.deploymentId(), word.nodes(), word.replaced()));
+      return status.replaced().contains(id) && !unawareNodes.isEmpty()
+          ? new BootstrapStep(
+              nodeFile,
+              "waiting for "
+                  + String.join(", ", unawareNodes)
+                  + " to recognize this node as a replacement")
+          : persistMembership(
+              nodeFile.memberOf(status.deploymentId(), status.nodes(), status.replaced()));
     }
-    if (!deployments.isEmpty() && growth.word().hasClusters()) {
+    if (!deployments.isEmpty() && migration.status().hasClusters()) {
       throw new IOException(
-          "the other nodes are a deployment already, and "
-              + config.directory()
-              + " holds clusters: start it alone and back them up, or give the node an empty"
-              + " directory");
+          "the other nodes already form a deployment, but "
+              + config.primaryDirectory()
+              + " contains clusters: start this server standalone and back them up, or use an"
+              + " empty data directory");
     }
     if (!deployments.isEmpty()) {
-      return new FoundingStep(
-          own,
-          "the deployment does not know this node, whose data directory is new. It is taken in once"
-              + " all other nodes answer. If it is to take the place of a lost node N: ./ottla node"
-              + " replace N");
+      return new BootstrapStep(
+          nodeFile,
+          "this node has a new data directory and is not a member of the deployment yet. It"
+              + " joins once all other nodes respond. To replace a lost node N instead, run:"
+              + " ./ottla node replace N");
     }
-    return isListed(own, words)
-        ? found(own, words)
-        : new FoundingStep(own, "waiting for a deployment at " + String.join(", ", config.join()));
+    return isInJoinList(nodeFile, statuses)
+        ? bootstrap(nodeFile, statuses)
+        : new BootstrapStep(
+            nodeFile, "waiting for a deployment at " + String.join(", ", config.joinAddresses()));
   }
 
-  /** Returns whether the list has this node, under its own address or another one. */
-  private boolean isListed(NodeFile own, Map<String, NodeStatus> words) {
-    return config.join().contains(config.own())
-        || addresses(words, word -> word.uuid().equals(own.uuid())).stream()
-            .anyMatch(config.join()::contains);
+  /** Returns whether the join list contains this node, under its configured address or an alias. */
+  private boolean isInJoinList(NodeFile nodeFile, Map<String, NodeStatus> statuses) {
+    return config.joinAddresses().contains(config.peerAddress())
+        || addresses(statuses, status -> status.uuid().equals(nodeFile.uuid())).stream()
+            .anyMatch(config.joinAddresses()::contains);
   }
 
-  private FoundingStep found(NodeFile own, Map<String, NodeStatus> words) throws IOException {
-    List<String> withClusters = addresses(words, word -> word.growth().hasClusters());
+  private BootstrapStep bootstrap(NodeFile nodeFile, Map<String, NodeStatus> statuses)
+      throws IOException {
+    List<String> withClusters = addresses(statuses, status -> status.migration().hasClusters());
     if (withClusters.size() > 1) {
       throw new IOException(
-          "%s have clusters, and only one node may: back up those of the others, and give them empty"
+          ("%s have clusters, but only one node may: back up the other nodes' clusters, and"
+                      + " restart those nodes with empty")
                   .formatted(String.join(" and ", withClusters))
               + " data directories");
     }
-    List<String> missing = new ArrayList<>(config.join());
-    missing.removeAll(words.keySet());
+    List<String> missing = new ArrayList<>(config.joinAddresses());
+    missing.removeAll(statuses.keySet());
     if (!missing.isEmpty()) {
-      return new FoundingStep(
-          own, "waiting for " + String.join(", ", missing) + ": all nodes found a deployment");
+      return new BootstrapStep(
+          nodeFile,
+          "waiting for "
+              + String.join(", ", missing)
+              + ": all nodes are required to bootstrap a deployment");
     }
     List<UUID> nodes = new ArrayList<>();
-    for (String address : config.join()) {
-      NodeStatus word = words.get(address);
-      if (!word.join().equals(config.join())) {
+    for (String address : config.joinAddresses()) {
+      NodeStatus status = statuses.get(address);
+      if (!status.joinAddresses().equals(config.joinAddresses())) {
         throw new IOException(
-            "%s was started with another list of nodes: it has %s, this node %s"
-                .formatted(address, word.join(), config.join()));
+            "%s was started with a different join list: it has %s, but this node has %s"
+                .formatted(address, status.joinAddresses(), config.joinAddresses()));
       }
-      nodes.add(word.uuid());
+      nodes.add(status.uuid());
     }
     if (new HashSet<>(nodes).size() < nodes.size()) {
-      throw new IOException("two addresses of join are one node: " + describe(words));
+      throw new IOException(
+          "two addresses in the join list refer to the same node: " + describe(statuses));
     }
-    if (growth.word().hasClusters()) {
-      return foundWithClusters(own, nodes, words);
+    if (migration.status().hasClusters()) {
+      return bootstrapWithClusters(nodeFile, nodes, statuses);
     }
     if (!withClusters.isEmpty()) {
-      return new FoundingStep(
-          own, "waiting for " + withClusters.getFirst() + " to found the deployment");
+      return new BootstrapStep(
+          nodeFile, "waiting for " + withClusters.getFirst() + " to bootstrap the deployment");
     }
-    List<String> withCopies = addresses(words, word -> word.growth().hasCopy());
+    List<String> withCopies = addresses(statuses, status -> status.migration().hasCopy());
     if (!withCopies.isEmpty()) {
-      return new FoundingStep(
-          own,
-          "%s copied clusters of a server that is not there: start that with its data directory, or"
+      return new BootstrapStep(
+          nodeFile,
+          ("%s copied clusters from a server that is now missing: start that server with its data"
+                      + " directory, or")
                   .formatted(String.join(" and ", withCopies))
-              + " give all nodes empty ones");
+              + " start all nodes with empty data directories");
     }
-    return nodes.indexOf(own.uuid()) == 0
-        ? member(own.memberOf(UUID.randomUUID(), nodes, List.of()))
-        : new FoundingStep(
-            own, "waiting for " + config.join().getFirst() + " to found the deployment");
+    return nodes.indexOf(nodeFile.uuid()) == 0
+        ? persistMembership(nodeFile.memberOf(UUID.randomUUID(), nodes, List.of()))
+        : new BootstrapStep(
+            nodeFile,
+            "waiting for " + config.joinAddresses().getFirst() + " to bootstrap the deployment");
   }
 
-  /** Founds the deployment once each other node has its brokers. From then on, the copies count. */
-  private FoundingStep foundWithClusters(
-      NodeFile own, List<UUID> nodes, Map<String, NodeStatus> words) throws IOException {
-    UUID deployment = growth.word().founds();
+  /**
+   * Creates the deployment once all other nodes have copied their brokers. From then on, the copies
+   * are authoritative.
+   */
+  private BootstrapStep bootstrapWithClusters(
+      NodeFile nodeFile, List<UUID> nodes, Map<String, NodeStatus> statuses) throws IOException {
+    UUID deployment = migration.status().proposedDeploymentId();
     List<String> copying = new ArrayList<>();
     for (int id = 1; id <= nodes.size(); id++) {
-      String address = config.join().get(id - 1);
-      MigrationStatus said = words.get(address).growth();
-      if (!nodes.get(id - 1).equals(own.uuid())
-          && !said.hasCopyFor(new BootstrapCopy.Complete(deployment, id))) {
-        copying.add("%s (%d %%)".formatted(address, said.hasCopy() ? 0 : said.percent()));
+      String address = config.joinAddresses().get(id - 1);
+      MigrationStatus status = statuses.get(address).migration();
+      if (!nodes.get(id - 1).equals(nodeFile.uuid())
+          && !status.hasCopyFor(new BootstrapCopy.CopyId(deployment, id))) {
+        copying.add(
+            "%s (%d %%)".formatted(address, status.hasCopy() ? 0 : status.progressPercent()));
       }
     }
     return copying.isEmpty()
-        ? member(own.memberOf(deployment, nodes, List.of()))
-        : new FoundingStep(
-            own, "waiting until the others have copied: " + String.join(", ", copying));
+        ? persistMembership(nodeFile.memberOf(deployment, nodes, List.of()))
+        : new BootstrapStep(
+            nodeFile,
+            "waiting for the other nodes to finish copying: " + String.join(", ", copying));
   }
 
   private static List<String> addresses(
-      Map<String, NodeStatus> words, Predicate<NodeStatus> which) {
-    return words.entrySet().stream()
-        .filter(each -> which.test(each.getValue()))
+      Map<String, NodeStatus> statuses, Predicate<NodeStatus> filter) {
+    return statuses.entrySet().stream()
+        .filter(entry -> filter.test(entry.getValue()))
         .map(Map.Entry::getKey)
         .sorted()
         .toList();
   }
 
-  private FoundingStep member(NodeFile file) throws IOException {
+  private BootstrapStep persistMembership(NodeFile file) throws IOException {
     files.write(file);
-    return new FoundingStep(file, "");
+    return new BootstrapStep(file, "");
   }
 
-  private static String describe(Map<String, NodeStatus> words) {
-    List<String> all = new ArrayList<>();
-    words.forEach((address, word) -> all.add(address + " in " + word.deploymentId()));
-    return String.join(", ", all.stream().sorted().toList());
+  private static String describe(Map<String, NodeStatus> statuses) {
+    List<String> descriptions = new ArrayList<>();
+    statuses.forEach(
+        (address, status) -> descriptions.add(address + " in " + status.deploymentId()));
+    return String.join(", ", descriptions.stream().sorted().toList());
   }
 }

@@ -5,7 +5,7 @@ import com.fasterxml.jackson.annotation.JsonProperty;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.cluster.placement.TopologyCommand.SettleCluster;
+import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -14,17 +14,16 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * A change of what the nodes agree on. Each may be applied twice with the same effect as once.
- * Immutable.
+ * A command replicated by the controller quorum. All commands are idempotent. Immutable.
  *
- * @param id the cluster that is meant, the node that takes another one's place, or the digest of
- *     the tokens that are replaced
- * @param identity the cluster to create, or the cluster after a split. A new one's number counts
- *     only if it is still free
- * @param node the number of the node that is meant; 0 if none is
- * @param tokens the new content of the file of tokens
- * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it
- * @param change the change of the topology, such as the homes of a new cluster
+ * @param id depending on the kind, the cluster id, the UUID of the replacement node, or the digest
+ *     of the expected token file
+ * @param identity the cluster to create, or its identity after a split; a new cluster keeps the
+ *     requested number only if it is still free
+ * @param node the id of the affected node, or 0 if not applicable
+ * @param tokens the new content of the token file
+ * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
+ * @param topologyCommand the topology change, such as the broker assignments of a new cluster
  */
 record DeploymentCommand(
     @JsonProperty("kind") CommandKind kind,
@@ -34,31 +33,31 @@ record DeploymentCommand(
     @JsonProperty("tokens") Optional<String> tokens,
     @JsonProperty("kafka_port") OptionalInt kafkaPort,
     @JsonProperty("change") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<TopologyCommand> change) {
+        Optional<TopologyCommand> topologyCommand) {
   /** The kinds of commands. */
   enum CommandKind {
-    /** Adds a cluster. It gets a number that no cluster ever had. */
+    /** Adds a cluster, with a number that has never been used. */
     @JsonProperty("CREATE")
     CREATE,
     /** Removes a cluster. */
     @JsonProperty("DELETE")
     DELETE,
-    /** Notes that a node has made its broker of a cluster. */
+    /** Records that a node has created its brokers for a cluster. */
     @JsonProperty("MADE")
     MADE,
-    /** Gives the place of a lost node to another one. */
+    /** Replaces a lost node with a new one. */
     @JsonProperty("REPLACE")
     REPLACE,
-    /** Has the brokers of a cluster listen on other ports for Kafka's clients. */
+    /** Changes a cluster's Kafka listener ports. */
     @JsonProperty("LISTEN")
     LISTEN,
-    /** Replaces the tokens, if they are still those that the sender knew. */
+    /** Replaces the token file if it still has the expected digest (compare-and-set). */
     @JsonProperty("TOKENS")
     TOKENS,
     /** Changes the topology. */
     @JsonProperty("PLACE")
     PLACE,
-    /** Gives a cluster more brokers, and begins the split of its cells. */
+    /** Adds brokers to a cluster and starts splitting its cells. */
     @JsonProperty("SPLIT")
     SPLIT
   }
@@ -69,7 +68,7 @@ record DeploymentCommand(
   }
 
   static DeploymentCommand create(ClusterIdentity identity, int kafkaPort, List<Integer> nodes) {
-    boolean isUsual =
+    boolean isDefaultPlacement =
         nodes.equals(identity.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList());
     return new DeploymentCommand(
         CommandKind.CREATE,
@@ -78,10 +77,12 @@ record DeploymentCommand(
         0,
         Optional.empty(),
         OptionalInt.of(kafkaPort),
-        isUsual ? Optional.empty() : Optional.of(new SettleCluster(identity.clusterId(), nodes)));
+        isDefaultPlacement
+            ? Optional.empty()
+            : Optional.of(new AssignCluster(identity.clusterId(), nodes)));
   }
 
-  static DeploymentCommand place(TopologyCommand change) {
+  static DeploymentCommand updateTopology(TopologyCommand topologyCommand) {
     return new DeploymentCommand(
         CommandKind.PLACE,
         NodeFile.NONE,
@@ -89,21 +90,21 @@ record DeploymentCommand(
         0,
         Optional.empty(),
         OptionalInt.empty(),
-        Optional.of(change));
+        Optional.of(topologyCommand));
   }
 
-  static DeploymentCommand split(ClusterIdentity larger, TopologyCommand.BeginSplit begin) {
+  static DeploymentCommand split(ClusterIdentity newIdentity, TopologyCommand.BeginSplit begin) {
     return new DeploymentCommand(
         CommandKind.SPLIT,
-        larger.clusterId(),
-        Optional.of(larger),
+        newIdentity.clusterId(),
+        Optional.of(newIdentity),
         0,
         Optional.empty(),
         OptionalInt.empty(),
         Optional.of(begin));
   }
 
-  static DeploymentCommand listenOn(UUID id, int kafkaPort) {
+  static DeploymentCommand setKafkaPort(UUID id, int kafkaPort) {
     return new DeploymentCommand(
         CommandKind.LISTEN,
         id,
@@ -118,26 +119,26 @@ record DeploymentCommand(
     return of(CommandKind.DELETE, id, 0);
   }
 
-  static DeploymentCommand made(UUID id, int node) {
+  static DeploymentCommand markProvisioned(UUID id, int node) {
     return of(CommandKind.MADE, id, node);
   }
 
-  static DeploymentCommand replace(int node, UUID by) {
-    return of(CommandKind.REPLACE, by, node);
+  static DeploymentCommand replaceNode(int node, UUID replacement) {
+    return of(CommandKind.REPLACE, replacement, node);
   }
 
-  static DeploymentCommand tokens(String before, String after) {
+  static DeploymentCommand updateTokens(String expected, String updated) {
     return new DeploymentCommand(
         CommandKind.TOKENS,
-        digest(before),
+        digest(expected),
         Optional.empty(),
         0,
-        Optional.of(after),
+        Optional.of(updated),
         OptionalInt.empty(),
         Optional.empty());
   }
 
-  /** Tells two contents of the file of tokens apart. */
+  /** Returns the digest of the token file's content, used to detect concurrent changes. */
   static UUID digest(String tokens) {
     return UUID.nameUUIDFromBytes(tokens.getBytes(StandardCharsets.UTF_8));
   }

@@ -30,43 +30,50 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The Raft group in which the nodes keep the list of clusters. The node that leads it leads the
- * deployment. Thread-safe.
+ * The Raft group of the controller quorum, which replicates the {@link DeploymentView}. The node
+ * that hosts its leader is the controller. Thread-safe.
  *
- * <p>The group has at most three members, the votes, and each has a home like a broker. A vote that
- * comes to this node is rebuilt from the other two.
+ * <p>The group has up to three voters, which are assigned to nodes in the same way as brokers. A
+ * voter that is reassigned to this node is rebuilt from the other two.
  */
 final class DeploymentGroup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentGroup.class);
   private static final int GROUP = 0;
-  private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long RESTART_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final ClusterNetwork network;
   private final Runnable onChange;
   private volatile DeploymentView view = DeploymentView.EMPTY;
 
-  /** This node's replica; null before the start. Replaced under the monitor. */
+  /**
+   * The local replica, or null if it is not started. Written while synchronized on {@code this}.
+   */
   private volatile @Nullable RaftBroker broker;
 
   private final AtomicBoolean restarting = new AtomicBoolean();
   private boolean closed;
 
-  /** The vote that this node has; null if it has none. Replaced under the monitor. */
-  private volatile @Nullable OwnVote vote;
+  /** The voter hosted by this node, or null if none. Written while synchronized on {@code this}. */
+  private volatile @Nullable LocalVoter voter;
 
   /**
-   * @param since the stay of the vote, as {@link BrokerAssignment} has it
+   * A voter that is assigned to this node.
+   *
+   * @param number the voter's id in the group, starting at 1
+   * @param sinceIndex identifies the voter's {@link BrokerAssignment}
    */
-  record OwnVote(int number, long since) {
+  record LocalVoter(int number, long sinceIndex) {
     Path directory(NodeConfig config) {
-      return config.directory().resolve(NodeFiles.AGREEMENT + (since == 0 ? "" : "-" + since));
+      return config
+          .primaryDirectory()
+          .resolve(NodeFiles.QUORUM_DIRECTORY + (sinceIndex == 0 ? "" : "-" + sinceIndex));
     }
   }
 
   /**
-   * Creates the group; {@link #start} then starts this node's replica.
+   * Creates the group without starting the local replica; see {@link #start}.
    *
-   * @param onChange called after each change of the leader or of the list; must not block
+   * @param onChange called after each leadership or view change; must not block
    */
   DeploymentGroup(NodeFile file, Runnable onChange) {
 
@@ -87,78 +94,82 @@ final class DeploymentGroup implements AutoCloseable {
   }
 
   /**
-   * Starts this node's replica.
+   * Starts the local replica.
    *
-   * @param known whether this node has taken part before, so that whatever is missing is lost
+   * @param isRejoining whether the voter has participated before, so that missing state indicates
+   *     data loss
    */
-  synchronized void start(NodeConfig config, OwnVote own, boolean known) throws IOException {
+  synchronized void start(NodeConfig config, LocalVoter localVoter, boolean isRejoining)
+      throws IOException {
     if (closed) {
       return;
     }
-    Optional<DeploymentView> first =
-        BootstrapState.read(config.disk(), config.directory(), network.clusterId());
+    Optional<DeploymentView> initialView =
+        BootstrapState.read(config.disk(), config.primaryDirectory(), network.clusterId());
     broker =
         RaftBroker.start(
             new RaftBrokerConfig(
-                own.number(),
-                own.directory(config),
+                localVoter.number(),
+                localVoter.directory(config),
                 network,
                 config.disk(),
                 config.clock(),
                 config.settings(),
-                known),
-            _ -> new DeploymentState(first, this::publish),
-            (_, reason, cause) -> failed(config, reason, cause));
-    vote = own;
+                isRejoining),
+            _ -> new DeploymentState(initialView, this::publish),
+            (_, reason, cause) -> onFailure(config, reason, cause));
+    voter = localVoter;
   }
 
-  Optional<OwnVote> vote() {
-    return Optional.ofNullable(vote);
+  Optional<LocalVoter> voter() {
+    return Optional.ofNullable(voter);
   }
 
-  /** Ends this node's replica. Its few files stay, and are never opened for another stay. */
+  /**
+   * Stops the local replica. Its files remain on disk, but a later assignment never reuses them.
+   */
   synchronized void stop() {
-    RaftBroker now = broker;
+    RaftBroker current = broker;
     broker = null;
-    vote = null;
-    if (now != null) {
-      now.stop();
+    voter = null;
+    if (current != null) {
+      current.stop();
     }
   }
 
   /**
-   * Called when the replica cannot go on, for example on a full disk. It is started again until it
-   * can.
+   * Handles a fatal replica error, such as a full disk, by restarting the replica until it
+   * succeeds.
    */
-  private void failed(NodeConfig config, String reason, @Nullable Throwable cause) {
-    LOG.error("this node cannot lead now, and tries again: reason={}", reason, cause);
+  private void onFailure(NodeConfig config, String reason, @Nullable Throwable cause) {
+    LOG.error("controller quorum replica failed, restarting: reason={}", reason, cause);
     if (restarting.compareAndSet(false, true)) {
-      Thread.ofPlatform().daemon().name("deployment-group").start(() -> startAgain(config));
+      Thread.ofPlatform().daemon().name("deployment-group").start(() -> restartWithRetry(config));
     }
   }
 
-  private void startAgain(NodeConfig config) {
+  private void restartWithRetry(NodeConfig config) {
     boolean isDone = false;
     while (!isDone) {
-      LockSupport.parkNanos(PAUSE_NANOS);
-      restarting.set(false); // a failure from now on needs another start
-      isDone = hasStartedAgain(config);
+      LockSupport.parkNanos(RESTART_BACKOFF_NANOS);
+      restarting.set(false); // a later failure must trigger another restart
+      isDone = tryRestart(config);
     }
   }
 
-  private synchronized boolean hasStartedAgain(NodeConfig config) {
-    RaftBroker failed = broker;
-    OwnVote own = vote;
-    if (closed || failed == null || own == null) {
+  private synchronized boolean tryRestart(NodeConfig config) {
+    RaftBroker failedBroker = broker;
+    LocalVoter localVoter = voter;
+    if (closed || failedBroker == null || localVoter == null) {
       return true;
     }
     try {
-      failed.crash();
-      start(config, own, true);
-      LOG.info("this node can lead again");
+      failedBroker.crash();
+      start(config, localVoter, true);
+      LOG.info("controller quorum replica restarted");
       return true;
     } catch (IOException | RuntimeException | Error e) {
-      LOG.error("this node still cannot lead: {}", e.toString());
+      LOG.error("failed to restart controller quorum replica: error={}", e.toString());
       return false;
     }
   }
@@ -168,12 +179,12 @@ final class DeploymentGroup implements AutoCloseable {
     onChange.run();
   }
 
-  /** The network between the nodes' replicas. */
+  /** Returns the network that connects the voters. */
   ClusterNetwork network() {
     return network;
   }
 
-  /** The list as far as it is known here. */
+  /** Returns the latest view applied by the local replica. */
   DeploymentView view() {
     return view;
   }
@@ -182,77 +193,86 @@ final class DeploymentGroup implements AutoCloseable {
     return network.localGroup(GROUP);
   }
 
-  /** Returns whether this node has everything that was agreed on when it last heard a leader. */
-  boolean isWhole() {
-    return vote()
-        .flatMap(own -> network.broker(own.number()))
+  /**
+   * Returns whether the local replica has all entries committed as of its last contact with a
+   * leader.
+   */
+  boolean isInSync() {
+    return voter()
+        .flatMap(localVoter -> network.broker(localVoter.number()))
         .map(link -> link.status(GROUP))
         .filter(status -> status.running() && status.upToDate())
         .isPresent();
   }
 
-  /** Returns whether this node leads, as far as it knows. Never blocks. */
-  boolean isLeading() {
+  /**
+   * Returns whether this node is the leader according to local state, which may be stale. Never
+   * blocks.
+   */
+  boolean isLeader() {
     return group().leadership().isPresent();
   }
 
-  /** Waits until it is proven that this node led when this was called. False if it is not. */
-  boolean stillLeads(Duration longest) throws InterruptedException {
-    return group().confirmLeadership(longest);
+  /**
+   * Blocks until this node's leadership at the time of the call is confirmed. Returns false if it
+   * is not the leader or the timeout elapses.
+   */
+  boolean confirmLeadership(Duration timeout) throws InterruptedException {
+    return group().confirmLeadership(timeout);
   }
 
-  /** Returns the vote that leads, as far as the replica here knows. */
-  OptionalInt leadingVote() {
+  /** Returns the voter id of the leader, or empty if none is known locally. */
+  OptionalInt leaderVoterId() {
     return network.knownLeader(GROUP);
   }
 
-  /** Returns the term in which this node leads; 0 if it does not. */
-  long leadingTerm() {
+  /** Returns the current term if this node is the leader, otherwise 0. */
+  long leaderTerm() {
     return group().leadership().map(Leadership::term).orElse(0L);
   }
 
   record AppliedCommand(long index, Result result) {}
 
   /**
-   * Submits a command, if this node leads.
+   * Submits a command to the local leader and blocks until it is applied.
    *
-   * @throws IOException if it is not known to be committed
+   * @throws IOException if this node is not the leader, or the command is not known to be committed
    */
-  AppliedCommand submit(DeploymentCommand command, Duration longest)
+  AppliedCommand submit(DeploymentCommand command, Duration timeout)
       throws IOException, InterruptedException {
     Leadership leadership =
-        group().leadership().orElseThrow(() -> new IOException("this node does not lead"));
+        group().leadership().orElseThrow(() -> new IOException("this node is not the controller"));
     try {
       ProposalOutcome outcome =
           group()
               .submit(leadership.term(), ByteBuffer.wrap(NodeJson.write(command)))
-              .get(longest.toNanos(), TimeUnit.NANOSECONDS);
+              .get(timeout.toNanos(), TimeUnit.NANOSECONDS);
       return switch (outcome) {
         case ProposalOutcome.Applied applied ->
             new AppliedCommand(applied.index(), (Result) applied.result());
-        case ProposalOutcome.NotAppended refused -> throw new IOException(refused.reason());
+        case ProposalOutcome.NotAppended notAppended -> throw new IOException(notAppended.reason());
         case ProposalOutcome.Unknown unknown -> throw new IOException(unknown.reason());
       };
     } catch (TimeoutException e) {
       throw new IOException("not committed in time", e);
     } catch (ExecutionException e) {
-      throw new IllegalStateException("a submission never fails by exception", e);
+      throw new IllegalStateException("proposal future must not complete exceptionally", e);
     }
   }
 
-  /** Hands the leadership to any other node. */
-  void handOver() {
-    RaftBroker now = broker;
-    if (now != null) {
-      now.transferAllLeaderships();
+  /** Transfers leadership to any other voter. */
+  void transferLeadership() {
+    RaftBroker current = broker;
+    if (current != null) {
+      current.transferAllLeaderships();
     }
   }
 
-  /** Hands the leadership to this vote. */
-  void handTo(int other) {
-    RaftBroker now = broker;
-    if (now != null) {
-      now.transferLeadership(GROUP, other);
+  /** Transfers leadership to the given voter. */
+  void transferLeadershipTo(int voterId) {
+    RaftBroker current = broker;
+    if (current != null) {
+      current.transferLeadership(GROUP, voterId);
     }
   }
 

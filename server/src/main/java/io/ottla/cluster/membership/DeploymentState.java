@@ -1,8 +1,8 @@
 package io.ottla.cluster.membership;
 
-import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.cluster.placement.TopologyCommand.SettleCluster;
+import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
 import io.ottla.replication.api.Entry;
 import io.ottla.replication.api.ReplicatedState;
 import io.ottla.state.metadata.ClusterIdentity;
@@ -14,30 +14,33 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * One node's replica of the deployment's list of clusters. A checkpoint holds all of it. One thread
- * at a time applies or restores.
+ * The state machine of the controller quorum, which applies each {@link DeploymentCommand} to the
+ * {@link DeploymentView}. A checkpoint contains the entire view. Not thread-safe.
  */
 final class DeploymentState implements ReplicatedState {
   private final Consumer<DeploymentView> onChange;
-  private final Optional<DeploymentView> first;
+  private final Optional<DeploymentView> initialView;
   private DeploymentView view = DeploymentView.EMPTY;
 
   /**
-   * The answer to a command.
+   * The result of a command.
    *
-   * @param refusal why nothing was changed; empty if the command has its effect
-   * @param identity the cluster with its number, after its creation
+   * @param error why the command was rejected, or an empty string on success
+   * @param identity for a create command, the cluster's identity with its assigned number
    */
-  record Result(String refusal, Optional<ClusterIdentity> identity) {
+  record Result(String error, Optional<ClusterIdentity> identity) {
     static final Result DONE = new Result("", Optional.empty());
   }
 
   /**
-   * @param first the view before any entry, the same on all nodes; empty if it is lost here
-   * @param onChange called with each new view, on the thread that applies; must not block
+   * Creates the state machine.
+   *
+   * @param initialView the view before the first entry, identical on all nodes; empty if the local
+   *     copy is lost
+   * @param onChange called on the apply thread with each new view; must not block
    */
-  DeploymentState(Optional<DeploymentView> first, Consumer<DeploymentView> onChange) {
-    this.first = first;
+  DeploymentState(Optional<DeploymentView> initialView, Consumer<DeploymentView> onChange) {
+    this.initialView = initialView;
     this.onChange = onChange;
   }
 
@@ -47,8 +50,10 @@ final class DeploymentState implements ReplicatedState {
       publish(NodeJson.read(ByteBuffer.wrap(checkpoint.get()), DeploymentView.class));
     } else {
       publish(
-          first.orElseThrow(
-              () -> new LostReplicaException("the clusters of the founding are not known here")));
+          initialView.orElseThrow(
+              () ->
+                  new LostReplicaException(
+                      "the deployment's bootstrap state is missing or corrupt")));
     }
   }
 
@@ -64,82 +69,88 @@ final class DeploymentState implements ReplicatedState {
     DeploymentView next = view;
     switch (command.kind()) {
       case CREATE -> {
-        ClusterIdentity wanted = command.identity().orElseThrow();
-        List<Integer> usual =
-            wanted.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList();
+        ClusterIdentity requested = command.identity().orElseThrow();
+        List<Integer> defaultNodes =
+            requested.brokers().stream().map(ClusterIdentity.BrokerIdentity::id).toList();
         result =
-            refusal(command.change().orElse(new SettleCluster(wanted.clusterId(), usual)))
-                .orElseGet(() -> create(wanted));
-        if (result.refusal().isEmpty() && view.cluster(wanted.clusterId()).isEmpty()) {
-          next = placed(command, entry).with(result.identity().orElseThrow(), command.kafkaPort());
+            validate(
+                    command
+                        .topologyCommand()
+                        .orElse(new AssignCluster(requested.clusterId(), defaultNodes)))
+                .orElseGet(() -> create(requested));
+        if (result.error().isEmpty() && view.cluster(requested.clusterId()).isEmpty()) {
+          next =
+              applyTopology(command, entry)
+                  .withCluster(result.identity().orElseThrow(), command.kafkaPort());
         }
       }
       case PLACE -> {
-        result = refusal(command.change().orElseThrow()).orElse(result);
-        next = result.refusal().isEmpty() ? placed(command, entry) : view;
+        result = validate(command.topologyCommand().orElseThrow()).orElse(result);
+        next = result.error().isEmpty() ? applyTopology(command, entry) : view;
       }
       case SPLIT -> {
-        if (!view.cluster(command.id()).map(Listed::identity).equals(command.identity())) {
-          result = refusal(command.change().orElseThrow()).orElse(result);
+        if (!view.cluster(command.id()).map(ClusterEntry::identity).equals(command.identity())) {
+          result = validate(command.topologyCommand().orElseThrow()).orElse(result);
           next =
-              result.refusal().isEmpty()
-                  ? placed(command, entry).splitInto(command.identity().orElseThrow())
+              result.error().isEmpty()
+                  ? applyTopology(command, entry).withSplitCluster(command.identity().orElseThrow())
                   : view;
         }
       }
-      case DELETE -> next = isListed(command) ? view.without(command.id()) : view;
-      case LISTEN -> next = view.listeningOn(command.id(), command.kafkaPort());
-      case MADE -> next = view.madeOn(command.id(), command.node());
+      case DELETE -> next = clusterExists(command) ? view.withoutCluster(command.id()) : view;
+      case LISTEN -> next = view.withKafkaPort(command.id(), command.kafkaPort());
+      case MADE -> next = view.withProvisionedNode(command.id(), command.node());
       case REPLACE ->
           next =
-              view.replacements().stream().anyMatch(each -> each.by().equals(command.id()))
+              view.replacements().stream()
+                      .anyMatch(replacement -> replacement.newNodeId().equals(command.id()))
                   ? view
-                  : view.replaced(command.node(), command.id());
+                  : view.withReplacement(command.node(), command.id());
       case TOKENS -> {
-        String wanted = command.tokens().orElseThrow();
+        String requested = command.tokens().orElseThrow();
         if (command.id().equals(DeploymentCommand.digest(view.tokens()))) {
-          next = view.withTokens(wanted);
-        } else if (!wanted.equals(view.tokens())) {
-          result = new Result("the tokens were changed meanwhile", Optional.empty());
+          next = view.withTokens(requested);
+        } else if (!requested.equals(view.tokens())) {
+          result = new Result("the tokens were modified concurrently", Optional.empty());
         }
       }
     }
-    publish(next.at(entry.index()));
+    publish(next.withAppliedIndex(entry.index()));
     return result;
   }
 
-  private Optional<Result> refusal(TopologyCommand change) {
+  private Optional<Result> validate(TopologyCommand change) {
     return view.topology()
-        .refusal(change, view.brokers())
+        .validate(change, view.brokers())
         .map(reason -> new Result(reason, Optional.empty()));
   }
 
-  private DeploymentView placed(DeploymentCommand command, Entry entry) {
+  private DeploymentView applyTopology(DeploymentCommand command, Entry entry) {
     return command
-        .change()
-        .map(change -> view.with(view.topology().after(change, entry.index())))
+        .topologyCommand()
+        .map(change -> view.withTopology(view.topology().apply(change, entry.index())))
         .orElse(view);
   }
 
-  private boolean isListed(DeploymentCommand command) {
+  private boolean clusterExists(DeploymentCommand command) {
     return view.cluster(command.id()).isPresent();
   }
 
-  private Result create(ClusterIdentity wanted) {
-    Optional<Listed> same = view.cluster(wanted.clusterId());
-    if (same.isPresent()) {
-      return new Result("", Optional.of(same.get().identity()));
+  private Result create(ClusterIdentity requested) {
+    Optional<ClusterEntry> existing = view.cluster(requested.clusterId());
+    if (existing.isPresent()) {
+      return new Result("", Optional.of(existing.get().identity()));
     }
-    if (view.deleted().contains(wanted.clusterId())) {
-      return new Result("it was deleted meanwhile", Optional.empty());
+    if (view.deletedClusterIds().contains(requested.clusterId())) {
+      return new Result("the cluster was deleted concurrently", Optional.empty());
     }
-    for (Listed other : view.clusters()) {
-      if (other.identity().name().equals(wanted.name())) {
-        return new Result("a cluster " + wanted.name() + " exists already", Optional.empty());
+    for (ClusterEntry other : view.clusters()) {
+      if (other.identity().name().equals(requested.name())) {
+        return new Result("cluster " + requested.name() + " already exists", Optional.empty());
       }
     }
-    int number = Math.max(wanted.number(), view.nextClusterNumber());
-    return new Result("", Optional.of(wanted.withNumber(number)));
+    int number = Math.max(requested.number(), view.nextClusterNumber());
+    return new Result("", Optional.of(requested.withNumber(number)));
   }
 
   @Override
@@ -147,7 +158,7 @@ final class DeploymentState implements ReplicatedState {
     return new DeploymentCapture(view);
   }
 
-  /** A captured view, which is immutable. */
+  /** An immutable view captured for a checkpoint. */
   private record DeploymentCapture(DeploymentView view) implements Capture {
     @Override
     public void force() {}

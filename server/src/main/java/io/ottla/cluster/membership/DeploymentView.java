@@ -18,174 +18,202 @@ import java.util.UUID;
 import java.util.function.UnaryOperator;
 
 /**
- * What the nodes of a deployment have agreed on. Immutable.
+ * Snapshot of the state that the controller quorum has committed. Immutable.
  *
- * @param appliedIndex the last entry that the view includes; -1 for none
- * @param nextClusterNumber the number of the next cluster; numbers are never reused
- * @param clusters the clusters, in the order of their creation
- * @param deleted the ids of all clusters that were deleted. A node removes a cluster's files only
- *     if the cluster is named here, and never because it is missing elsewhere
- * @param replacements the nodes that took the place of lost ones, in this order
- * @param tokens the content of the file of tokens that all nodes have; empty if none was shared
- * @param changed the topology; empty while it is that of the founding
+ * @param appliedIndex index of the last entry that the view includes, or -1 if there is none
+ * @param nextClusterNumber number for the next cluster; numbers are never reused
+ * @param clusters the clusters, in creation order
+ * @param deletedClusterIds ids of all deleted clusters. A node removes a cluster's files only if
+ *     the id is listed here, never because the cluster is missing from {@code clusters}
+ * @param replacements the replacements of lost nodes, oldest first
+ * @param tokens content of the token file that is replicated to all nodes; empty if there is none
+ * @param changedTopology the topology, or empty if it has not changed since bootstrap
  */
 public record DeploymentView(
     @JsonProperty("applied_index") long appliedIndex,
     @JsonProperty("next_cluster_number") int nextClusterNumber,
-    @JsonProperty("clusters") List<Listed> clusters,
-    @JsonProperty("deleted") List<UUID> deleted,
+    @JsonProperty("clusters") List<ClusterEntry> clusters,
+    @JsonProperty("deleted") List<UUID> deletedClusterIds,
     @JsonProperty("replacements") List<Replacement> replacements,
     @JsonProperty("tokens") String tokens,
     @JsonProperty("changed") @JsonInclude(JsonInclude.Include.NON_ABSENT)
-        Optional<Topology> changed) {
-  /** The view before any entry. */
+        Optional<Topology> changedTopology) {
+  /** The view before the first entry is applied. */
   public static final DeploymentView EMPTY =
       new DeploymentView(-1, 0, List.of(), List.of(), List.of(), "", Optional.empty());
 
-  /** A node that has taken the place of another one with the same number. */
-  public record Replacement(@JsonProperty("node") int node, @JsonProperty("by") UUID by) {}
+  /** Records that the node with id {@code newNodeId} has taken over the number of a lost node. */
+  public record Replacement(@JsonProperty("node") int node, @JsonProperty("by") UUID newNodeId) {}
 
   public DeploymentView {
     clusters = List.copyOf(clusters);
-    deleted = List.copyOf(deleted);
+    deletedClusterIds = List.copyOf(deletedClusterIds);
     replacements = List.copyOf(replacements);
   }
 
   /**
-   * A cluster.
+   * A cluster that is registered with the controller quorum.
    *
-   * @param madeOn the nodes that have made their broker. If such a node has no directory for it any
-   *     more, the broker has lost its data
-   * @param kafkaPort the choice of ports for Kafka's clients, as {@link KafkaPorts} has it; empty
-   *     if the nodes have not agreed on one, and each keeps its own
+   * @param provisionedOn the nodes that have created their broker directories. If a directory is
+   *     later missing on such a node, the broker has lost its data
+   * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}; empty if none is
+   *     committed, in which case each node keeps its local setting
    */
-  public record Listed(
+  public record ClusterEntry(
       @JsonProperty("identity") ClusterIdentity identity,
-      @JsonProperty("made_on") List<Integer> madeOn,
+      @JsonProperty("made_on") List<Integer> provisionedOn,
       @JsonProperty("kafka_port") OptionalInt kafkaPort) {
-    public Listed {
-      madeOn = List.copyOf(madeOn);
+    public ClusterEntry {
+      provisionedOn = List.copyOf(provisionedOn);
     }
   }
 
+  /** Returns the current topology, which is {@link Topology#INITIAL} until the first change. */
   public Topology topology() {
-    return changed.orElse(Topology.FOUNDED);
+    return changedTopology.orElse(Topology.INITIAL);
   }
 
-  /** Returns the three votes, and the brokers of all clusters. */
+  /** Returns the three voters of the controller quorum, followed by the brokers of all clusters. */
   public List<BrokerName> brokers() {
-    List<BrokerName> all = new ArrayList<>();
-    ClusterLayout.cell(1).forEach(vote -> all.add(new BrokerName(BrokerName.VOTERS, vote)));
-    for (Listed listed : clusters) {
-      listed
+    List<BrokerName> names = new ArrayList<>();
+    ClusterLayout.cellMembers(1)
+        .forEach(voter -> names.add(new BrokerName(BrokerName.VOTERS, voter)));
+    for (ClusterEntry entry : clusters) {
+      entry
           .identity()
           .brokers()
-          .forEach(broker -> all.add(new BrokerName(listed.identity().clusterId(), broker.id())));
+          .forEach(broker -> names.add(new BrokerName(entry.identity().clusterId(), broker.id())));
     }
-    return all;
+    return names;
   }
 
-  DeploymentView with(Topology next) {
+  DeploymentView withTopology(Topology topology) {
     return new DeploymentView(
         appliedIndex,
         nextClusterNumber,
         clusters,
-        deleted,
+        deletedClusterIds,
         replacements,
         tokens,
-        Optional.of(next));
+        Optional.of(topology));
   }
 
   /** Returns the cluster with this id. */
-  public Optional<Listed> cluster(UUID id) {
-    return clusters.stream().filter(each -> each.identity().clusterId().equals(id)).findFirst();
+  public Optional<ClusterEntry> cluster(UUID id) {
+    return clusters.stream().filter(entry -> entry.identity().clusterId().equals(id)).findFirst();
   }
 
   /**
-   * Returns the file of a node with the new nodes that it does not have yet. The file stays as it
-   * is while an older view is replayed, and if the node itself has lost its place.
+   * Returns the node file, updated with the added and replaced nodes of this view. The file is
+   * returned unchanged if an older view is being replayed, or if its own node has been replaced.
    */
-  NodeFile renewed(NodeFile file) {
+  NodeFile updateNodeFile(NodeFile file) {
     List<UUID> nodes = new ArrayList<>(file.nodes());
     nodes.addAll(topology().joined().tailMap(nodes.size() + 1).values());
     if (replacements.size() <= file.replaced().size() && nodes.size() == file.nodes().size()) {
       return file;
     }
-    replacements.forEach(each -> nodes.set(each.node() - 1, each.by()));
+    replacements.forEach(replacement -> nodes.set(replacement.node() - 1, replacement.newNodeId()));
     List<Integer> replaced = replacements.stream().map(Replacement::node).toList();
     return nodes.contains(file.uuid()) ? file.memberOf(file.deploymentId(), nodes, replaced) : file;
   }
 
-  DeploymentView at(long index) {
+  DeploymentView withAppliedIndex(long index) {
     return new DeploymentView(
-        index, nextClusterNumber, clusters, deleted, replacements, tokens, changed);
-  }
-
-  DeploymentView with(ClusterIdentity added, OptionalInt kafkaPort) {
-    List<Listed> more = new ArrayList<>(clusters);
-    more.add(new Listed(added, List.of(), kafkaPort));
-    return new DeploymentView(
-        appliedIndex,
-        Math.max(nextClusterNumber, added.number() + 1),
-        more,
-        deleted,
+        index,
+        nextClusterNumber,
+        clusters,
+        deletedClusterIds,
         replacements,
         tokens,
-        changed);
+        changedTopology);
   }
 
-  DeploymentView without(UUID id) {
-    List<UUID> gone = new ArrayList<>(deleted);
-    gone.add(id);
-    List<Listed> left =
-        clusters.stream().filter(each -> !each.identity().clusterId().equals(id)).toList();
+  DeploymentView withCluster(ClusterIdentity identity, OptionalInt kafkaPort) {
+    List<ClusterEntry> updated = new ArrayList<>(clusters);
+    updated.add(new ClusterEntry(identity, List.of(), kafkaPort));
+    return new DeploymentView(
+        appliedIndex,
+        Math.max(nextClusterNumber, identity.number() + 1),
+        updated,
+        deletedClusterIds,
+        replacements,
+        tokens,
+        changedTopology);
+  }
+
+  DeploymentView withoutCluster(UUID id) {
+    List<UUID> deletedIds = new ArrayList<>(deletedClusterIds);
+    deletedIds.add(id);
+    List<ClusterEntry> remaining =
+        clusters.stream().filter(entry -> !entry.identity().clusterId().equals(id)).toList();
     return new DeploymentView(
         appliedIndex,
         nextClusterNumber,
-        left,
-        gone,
+        remaining,
+        deletedIds,
         replacements,
         tokens,
-        changed.map(all -> all.without(id)));
+        changedTopology.map(topology -> topology.withoutCluster(id)));
   }
 
-  DeploymentView madeOn(UUID id, int node) {
-    return withCluster(
+  DeploymentView withProvisionedNode(UUID id, int node) {
+    return updateCluster(
         id,
-        each -> {
-          Set<Integer> nodes = new LinkedHashSet<>(each.madeOn());
+        entry -> {
+          Set<Integer> nodes = new LinkedHashSet<>(entry.provisionedOn());
           nodes.add(node);
-          return new Listed(each.identity(), List.copyOf(nodes), each.kafkaPort());
+          return new ClusterEntry(entry.identity(), List.copyOf(nodes), entry.kafkaPort());
         });
   }
 
-  DeploymentView splitInto(ClusterIdentity larger) {
-    return withCluster(
-        larger.clusterId(), each -> new Listed(larger, each.madeOn(), each.kafkaPort()));
+  DeploymentView withSplitCluster(ClusterIdentity newIdentity) {
+    return updateCluster(
+        newIdentity.clusterId(),
+        entry -> new ClusterEntry(newIdentity, entry.provisionedOn(), entry.kafkaPort()));
   }
 
-  DeploymentView listeningOn(UUID id, OptionalInt kafkaPort) {
-    return withCluster(id, each -> new Listed(each.identity(), each.madeOn(), kafkaPort));
+  DeploymentView withKafkaPort(UUID id, OptionalInt kafkaPort) {
+    return updateCluster(
+        id, entry -> new ClusterEntry(entry.identity(), entry.provisionedOn(), kafkaPort));
   }
 
-  private DeploymentView withCluster(UUID id, UnaryOperator<Listed> change) {
-    List<Listed> all =
+  private DeploymentView updateCluster(UUID id, UnaryOperator<ClusterEntry> change) {
+    List<ClusterEntry> updated =
         clusters.stream()
-            .map(each -> each.identity().clusterId().equals(id) ? change.apply(each) : each)
+            .map(entry -> entry.identity().clusterId().equals(id) ? change.apply(entry) : entry)
             .toList();
     return new DeploymentView(
-        appliedIndex, nextClusterNumber, all, deleted, replacements, tokens, changed);
+        appliedIndex,
+        nextClusterNumber,
+        updated,
+        deletedClusterIds,
+        replacements,
+        tokens,
+        changedTopology);
   }
 
-  DeploymentView withTokens(String next) {
+  DeploymentView withTokens(String newTokens) {
     return new DeploymentView(
-        appliedIndex, nextClusterNumber, clusters, deleted, replacements, next, changed);
+        appliedIndex,
+        nextClusterNumber,
+        clusters,
+        deletedClusterIds,
+        replacements,
+        newTokens,
+        changedTopology);
   }
 
-  DeploymentView replaced(int node, UUID by) {
-    List<Replacement> more = new ArrayList<>(replacements);
-    more.add(new Replacement(node, by));
+  DeploymentView withReplacement(int node, UUID newNodeId) {
+    List<Replacement> updated = new ArrayList<>(replacements);
+    updated.add(new Replacement(node, newNodeId));
     return new DeploymentView(
-        appliedIndex, nextClusterNumber, clusters, deleted, more, tokens, changed);
+        appliedIndex,
+        nextClusterNumber,
+        clusters,
+        deletedClusterIds,
+        updated,
+        tokens,
+        changedTopology);
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.cluster.membership;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.PeerQueries;
-import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,163 +18,179 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The view on which this node acts. Any view is committed, so it may come from this node's replica
- * or from any other node. Thread-safe; one thread calls {@link #follow}.
+ * Holds and persists the {@link DeploymentView} that this node acts on. Every view is committed
+ * state, so it may come from the local replica or from any peer. Thread-safe, but only one thread
+ * may call {@link #refresh}.
  *
- * <p>Always true: the view never goes back, also across starts, since it is durable before anybody
- * sees it. A node without its file takes only the view of a replica that has everything.
+ * <p>Invariant: the view never regresses, even across restarts, because it is persisted before it
+ * is published. A node without a persisted view accepts its first one only from an in-sync replica.
  */
 final class DeploymentViewCache {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentViewCache.class);
-  private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
+  private static final Duration READ_BARRIER_TIMEOUT = Duration.ofSeconds(2);
 
   private final NodeFiles files;
-  private final UUID deployment;
+  private final UUID deploymentId;
   private final DeploymentGroup group;
-  private final PeerQueries others;
-  private final Runnable wake;
-  private final AtomicReference<DeploymentView> newest;
+  private final PeerQueries peers;
+  private final Runnable requestRefresh;
+  private final AtomicReference<DeploymentView> latest;
   private volatile DeploymentView view;
-  private volatile boolean isKnown;
-  private boolean hasComplained;
+  private volatile boolean isInitialized;
+  private boolean hasLoggedWriteFailure;
 
-  record KeptView(
-      @JsonProperty("deployment") UUID deployment, @JsonProperty("view") DeploymentView view) {}
+  record PersistedView(
+      @JsonProperty("deployment") UUID deploymentId, @JsonProperty("view") DeploymentView view) {}
 
   /**
-   * Asks for a view that is newer than {@code index}. With {@code proves}, only the leader answers.
+   * Requests a view that is newer than {@code index}. If {@code linearizable} is set, only the
+   * controller responds, after confirming its leadership.
    */
   @JsonTypeName("fetch_deployment_view")
-  record NewerView(long index, boolean proves) implements NodeQuestion<ViewAnswer> {
+  record ViewQuery(long index, boolean linearizable) implements NodeQuery<ViewResponse> {
     @Override
     public boolean returnsPersistedState() {
       return true;
     }
   }
 
-  record ViewAnswer(Optional<DeploymentView> view) {}
+  record ViewResponse(Optional<DeploymentView> view) {}
 
   /**
-   * @param wake has {@link #follow} called soon
+   * Loads the persisted view, if any, and registers the handler for view queries.
+   *
+   * @param requestRefresh schedules a call to {@link #refresh}
    */
   DeploymentViewCache(
-      NodeFiles files, UUID deployment, DeploymentGroup group, PeerQueries others, Runnable wake)
+      NodeFiles files,
+      UUID deploymentId,
+      DeploymentGroup group,
+      PeerQueries peers,
+      Runnable requestRefresh)
       throws IOException {
     this.files = files;
-    this.deployment = deployment;
+    this.deploymentId = deploymentId;
     this.group = group;
-    this.others = others;
-    this.wake = wake;
-    Optional<KeptView> kept =
-        files.readAgreed(KeptView.class).filter(one -> one.deployment().equals(deployment));
-    this.isKnown = kept.isPresent();
-    this.view = kept.map(KeptView::view).orElse(DeploymentView.EMPTY);
-    this.newest = new AtomicReference<>(view);
-    others.answer(NewerView.class, this::answer);
+    this.peers = peers;
+    this.requestRefresh = requestRefresh;
+    Optional<PersistedView> persisted =
+        files
+            .readCachedView(PersistedView.class)
+            .filter(stored -> stored.deploymentId().equals(deploymentId));
+    this.isInitialized = persisted.isPresent();
+    this.view = persisted.map(PersistedView::view).orElse(DeploymentView.EMPTY);
+    this.latest = new AtomicReference<>(view);
+    peers.registerHandler(ViewQuery.class, this::handleQuery);
   }
 
   DeploymentView view() {
     return view;
   }
 
-  /** Returns whether this node acts on a view with this entry. */
-  boolean has(long index) {
-    return isKnown && view.appliedIndex() >= index;
+  /** Returns whether the published view includes the entry at this index. */
+  boolean hasApplied(long index) {
+    return isInitialized && view.appliedIndex() >= index;
   }
 
-  private ViewAnswer answer(NewerView asked) throws IOException, InterruptedException {
-    if (asked.proves() && !group.stillLeads(PROOF_LIMIT)) {
-      throw new IOException("this node does not lead");
+  private ViewResponse handleQuery(ViewQuery query) throws IOException, InterruptedException {
+    if (query.linearizable() && !group.confirmLeadership(READ_BARRIER_TIMEOUT)) {
+      throw new IOException("this node is not the controller");
     }
-    return new ViewAnswer(
-        Optional.of(asked.proves() ? group.view() : view)
-            .filter(own -> own.appliedIndex() > asked.index()));
+    return new ViewResponse(
+        Optional.of(query.linearizable() ? group.view() : view)
+            .filter(localView -> localView.appliedIndex() > query.index()));
   }
 
   /**
-   * Takes the newest view that is to be had. Returns whether there was one.
+   * Persists and publishes the latest view that the local replica or a peer can provide.
    *
-   * @param prepare told of it once it is durable, and before anybody else sees it
+   * @param beforePublish called with the new view after it is persisted and before it is published
+   * @return true if a new view was published
    */
-  boolean follow(Map<Integer, NodeStatus> words, Consumer<DeploymentView> prepare) {
-    boolean isTrusted = isKnown;
-    if (isKnown || group.isWhole()) {
-      offer(group.view());
+  boolean refresh(Map<Integer, NodeStatus> statuses, Consumer<DeploymentView> beforePublish) {
+    boolean isTrusted = isInitialized;
+    if (isInitialized || group.isInSync()) {
+      updateLatest(group.view());
       isTrusted = true;
     }
-    long index = isTrusted ? newest.get().appliedIndex() : Long.MIN_VALUE;
-    Optional<DeploymentView> heard =
-        words.values().stream()
+    long index = isTrusted ? latest.get().appliedIndex() : Long.MIN_VALUE;
+    Optional<DeploymentView> fetched =
+        statuses.values().stream()
             .filter(
-                word ->
-                    word.view().index() > index && (isKnown || word.view().wholeVote().isPresent()))
-            .max(Comparator.comparingLong(word -> word.view().index()))
-            .flatMap(word -> others.ask(word.id(), new NewerView(index, false)))
-            .flatMap(ViewAnswer::view);
-    heard.ifPresent(this::offer);
-    DeploymentView next = newest.get();
-    if (has(next.appliedIndex()) || (!isTrusted && heard.isEmpty()) || !keep(next)) {
+                status ->
+                    status.quorum().appliedIndex() > index
+                        && (isInitialized || status.quorum().inSyncVoterSince().isPresent()))
+            .max(Comparator.comparingLong(status -> status.quorum().appliedIndex()))
+            .flatMap(status -> peers.query(status.id(), new ViewQuery(index, false)))
+            .flatMap(ViewResponse::view);
+    fetched.ifPresent(this::updateLatest);
+    DeploymentView next = latest.get();
+    if (hasApplied(next.appliedIndex()) || (!isTrusted && fetched.isEmpty()) || !persist(next)) {
       return false;
     }
-    prepare.accept(next);
+    beforePublish.accept(next);
     synchronized (this) {
       view = next;
-      isKnown = true;
+      isInitialized = true;
       notifyAll();
     }
     return true;
   }
 
   /**
-   * Before the first entry, the view of a founding with clusters takes the place of the empty one.
+   * Keeps the candidate if it is newer. The empty view is always replaced, because a deployment
+   * that was migrated from a single node has clusters before its first entry.
    */
-  private void offer(DeploymentView other) {
-    newest.updateAndGet(
-        known ->
-            other.appliedIndex() > known.appliedIndex() || known.equals(DeploymentView.EMPTY)
-                ? other
-                : known);
+  private void updateLatest(DeploymentView candidate) {
+    latest.updateAndGet(
+        current ->
+            candidate.appliedIndex() > current.appliedIndex()
+                    || current.equals(DeploymentView.EMPTY)
+                ? candidate
+                : current);
   }
 
-  private boolean keep(DeploymentView next) {
+  private boolean persist(DeploymentView next) {
     try {
-      files.writeAgreed(KeptView.class, new KeptView(deployment, next));
-      hasComplained = false;
+      files.writeCachedView(PersistedView.class, new PersistedView(deploymentId, next));
+      hasLoggedWriteFailure = false;
       return true;
     } catch (IOException e) {
-      if (!hasComplained) {
-        LOG.error("what the nodes have agreed on cannot be written, trying again", e);
+      if (!hasLoggedWriteFailure) {
+        LOG.error("failed to persist the deployment view, retrying", e);
       }
-      hasComplained = true;
+      hasLoggedWriteFailure = true;
       return false;
     }
   }
 
   /**
-   * Waits until the view has all that was agreed on before this call. Returns false if that takes
-   * seconds.
+   * Blocks until the view includes every entry that was committed before this call.
+   *
+   * @return false if that cannot be confirmed within a few seconds
    */
-  boolean prove(int leadingNode) {
+  boolean awaitCurrent(int controller) {
     try {
-      NewerView question = new NewerView(view.appliedIndex(), true);
-      Optional<ViewAnswer> answer =
-          group.isLeading() ? Optional.of(answer(question)) : others.ask(leadingNode, question);
-      Optional<DeploymentView> newer = answer.flatMap(ViewAnswer::view);
-      newer.ifPresent(this::offer);
-      return answer.isPresent()
-          && await(newer.map(DeploymentView::appliedIndex).orElse(question.index()), PROOF_LIMIT);
+      ViewQuery query = new ViewQuery(view.appliedIndex(), true);
+      Optional<ViewResponse> response =
+          group.isLeader() ? Optional.of(handleQuery(query)) : peers.query(controller, query);
+      Optional<DeploymentView> newer = response.flatMap(ViewResponse::view);
+      newer.ifPresent(this::updateLatest);
+      return response.isPresent()
+          && awaitApplied(
+              newer.map(DeploymentView::appliedIndex).orElse(query.index()), READ_BARRIER_TIMEOUT);
     } catch (IOException | InterruptedException e) {
       return false;
     }
   }
 
-  /** Waits until the view has an entry, and returns whether it has. */
-  synchronized boolean await(long index, Duration longest) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + longest.toNanos();
-    while (!has(index) && deadlineNanos - System.nanoTime() > 0) {
-      wake.run();
+  /** Blocks until the view includes the entry at this index. Returns false on timeout. */
+  synchronized boolean awaitApplied(long index, Duration timeout) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    while (!hasApplied(index) && deadlineNanos - System.nanoTime() > 0) {
+      requestRefresh.run();
       TimeUnit.NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
-    return has(index);
+    return hasApplied(index);
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.cluster.membership;
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.cluster.directory.identity.NodeIncarnations;
-import io.ottla.cluster.directory.identity.NodeIncarnations.StartMark;
+import io.ottla.cluster.directory.identity.NodeIncarnations.IncarnationMark;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -17,89 +17,100 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Marks this node's starts, and decides with which start of each other node it works (decision
- * 0036). One owner at a time.
+ * Tracks the incarnation of each node, to fence a process that was started from a stale or cloned
+ * data directory (decision 0036). An incarnation is one run of a node's process. A mark identifies
+ * an incarnation and its heartbeat count. Not thread-safe.
  *
- * <p>Always true: a mark of this node is in a step's result only if it is durable. Another node's
- * start is durable there, too, unless the disk refuses it: a full disk shuts nobody out.
+ * <p>Invariant: {@link #update} returns a new mark of this node only after persisting it.
+ * Incarnations of peers are also persisted first, but are admitted even if the write fails, so that
+ * a full disk does not fence healthy nodes.
  */
 final class IncarnationTracker {
   private static final Logger LOG = LoggerFactory.getLogger(IncarnationTracker.class);
-  static final long BEAT_NANOS = TimeUnit.SECONDS.toNanos(5);
+  static final long HEARTBEAT_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The longest time for which a new start waits for what the third node says of it. */
-  static final long HEARING_NANOS = TimeUnit.SECONDS.toNanos(2);
+  /** Maximum time to wait for a third node's report before admitting a new incarnation. */
+  static final long ADMISSION_WAIT_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private final NodeFiles files;
 
-  /** When each start was first heard of that answers now. */
-  private final Map<UUID, Long> heardNanos = new HashMap<>();
+  /** When each currently responding incarnation was first seen, by incarnation id. */
+  private final Map<UUID, Long> firstSeenNanos = new HashMap<>();
 
-  /** The outdated starts that answer now, and that the log has named. */
-  private final Set<UUID> named = new HashSet<>();
+  /** Stale incarnations that are currently responding and have already been logged. */
+  private final Set<UUID> loggedStaleIds = new HashSet<>();
 
-  private boolean hasStarted;
-  private boolean isDiskRefusing;
-  private long beatNanos;
+  private boolean isIncarnationPersisted;
+  private boolean hasLoggedWriteFailure;
+  private long lastHeartbeatNanos;
 
   /**
-   * @param nowNanos the time of the first step, which marks this start
+   * Creates a tracker.
+   *
+   * @param nowNanos time of the first {@link #update}, which persists this node's new incarnation
    */
   IncarnationTracker(NodeFiles files, long nowNanos) {
     this.files = files;
-    this.beatNanos = nowNanos - BEAT_NANOS;
+    this.lastHeartbeatNanos = nowNanos - HEARTBEAT_INTERVAL_NANOS;
   }
 
   /**
-   * Takes a step with what the nodes say, and returns this node's file.
+   * Merges the statuses into the node file, persists it if needed, and returns the updated file.
    *
-   * @param heard the recent answers from all addresses
+   * @param recentStatuses the recent statuses from all polled addresses
    */
-  NodeFile step(NodeFile own, List<NodeStatus> heard, long nowNanos) {
-    NodeIncarnations before = own.starts();
-    if (before.outdated()) {
-      return own;
+  NodeFile update(NodeFile localFile, List<NodeStatus> recentStatuses, long nowNanos) {
+    NodeIncarnations previous = localFile.incarnations();
+    if (previous.stale()) {
+      return localFile;
     }
-    List<NodeStatus> words =
-        heard.stream()
-            .filter(word -> word.deploymentId().equals(own.deploymentId()))
-            .filter(word -> own.nodes().contains(word.uuid()))
-            .sorted(Comparator.comparing((NodeStatus word) -> word.starts().now(), StartMark.ORDER))
+    List<NodeStatus> statuses =
+        recentStatuses.stream()
+            .filter(status -> status.deploymentId().equals(localFile.deploymentId()))
+            .filter(status -> localFile.nodes().contains(status.uuid()))
+            .sorted(
+                Comparator.comparing(
+                    (NodeStatus status) -> status.incarnations().current(), IncarnationMark.ORDER))
             .toList()
             .reversed();
-    remember(words, nowNanos);
-    NodeIncarnations next = withHearsay(before, words).ofOnly(own.nodes());
-    for (NodeStatus word : words) {
-      if (!word.uuid().equals(own.uuid()) && mayTakePart(own, next, word, words, nowNanos)) {
-        next = next.seeing(word.starts().now());
+    trackLiveIncarnations(statuses, nowNanos);
+    NodeIncarnations next =
+        mergePeerObservations(previous, statuses).retainNodes(localFile.nodes());
+    for (NodeStatus status : statuses) {
+      if (!status.uuid().equals(localFile.uuid())
+          && shouldAdmit(localFile, next, status, statuses, nowNanos)) {
+        next = next.withObserved(status.incarnations().current());
       }
-      next = next.shortenedBy(word.starts());
+      next = next.compactedBy(status.incarnations());
     }
-    return written(own, next.outdated() ? next : next.shortenedBy(next), nowNanos);
+    return persistIfDue(localFile, next.stale() ? next : next.compactedBy(next), nowNanos);
   }
 
-  private void remember(List<NodeStatus> words, long nowNanos) {
-    Set<UUID> runs = new HashSet<>();
-    for (NodeStatus word : words) {
-      UUID run = word.starts().now().run();
-      runs.add(run);
-      heardNanos.putIfAbsent(run, nowNanos);
-      if (word.starts().outdated() && named.add(run)) {
+  private void trackLiveIncarnations(List<NodeStatus> statuses, long nowNanos) {
+    Set<UUID> liveIds = new HashSet<>();
+    for (NodeStatus status : statuses) {
+      UUID incarnationId = status.incarnations().current().incarnationId();
+      liveIds.add(incarnationId);
+      firstSeenNanos.putIfAbsent(incarnationId, nowNanos);
+      if (status.incarnations().stale() && loggedStaleIds.add(incarnationId)) {
         LOG.warn(
-            "an older copy of a node runs, and is refused: id={} url={}", word.id(), word.url());
+            "fenced a node that runs from a stale data directory: id={} url={}",
+            status.id(),
+            status.url());
       }
     }
-    heardNanos.keySet().retainAll(runs);
-    named.retainAll(runs);
+    firstSeenNanos.keySet().retainAll(liveIds);
+    loggedStaleIds.retainAll(liveIds);
   }
 
-  /** Adds what the other nodes have seen. An outdated node is no witness. */
-  private static NodeIncarnations withHearsay(NodeIncarnations own, List<NodeStatus> words) {
-    NodeIncarnations next = own;
-    for (NodeStatus word : words) {
-      if (own.trusts(word.starts())) {
-        for (StartMark mark : word.starts().seen()) {
-          next = next.seeing(mark);
+  /** Adds the marks that peers have observed. Reports from stale nodes are ignored. */
+  private static NodeIncarnations mergePeerObservations(
+      NodeIncarnations local, List<NodeStatus> statuses) {
+    NodeIncarnations next = local;
+    for (NodeStatus status : statuses) {
+      if (local.trusts(status.incarnations())) {
+        for (IncarnationMark mark : status.incarnations().observed()) {
+          next = next.withObserved(mark);
         }
       }
     }
@@ -107,65 +118,78 @@ final class IncarnationTracker {
   }
 
   /**
-   * Returns whether another node may take part with the start that it has now. Two copies may start
-   * at once, and all other nodes must take the same. So the one with the lowest number chooses, and
-   * the others follow it. Without a word of a third node, this one chooses after a while.
+   * Returns whether to admit the current incarnation of a peer.
+   *
+   * <p>Two clones of a node may start at the same time, and all other nodes must admit the same
+   * one. The lowest-numbered of those nodes therefore decides, and the rest adopt its choice.
+   * Without a report from a third node, this node decides after {@link #ADMISSION_WAIT_NANOS}.
    */
-  private boolean mayTakePart(
-      NodeFile own,
+  private boolean shouldAdmit(
+      NodeFile localFile,
       NodeIncarnations known,
-      NodeStatus word,
-      List<NodeStatus> words,
+      NodeStatus status,
+      List<NodeStatus> statuses,
       long nowNanos) {
-    UUID run = word.starts().now().run();
-    if (!known.trusts(word.starts())) {
+    UUID incarnationId = status.incarnations().current().incarnationId();
+    if (!known.trusts(status.incarnations())) {
       return false;
     }
-    Set<UUID> seenRuns = known.seenRuns();
-    if (seenRuns.contains(run)) {
+    Set<UUID> admittedIds = known.observedIncarnationIds();
+    if (admittedIds.contains(incarnationId)) {
       return true;
     }
-    boolean chooses = own.nodes().size() < 3;
-    boolean follows = false;
-    for (NodeStatus other : words) {
-      if (!known.trusts(other.starts())) {
+    boolean hasHigherNumberedPeer = localFile.nodes().size() < 3;
+    boolean hasLowerNumberedPeer = false;
+    for (NodeStatus other : statuses) {
+      if (!known.trusts(other.incarnations())) {
         continue;
       }
-      if (other.uuid().equals(word.uuid())) {
-        if (seenRuns.contains(other.starts().now().run())) {
-          return false; // the directory was copied from a node that still runs
+      if (other.uuid().equals(status.uuid())) {
+        if (admittedIds.contains(other.incarnations().current().incarnationId())) {
+          return false; // The directory was cloned from a node that is still running.
         }
-      } else if (own.nodes().indexOf(other.uuid()) + 1 > own.id()) {
-        chooses = true;
-      } else if (!other.uuid().equals(own.uuid())) {
-        follows = true;
+      } else if (localFile.nodes().indexOf(other.uuid()) + 1 > localFile.id()) {
+        hasHigherNumberedPeer = true;
+      } else if (!other.uuid().equals(localFile.uuid())) {
+        hasLowerNumberedPeer = true;
       }
     }
-    return (chooses && !follows) || nowNanos - heardNanos.get(run) >= HEARING_NANOS;
+    return (hasHigherNumberedPeer && !hasLowerNumberedPeer)
+        || nowNanos - firstSeenNanos.get(incarnationId) >= ADMISSION_WAIT_NANOS;
   }
 
-  /** Writes the file if a beat is due, or if other starts count from now on. */
-  private NodeFile written(NodeFile own, NodeIncarnations next, long nowNanos) {
-    NodeFile unmarked = own.with(next);
-    boolean isBeat = nowNanos - beatNanos >= BEAT_NANOS && !next.outdated();
-    if (!isBeat && !next.outdated() && next.seenRuns().equals(own.starts().seenRuns())) {
+  /**
+   * Writes the node file if a heartbeat is due, the admitted incarnations have changed, or this
+   * node has turned out to be stale.
+   */
+  private NodeFile persistIfDue(NodeFile localFile, NodeIncarnations next, long nowNanos) {
+    NodeFile unmarked = localFile.withIncarnations(next);
+    boolean isHeartbeatDue =
+        nowNanos - lastHeartbeatNanos >= HEARTBEAT_INTERVAL_NANOS && !next.stale();
+    if (!isHeartbeatDue
+        && !next.stale()
+        && next.observedIncarnationIds()
+            .equals(localFile.incarnations().observedIncarnationIds())) {
       return unmarked;
     }
     NodeFile marked = unmarked;
-    if (isBeat) {
-      beatNanos = nowNanos;
-      marked = own.with(hasStarted ? next.beaten() : next.started());
+    if (isHeartbeatDue) {
+      lastHeartbeatNanos = nowNanos;
+      marked =
+          localFile.withIncarnations(
+              isIncarnationPersisted ? next.nextHeartbeat() : next.nextIncarnation());
     }
     try {
       files.write(marked);
-      hasStarted |= isBeat;
-      isDiskRefusing = false;
+      isIncarnationPersisted |= isHeartbeatDue;
+      hasLoggedWriteFailure = false;
       return marked;
     } catch (IOException e) {
-      if (!isDiskRefusing) {
-        LOG.warn("starts of nodes cannot be noted, so older copies may pass: {}", e.toString());
+      if (!hasLoggedWriteFailure) {
+        LOG.warn(
+            "failed to persist node incarnations, stale nodes may go undetected: {}", e.toString());
       }
-      isDiskRefusing = true;
+      hasLoggedWriteFailure = true;
       return unmarked;
     }
   }

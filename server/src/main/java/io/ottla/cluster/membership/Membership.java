@@ -24,14 +24,14 @@ import org.slf4j.LoggerFactory;
 public final class Membership {
   private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
 
-  /** The most nodes that work together. */
-  public static final int MOST = 32;
+  /** Maximum number of nodes in a deployment. */
+  public static final int MAX_NODES = 32;
 
-  /** What a person must know of a node that {@link #isOutdated}. */
-  public static final String OUTDATED =
-      "this node takes no part: its data directory is an older copy, or a copy of it has run"
-          + " elsewhere. If the node runs on another machine, stop this one for good. If not, start"
-          + " it with an empty data directory, and run ./ottla node replace";
+  /** Instructions for the operator of a node for which {@link #isStale} is true. */
+  public static final String STALE_NODE_MESSAGE =
+      "this node is fenced: its data directory is a stale copy, or a copy of it has been started"
+          + " elsewhere. If the node is running on another machine, stop this one permanently."
+          + " Otherwise, start it with an empty data directory and run ./ottla node replace";
 
   private final NodeFiles files;
   private final NodeStatusPoller poller;
@@ -40,7 +40,7 @@ public final class Membership {
   private final Supplier<Set<Integer>> removedNodes;
   private final List<NodeLinks> links = new CopyOnWriteArrayList<>();
 
-  /** The monitor guards this, {@code closed}, and all changes of {@code file}. */
+  /** Guarded by the monitor, as are {@code closed} and all writes to {@code file}. */
   private final IncarnationTracker incarnations;
 
   private boolean closed;
@@ -62,17 +62,17 @@ public final class Membership {
     this.incarnations = new IncarnationTracker(files, System.nanoTime());
   }
 
-  /** This node's number, from 1. */
+  /** Returns this node's number, starting at 1. */
   public int id() {
     return file.id();
   }
 
-  /** The number of nodes. */
+  /** Returns the number of nodes, excluding removed ones. */
   public int count() {
     return ids().size();
   }
 
-  /** The numbers of all nodes that are not removed. */
+  /** Returns the node numbers, excluding removed nodes. */
   public List<Integer> ids() {
     Set<Integer> removed = removedNodes.get();
     return file.ids().stream().filter(node -> !removed.contains(node)).toList();
@@ -86,81 +86,89 @@ public final class Membership {
     return file.deploymentId();
   }
 
-  /** Returns whether another node has taken this one's place, as far as the others say. */
+  /** Returns whether any peer reports that this node has been replaced. */
   public boolean isReplaced() {
-    NodeFile own = file;
-    return poller.all().stream().anyMatch(word -> word.knowsReplaced(own));
+    NodeFile localFile = file;
+    return poller.latestStatusPerNode().stream()
+        .anyMatch(status -> status.reportsReplaced(localFile));
   }
 
   public boolean isRemoved() {
     return removedNodes.get().contains(id());
   }
 
-  /** Returns whether this node's directory is an older copy, so that it takes no part. */
-  public boolean isOutdated() {
-    return file.starts().outdated();
+  /** Returns whether this node is fenced because its data directory is a stale copy. */
+  public boolean isStale() {
+    return file.incarnations().stale();
   }
 
-  /** Returns where clients reach a node; empty while it does not answer. */
+  /** Returns the URL that a node advertises to clients, or empty while it is unreachable. */
   public Optional<String> urlOf(int node) {
     return poller.member(node).map(NodeStatus::url);
   }
 
-  /** Returns where clients reach a node; empty while it does not answer. */
+  /** Returns the URL that a node advertises to clients, or empty while it is unreachable. */
   public Optional<NodeAddress> addressOf(int node) {
     return urlOf(node).map(NodeAddress::ofUrl);
   }
 
   /**
-   * Returns the recent words by node. A node that has lost its place believes nobody, and so serves
-   * nothing.
+   * Returns the recent statuses of members, by node number. The result is empty if this node is
+   * stale, removed or replaced, so that it serves no requests.
    */
   SortedMap<Integer, NodeStatus> words() {
-    SortedMap<Integer, NodeStatus> words = poller.members();
-    NodeFile own = file;
+    SortedMap<Integer, NodeStatus> statuses = poller.members();
+    NodeFile localFile = file;
     Set<Integer> removed = removedNodes.get();
-    words.keySet().removeAll(removed);
-    return isOutdated()
-            || removed.contains(own.id())
-            || words.values().stream().anyMatch(word -> word.knowsReplaced(own))
+    statuses.keySet().removeAll(removed);
+    return isStale()
+            || removed.contains(localFile.id())
+            || statuses.values().stream().anyMatch(status -> status.reportsReplaced(localFile))
         ? new TreeMap<>()
-        : words;
+        : statuses;
   }
 
-  /** Returns what the nodes that answer say of their brokers, by node. */
-  public SortedMap<Integer, BrokersStatus> brokersWords() {
-    SortedMap<Integer, BrokersStatus> all = new TreeMap<>();
-    words().forEach((node, word) -> all.put(node, word.brokers()));
-    return all;
+  /** Returns the broker status that each reachable node reports, by node number. */
+  public SortedMap<Integer, BrokersStatus> brokerStatuses() {
+    SortedMap<Integer, BrokersStatus> statuses = new TreeMap<>();
+    words().forEach((node, status) -> statuses.put(node, status.brokers()));
+    return statuses;
   }
 
-  void take(NodeFile next) {
+  void setNodeFile(NodeFile next) {
     file = next;
-    poller.members(next);
+    poller.updateMembers(next);
   }
 
-  /** Marks this start, before any other node hears of it. */
-  synchronized void markStart() {
-    take(incarnations.step(file, List.of(), System.nanoTime()));
-    if (isOutdated()) {
-      LOG.error(OUTDATED);
+  /** Persists this node's new incarnation, before it is reported to any peer. */
+  synchronized void beginIncarnation() {
+    setNodeFile(incarnations.update(file, List.of(), System.nanoTime()));
+    if (isStale()) {
+      LOG.error(STALE_NODE_MESSAGE);
     }
   }
 
-  /** Works with the starts of the other nodes that count now, once they are noted. */
+  /**
+   * Runs one iteration of the tracker loop: persists newly admitted incarnations, then switches the
+   * links to them. Returns false once closed.
+   */
   boolean trackIncarnations() throws InterruptedException {
-    poller.awaitNews();
+    poller.awaitIncarnationChange();
     synchronized (this) {
-      NodeFile next = closed ? file : incarnations.step(file, poller.recent(), System.nanoTime());
+      NodeFile next =
+          closed ? file : incarnations.update(file, poller.recentStatuses(), System.nanoTime());
       if (!next.equals(file)) {
-        boolean isNews = !next.starts().seenRuns().equals(file.starts().seenRuns());
-        take(next);
-        if (isNews) {
-          poller.tell();
+        boolean incarnationsChanged =
+            !next.incarnations()
+                .observedIncarnationIds()
+                .equals(file.incarnations().observedIncarnationIds());
+        setNodeFile(next);
+        if (incarnationsChanged) {
+          poller.announceStatusChange();
         }
-        links.forEach(each -> each.renew(next));
-        if (isOutdated()) {
-          LOG.error(OUTDATED);
+        links.forEach(each -> each.update(next));
+        if (isStale()) {
+          LOG.error(STALE_NODE_MESSAGE);
         }
       }
       return !closed;
@@ -168,11 +176,12 @@ public final class Membership {
   }
 
   /**
-   * Notes that this node takes part in elections. Before this, the group has agreed on nothing that
-   * a lost directory could undo. If it were noted earlier, a power cut could leave all nodes
-   * without a journal, and each would wait for the others.
+   * Records that this node participates in controller elections. Until then, the quorum has
+   * committed nothing that the loss of this directory could undo. If the flag were written before
+   * the replica starts, a power failure could leave all nodes marked as joined but without a
+   * journal, each waiting to be rebuilt from the others.
    */
-  synchronized void noteJoined() throws IOException {
+  synchronized void markJoined() throws IOException {
     if (!file.joined()) {
       file = file.asJoined();
       files.write(file);
@@ -180,39 +189,41 @@ public final class Membership {
   }
 
   /**
-   * Takes over which nodes have which places now. The former ones are refused before the others are
-   * told.
+   * Applies the membership of a new view. Replaced nodes are fenced before the new membership is
+   * reported to peers.
    */
-  synchronized void renewMembers(DeploymentView view) {
-    NodeFile next = view.renewed(file);
+  synchronized void updateMembers(DeploymentView view) {
+    NodeFile next = view.updateNodeFile(file);
     if (closed || next.equals(file)) {
       return;
     }
-    links.forEach(each -> each.renew(next));
+    links.forEach(clusterLinks -> clusterLinks.update(next));
     try {
       files.write(next);
-      take(next);
-      LOG.info("nodes have changed: count={} replaced={}", next.nodes().size(), next.replaced());
+      setNodeFile(next);
+      LOG.info("membership changed: count={} replaced={}", next.nodes().size(), next.replaced());
     } catch (IOException e) {
-      LOG.error("the new list of nodes cannot be written, so the new node has to wait", e);
+      LOG.error("failed to persist the membership, the new node cannot join yet", e);
     }
   }
 
-  /** Connects a cluster's brokers on other nodes with those here, until {@link #disconnect}. */
-  public synchronized NodeLinks connect(ClusterNetwork cluster) {
-    NodeLinks made = new NodeLinks(cluster, server, poller, tls, file);
-    links.add(made);
-    return made;
+  /** Links a cluster's local brokers to its remote ones, until {@link #disconnect} is called. */
+  public synchronized NodeLinks connect(ClusterNetwork network) {
+    NodeLinks clusterLinks = new NodeLinks(network, server, poller, tls, file);
+    links.add(clusterLinks);
+    return clusterLinks;
   }
 
-  /** Ends the connections that {@link #connect} has made. */
-  public void disconnect(NodeLinks made) {
-    links.remove(made);
-    made.close();
+  /** Closes links that were created by {@link #connect}. */
+  public void disconnect(NodeLinks clusterLinks) {
+    links.remove(clusterLinks);
+    clusterLinks.close();
   }
 
-  /** Ends all changes of the node's file, which the next start in this process may own soon. */
-  synchronized void endWrites() {
+  /**
+   * Prevents further writes to the node file, which a new instance in this process may open next.
+   */
+  synchronized void stopNodeFileWrites() {
     closed = true;
   }
 
@@ -222,7 +233,7 @@ public final class Membership {
 
   /** Returns the status of each node that has not been admitted to any deployment yet. */
   List<NodeStatus> waitingToJoin() {
-    return poller.all().stream()
+    return poller.latestStatusPerNode().stream()
         .filter(status -> !status.isMember() && !file.nodes().contains(status.uuid()))
         .toList();
   }

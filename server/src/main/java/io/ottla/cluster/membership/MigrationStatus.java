@@ -5,28 +5,29 @@ import io.ottla.cluster.reassignment.BootstrapCopy;
 import java.util.UUID;
 
 /**
- * What a node says while a server with clusters becomes one of several nodes. Immutable.
+ * Status that a node reports during a {@link SingleNodeMigration}. Immutable.
  *
- * @param founds the deployment that this node will found with its clusters; {@link NodeFile#NONE}
- *     if it has none
- * @param copied the deployment for which this node has a complete and durable copy of its brokers;
- *     {@link NodeFile#NONE} if it has none
- * @param copiedAs the number that the node has in that deployment
- * @param percent how far a copy is that is not complete
+ * @param proposedDeploymentId the deployment that this node will bootstrap from its existing
+ *     clusters, or {@link NodeFile#NONE} if it has no clusters
+ * @param copiedDeploymentId the deployment for which this node has a complete and durable copy of
+ *     its broker directories, or {@link NodeFile#NONE}
+ * @param copiedNodeNumber this node's number in that deployment
+ * @param progressPercent progress of the copy, from 0 to 100
  */
-record MigrationStatus(UUID founds, UUID copied, int copiedAs, int percent) {
-  /** What a node says that has no part in this. */
+record MigrationStatus(
+    UUID proposedDeploymentId, UUID copiedDeploymentId, int copiedNodeNumber, int progressPercent) {
+  /** Status of a node that is not involved in a migration. */
   static final MigrationStatus NONE = new MigrationStatus(NodeFile.NONE, NodeFile.NONE, 0, 0);
 
   boolean hasClusters() {
-    return !founds.equals(NodeFile.NONE);
+    return !proposedDeploymentId.equals(NodeFile.NONE);
   }
 
   boolean hasCopy() {
-    return !copied.equals(NodeFile.NONE);
+    return !copiedDeploymentId.equals(NodeFile.NONE);
   }
 
-  boolean hasCopyFor(BootstrapCopy.Complete wanted) {
-    return copied.equals(wanted.deployment()) && copiedAs == wanted.node();
+  boolean hasCopyFor(BootstrapCopy.CopyId copyId) {
+    return copiedDeploymentId.equals(copyId.deploymentId()) && copiedNodeNumber == copyId.node();
   }
 }

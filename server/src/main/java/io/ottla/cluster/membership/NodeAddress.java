@@ -3,13 +3,14 @@ package io.ottla.cluster.membership;
 import java.net.InetSocketAddress;
 import java.net.URI;
 
-/** Where clients reach a node. Immutable. */
+/** The address that a node advertises to clients. Immutable. */
 public record NodeAddress(String host, int port) {
   /**
-   * Returns the address of a URL with a port. {@link URI#getHost} knows no name with an underscore.
+   * Extracts the address from a URL that has a port. Avoids {@link URI#getHost}, which does not
+   * support host names with underscores.
    */
   static NodeAddress ofUrl(String url) {
-    InetSocketAddress address = NodeConfig.address(URI.create(url).getRawAuthority());
+    InetSocketAddress address = NodeConfig.parseAddress(URI.create(url).getRawAuthority());
     return new NodeAddress(address.getHostString(), address.getPort());
   }
 }

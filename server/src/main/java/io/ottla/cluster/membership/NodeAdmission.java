@@ -17,90 +17,99 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The time before a node belongs to a deployment. If a server with clusters is among the nodes, the
- * others copy their brokers from it meanwhile. One owner.
+ * Drives a new node until it has joined or bootstrapped a deployment. If one of the nodes is a
+ * standalone server with existing clusters, the others first copy their broker directories from it.
+ * Not thread-safe.
  */
 final class NodeAdmission {
   private static final Logger LOG = LoggerFactory.getLogger(NodeAdmission.class);
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
-  private static final long PAUSE_MILLIS = 50;
-  private static final long FIRST_COMPLAINT_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long COMPLAIN_EVERY_NANOS = TimeUnit.MINUTES.toNanos(1);
-  private static final long COPY_PAUSE_MILLIS = 1000;
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final long POLL_INTERVAL_MILLIS = 50;
+  private static final long FIRST_WARNING_DELAY_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long WARNING_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long COPY_BACKOFF_MILLIS = 1000;
 
   private final NodeConfig config;
   private final NodeFiles files;
-  private final SingleNodeMigration growth;
-  private final NodeStatusPoller watch;
+  private final SingleNodeMigration migration;
+  private final NodeStatusPoller poller;
   private final PeerServer server;
 
   NodeAdmission(
       NodeConfig config,
       NodeFiles files,
-      SingleNodeMigration growth,
-      NodeStatusPoller watch,
+      SingleNodeMigration migration,
+      NodeStatusPoller poller,
       PeerServer server) {
     this.config = config;
     this.files = files;
-    this.growth = growth;
-    this.watch = watch;
+    this.migration = migration;
+    this.poller = poller;
     this.server = server;
   }
 
   /**
-   * Waits until the node belongs to a deployment, and returns its new file.
+   * Blocks until the node is a member of a deployment, and returns the updated node file.
    *
-   * @param stopping returns whether to give up
-   * @param waitsFor told what the node waits for, in a sentence
+   * @param isStopping returns true to abort the wait
+   * @param onProgress receives a description of what the node is waiting for
    */
-  NodeFile await(NodeFile own, BooleanSupplier stopping, Consumer<String> waitsFor)
+  NodeFile await(NodeFile initialFile, BooleanSupplier isStopping, Consumer<String> onProgress)
       throws IOException, InterruptedException {
-    String offering = FileTransferService.name(growth.word().founds());
-    growth.offer().ifPresent(offer -> server.register(offering, new FileTransferService(offer)));
-    DeploymentBootstrap founding = new DeploymentBootstrap(config, files, growth);
-    NodeFile file = own;
-    long complaintNanos = System.nanoTime() + FIRST_COMPLAINT_NANOS;
+    String serviceName =
+        FileTransferService.migrationServiceName(migration.status().proposedDeploymentId());
+    migration
+        .source()
+        .ifPresent(source -> server.register(serviceName, new FileTransferService(source)));
+    DeploymentBootstrap bootstrap = new DeploymentBootstrap(config, files, migration);
+    NodeFile file = initialFile;
+    long nextWarningNanos = System.nanoTime() + FIRST_WARNING_DELAY_NANOS;
     while (!file.hasDeployment()) {
-      if (stopping.getAsBoolean()) {
-        throw new IOException("stopped before the node belonged to a deployment");
+      if (isStopping.getAsBoolean()) {
+        throw new IOException("stopped before the node joined a deployment");
       }
-      QuorumStatus.requireReadable(watch.all());
-      DeploymentBootstrap.FoundingStep step = founding.step(file, watch.words());
+      QuorumStatus.requireSupportedFeatureLevel(poller.latestStatusPerNode());
+      DeploymentBootstrap.BootstrapStep step = bootstrap.step(file, poller.statusesByAddress());
       file = step.file();
-      String what = file.hasDeployment() ? step.waitsFor() : step.waitsFor() + watch.whySilent();
-      waitsFor.accept(what);
+      String waitReason =
+          file.hasDeployment() ? step.waitReason() : step.waitReason() + poller.describeFailures();
+      onProgress.accept(waitReason);
       if (!file.hasDeployment()) {
-        if (System.nanoTime() - complaintNanos >= 0) {
-          LOG.warn("this node belongs to no deployment yet: {}", what);
-          complaintNanos = System.nanoTime() + COMPLAIN_EVERY_NANOS;
+        if (System.nanoTime() - nextWarningNanos >= 0) {
+          LOG.warn("this node has not joined a deployment yet: {}", waitReason);
+          nextWarningNanos = System.nanoTime() + WARNING_INTERVAL_NANOS;
         }
-        copy(stopping, waitsFor);
-        TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+        copyBrokers(isStopping, onProgress);
+        TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
       }
     }
-    server.unregisterAndDisconnect(offering);
+    server.unregisterAndDisconnect(serviceName);
     return file;
   }
 
-  /** Copies this node's brokers, if there are any elsewhere. A copy that fails goes on later. */
-  private void copy(BooleanSupplier stopping, Consumer<String> waitsFor)
+  /**
+   * Copies this node's broker directories from the migrating server, if there is one. The next call
+   * resumes a failed copy.
+   */
+  private void copyBrokers(BooleanSupplier isStopping, Consumer<String> onProgress)
       throws InterruptedException {
     try {
-      growth.copy(watch.words(), this::connect, stopping, waitsFor);
+      migration.copy(poller.statusesByAddress(), this::connect, isStopping, onProgress);
     } catch (IOException e) {
-      LOG.warn("this node's brokers are not copied yet, trying again: {}", e.toString());
-      waitsFor.accept("copying this node's brokers again, as that failed: " + e.getMessage());
-      TimeUnit.MILLISECONDS.sleep(COPY_PAUSE_MILLIS);
+      LOG.warn("failed to copy this node's brokers, retrying: {}", e.toString());
+      onProgress.accept(
+          "retrying the copy of this node's brokers after a failure: " + e.getMessage());
+      TimeUnit.MILLISECONDS.sleep(COPY_BACKOFF_MILLIS);
     }
   }
 
-  private TransferSource connect(String address, UUID deployment) throws IOException {
+  private TransferSource connect(String address, UUID deploymentId) throws IOException {
     return new RemoteTransferSource(
         PeerConnection.open(
-            NodeConfig.address(address),
+            NodeConfig.parseAddress(address),
             config.tls(),
-            FileTransferService.name(deployment),
-            CONNECT_LIMIT,
+            FileTransferService.migrationServiceName(deploymentId),
+            CONNECT_TIMEOUT,
             () -> true));
   }
 }

@@ -12,70 +12,77 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The configuration of one node among others. Immutable.
+ * Configuration of a node in a multi-node deployment. Immutable.
  *
- * @param own the address on which this node listens for the others, as {@code host:port}
- * @param join the addresses of all founding nodes, this one included; the same on each of them. A
- *     later node names any others
- * @param tls this node's identity among its peers; empty in private networks without TLS
- * @param url where clients reach this node
- * @param directories the data directories; what belongs to the node itself is in the first
- * @param tokens the tokens that all nodes get, if this one founds a deployment with its clusters
- * @param settings the settings of the replication between nodes
+ * @param peerAddress the {@code host:port} on which this node listens for peers
+ * @param joinAddresses peer addresses of all initial nodes, including this one; must be the same on
+ *     each of them. A node that joins later may list any existing nodes
+ * @param tls TLS identity for peer connections; empty for plaintext in a private network
+ * @param url the URL advertised to clients
+ * @param directories the data directories; node-level files are stored in the first
+ * @param tokens the tokens to replicate to all nodes if this node bootstraps a deployment from its
+ *     existing clusters
+ * @param settings settings for replication between nodes
  */
 public record NodeConfig(
-    String own,
-    List<String> join,
+    String peerAddress,
+    List<String> joinAddresses,
     Optional<PeerTls> tls,
     String url,
     List<Path> directories,
-    FirstTokens tokens,
+    InitialTokens tokens,
     Disk disk,
     InstantSource clock,
     ReplicationSettings settings,
     NodePolicy policy) {
   public NodeConfig {
-    join = join.stream().distinct().sorted().toList();
+    joinAddresses = joinAddresses.stream().distinct().sorted().toList();
     directories = List.copyOf(directories);
   }
 
   /**
-   * What decides where brokers go.
+   * Settings that affect broker placement.
    *
-   * @param zone the name of the nodes that may fail together with this one
-   * @param lostAfter the silence after which a node's brokers are made again elsewhere
+   * @param zone failure domain of this node; nodes in the same zone may fail together
+   * @param lostAfter how long a node may be unreachable before its brokers are rebuilt on other
+   *     nodes
    */
   public record NodePolicy(String zone, Duration lostAfter) {
-    public static final NodePolicy USUAL = new NodePolicy("", Duration.ofMinutes(30));
+    public static final NodePolicy DEFAULT = new NodePolicy("", Duration.ofMinutes(30));
   }
 
-  /** Reads the tokens that a server had before there were other nodes. */
+  /** Reads the tokens that a standalone server had before its migration to multiple nodes. */
   @FunctionalInterface
-  public interface FirstTokens {
-    /** Returns the content of the file of tokens. Each later change of the file counts as one. */
+  public interface InitialTokens {
+    /**
+     * Returns the content of the token file. It is the baseline against which later changes to the
+     * file are detected.
+     */
     String read() throws IOException;
   }
 
-  /** The first data directory. */
-  Path directory() {
+  /** Returns the first data directory, which holds the node-level files. */
+  Path primaryDirectory() {
     return directories.getFirst();
   }
 
   /**
-   * Returns an address in the form {@code host:port}, which is looked up when it is used.
+   * Parses {@code host:port} without resolving the host.
    *
-   * @throws IllegalArgumentException if the text has another form
+   * @throws IllegalArgumentException if the text is not in that format
    */
-  public static InetSocketAddress address(String text) {
+  public static InetSocketAddress parseAddress(String text) {
     int colon = text.lastIndexOf(':');
     if (colon < 1 || text.indexOf(']') > colon) {
-      throw new IllegalArgumentException(text + " is no address like 10.0.0.1:9091");
+      throw new IllegalArgumentException(
+          text + " is not a valid address: use host:port, such as 10.0.0.1:9091");
     }
     String host = text.substring(0, colon).replace("[", "").replace("]", "");
     try {
       return InetSocketAddress.createUnresolved(host, Integer.parseInt(text.substring(colon + 1)));
     } catch (IllegalArgumentException e) {
-      throw new IllegalArgumentException(text + " is no address like 10.0.0.1:9091", e);
+      throw new IllegalArgumentException(
+          text + " is not a valid address: use host:port, such as 10.0.0.1:9091", e);
     }
   }
 }

@@ -9,7 +9,7 @@ import tools.jackson.databind.ObjectMapper;
 
 /** Encodes the controller quorum's commands, checkpoints and bootstrap state as JSON. Stateless. */
 final class NodeJson {
-  private static final ObjectMapper JSON =
+  private static final ObjectMapper STRICT =
       JsonMappers.forPersistedRecords()
           .enable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
           .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
@@ -18,19 +18,17 @@ final class NodeJson {
   private NodeJson() {}
 
   static byte[] write(Record value) {
-    return JSON.writeValueAsBytes(value);
+    return STRICT.writeValueAsBytes(value);
   }
 
-  /**
-   * Reads what all nodes must understand in the same way. A field that is not known is an error.
-   */
+  /** Decodes a message that all nodes must interpret identically. Unknown fields are rejected. */
   static <T extends Record> T read(ByteBuffer bytes, Class<T> type) throws IOException {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(copy);
     try {
-      return JSON.readValue(copy, type);
+      return STRICT.readValue(copy, type);
     } catch (JacksonException e) {
-      throw new IOException("not a " + type.getSimpleName() + ": " + e.getOriginalMessage(), e);
+      throw new IOException("malformed " + type.getSimpleName() + ": " + e.getOriginalMessage(), e);
     }
   }
 }

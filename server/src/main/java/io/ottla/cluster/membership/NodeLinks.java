@@ -18,126 +18,152 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The links between one cluster's brokers here and the others of their cells. Thread-safe; the
- * monitor guards all fields.
+ * Raft links between the local brokers of one cluster and the other brokers of their cells.
+ * Thread-safe; the monitor guards all fields.
  *
- * <p>Always true: brokers speak only with nodes that have their place now, and only with the start
- * of each that was seen last ({@link IncarnationTracker}). Each service is named after the starts
- * of both nodes, and the stays of both brokers. So if a node or a broker that was replaced comes
- * back, or an older copy of a node, nobody takes its entries or votes, and nobody asks for them.
+ * <p>Invariant: brokers communicate only with current member nodes, and only with the latest
+ * admitted incarnation of each (see {@link IncarnationTracker}). Each service name contains the
+ * incarnations of both nodes and the assignment indexes of both brokers. A replaced node or broker
+ * that comes back, or a stale copy of a node, is therefore fenced: it can neither send nor receive
+ * entries and votes.
  */
 public final class NodeLinks implements AutoCloseable {
-  /** The time after which entries without a reply are sent again, over another connection. */
-  private static final Duration REPLY_LIMIT = Duration.ofSeconds(3);
+  /** Time after which unacknowledged entries are resent over another connection. */
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(3);
 
-  private final ClusterNetwork cluster;
+  private final ClusterNetwork network;
   private final PeerServer server;
-  private final NodeStatusPoller watch;
+  private final NodeStatusPoller poller;
   private final Optional<PeerTls> tls;
   private final Map<Integer, Link> links = new HashMap<>();
-  private List<BrokerAssignment> homes = List.of();
+  private List<BrokerAssignment> assignments = List.of();
   private NodeFile file;
   private boolean closed;
 
-  /** The link to one broker. */
-  private record Link(LinkEnds ends, RemoteLink remote, String service) {}
+  /** The link to one remote broker. */
+  private record Link(Endpoints endpoints, RemoteLink remote, String serviceName) {}
 
-  private record LinkEnds(int own, long ownSince, BrokerAssignment other, Runs runs) {}
+  private record Endpoints(
+      int localBroker,
+      long localSinceIndex,
+      BrokerAssignment remoteAssignment,
+      IncarnationPair incarnations) {}
 
-  /** The ids of the starts of this node and of another one. */
-  private record Runs(UUID own, UUID other) {
-    /** Stands for two nodes that must not speak. No service has its name. */
-    static final Runs NONE = new Runs(NodeFile.NONE, NodeFile.NONE);
+  /** The incarnation ids of this node and a peer. */
+  private record IncarnationPair(UUID local, UUID remote) {
+    /** Placeholder for two nodes that must not communicate. No service is registered for it. */
+    static final IncarnationPair NONE = new IncarnationPair(NodeFile.NONE, NodeFile.NONE);
 
-    static Runs of(NodeIncarnations starts, UUID node) {
-      return starts.outdated()
+    static IncarnationPair of(NodeIncarnations incarnations, UUID node) {
+      return incarnations.stale()
           ? NONE
-          : starts.runOf(node).map(run -> new Runs(starts.now().run(), run)).orElse(NONE);
+          : incarnations
+              .incarnationOf(node)
+              .map(
+                  remoteId -> new IncarnationPair(incarnations.current().incarnationId(), remoteId))
+              .orElse(NONE);
     }
   }
 
   NodeLinks(
-      ClusterNetwork cluster,
+      ClusterNetwork network,
       PeerServer server,
-      NodeStatusPoller watch,
+      NodeStatusPoller poller,
       Optional<PeerTls> tls,
       NodeFile file) {
     this.file = file;
-    this.cluster = cluster;
+    this.network = network;
     this.server = server;
-    this.watch = watch;
+    this.poller = poller;
     this.tls = tls;
   }
 
-  /** Connects with the nodes that have their places now, and with no others. */
-  synchronized void renew(NodeFile own) {
-    file = own;
-    renew(homes);
+  /** Updates the links after a change of the member nodes or their incarnations. */
+  synchronized void update(NodeFile newFile) {
+    file = newFile;
+    update(assignments);
   }
 
   /**
-   * Connects with these homes, and with no others. No broker may run here that they do not name.
+   * Updates the links to match these assignments, where broker k is at index k - 1. The caller must
+   * first stop local brokers that are no longer assigned to this node.
    */
-  public synchronized void renew(List<BrokerAssignment> now) {
-    homes = now;
-    for (int other = 1; other <= now.size() && !closed; other++) {
-      Optional<LinkEnds> ends = endsFor(other);
-      Link before = links.get(other);
-      if (ends.equals(Optional.ofNullable(before).map(Link::ends))) {
+  public synchronized void update(List<BrokerAssignment> newAssignments) {
+    assignments = newAssignments;
+    for (int remoteBroker = 1; remoteBroker <= newAssignments.size() && !closed; remoteBroker++) {
+      Optional<Endpoints> endpoints = endpointsFor(remoteBroker);
+      Link previous = links.get(remoteBroker);
+      if (endpoints.equals(Optional.ofNullable(previous).map(Link::endpoints))) {
         continue;
       }
-      if (before != null) {
-        server.unregisterAndDisconnect(before.service());
-        links.remove(other);
+      if (previous != null) {
+        server.unregisterAndDisconnect(previous.serviceName());
+        links.remove(remoteBroker);
       }
-      // There is a link at each moment: a rebuild must see that a broker exists and is silent.
-      if (ends.isPresent()) {
-        links.put(other, connect(other, ends.get()));
+      // Open the new link before closing the old one, so that a rebuild sees the broker as
+      // unreachable rather than nonexistent.
+      if (endpoints.isPresent()) {
+        links.put(remoteBroker, connect(remoteBroker, endpoints.get()));
       }
-      if (before != null) {
-        before.remote().close();
+      if (previous != null) {
+        previous.remote().close();
       }
     }
   }
 
-  private Optional<LinkEnds> endsFor(int other) {
-    BrokerAssignment home = homes.get(other - 1);
-    Runs runs =
-        home.node() > file.nodes().size()
-            ? Runs.NONE
-            : Runs.of(file.starts(), file.nodes().get(home.node() - 1));
-    return ClusterLayout.cell(other).stream()
+  private Optional<Endpoints> endpointsFor(int remoteBroker) {
+    BrokerAssignment assignment = assignments.get(remoteBroker - 1);
+    IncarnationPair incarnations =
+        assignment.node() > file.nodes().size()
+            ? IncarnationPair.NONE
+            : IncarnationPair.of(file.incarnations(), file.nodes().get(assignment.node() - 1));
+    return ClusterLayout.cellMembers(remoteBroker).stream()
         .filter(
-            own -> own != other && own <= homes.size() && homes.get(own - 1).node() == file.id())
+            localBroker ->
+                localBroker != remoteBroker
+                    && localBroker <= assignments.size()
+                    && assignments.get(localBroker - 1).node() == file.id())
         .findAny()
-        .map(own -> new LinkEnds(own, homes.get(own - 1).since(), home, runs));
+        .map(
+            localBroker ->
+                new Endpoints(
+                    localBroker,
+                    assignments.get(localBroker - 1).sinceIndex(),
+                    assignment,
+                    incarnations));
   }
 
-  private Link connect(int other, LinkEnds ends) {
-    String here = "/" + ends.runs().own() + "/" + ends.ownSince();
-    String there = "/" + ends.runs().other() + "/" + ends.other().since();
-    String service = RaftInbox.serviceName(cluster.clusterId(), ends.own()) + here + there;
-    if (!ends.runs().equals(Runs.NONE)) {
-      server.register(service, new RaftInbox(cluster, ends.own()));
+  private Link connect(int remoteBroker, Endpoints endpoints) {
+    String localPath = "/" + endpoints.incarnations().local() + "/" + endpoints.localSinceIndex();
+    String remotePath =
+        "/" + endpoints.incarnations().remote() + "/" + endpoints.remoteAssignment().sinceIndex();
+    String serviceName =
+        RaftInbox.serviceName(network.clusterId(), endpoints.localBroker())
+            + localPath
+            + remotePath;
+    if (!endpoints.incarnations().equals(IncarnationPair.NONE)) {
+      server.register(serviceName, new RaftInbox(network, endpoints.localBroker()));
     }
     PeerClient client =
         new PeerClient(
-            () -> watch.addressOf(ends.other().node()),
+            () -> poller.addressOf(endpoints.remoteAssignment().node()),
             tls,
-            RaftInbox.serviceName(cluster.clusterId(), other) + there + here);
+            RaftInbox.serviceName(network.clusterId(), remoteBroker) + remotePath + localPath);
     return new Link(
-        ends, RemoteLink.connect(cluster, ends.own(), other, client, REPLY_LIMIT), service);
+        endpoints,
+        RemoteLink.connect(network, endpoints.localBroker(), remoteBroker, client, REPLY_TIMEOUT),
+        serviceName);
   }
 
-  private void end(Link link) {
-    server.unregisterAndDisconnect(link.service());
+  private void disconnect(Link link) {
+    server.unregisterAndDisconnect(link.serviceName());
     link.remote().close();
   }
 
   @Override
   public synchronized void close() {
     closed = true;
-    links.values().forEach(this::end);
+    links.values().forEach(this::disconnect);
     links.clear();
   }
 }

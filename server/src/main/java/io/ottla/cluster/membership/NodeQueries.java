@@ -18,47 +18,47 @@ import org.slf4j.LoggerFactory;
 /** Sends queries to the other nodes through {@link NodeRpc}. Thread-safe. */
 final class NodeQueries implements PeerQueries {
   private static final Logger LOG = LoggerFactory.getLogger(NodeQueries.class);
-  private static final Duration LIMIT = Duration.ofSeconds(3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
-  private final NodeRpc calls;
-  private final Supplier<List<Integer>> others;
+  private final NodeRpc rpc;
+  private final Supplier<List<Integer>> peerIds;
 
-  NodeQueries(NodeRpc calls, Supplier<List<Integer>> others) {
-    this.calls = calls;
-    this.others = others;
+  NodeQueries(NodeRpc rpc, Supplier<List<Integer>> peerIds) {
+    this.rpc = rpc;
+    this.peerIds = peerIds;
   }
 
   @Override
-  public <A extends Record, Q extends Record & NodeQuestion<A>> void answer(
-      Class<Q> type, RpcHandler<Q, A> answers) {
-    calls.register(type, answers);
+  public <A extends Record, Q extends Record & NodeQuery<A>> void registerHandler(
+      Class<Q> type, RpcHandler<Q, A> handler) {
+    rpc.register(type, handler);
   }
 
   @Override
-  public <A extends Record, Q extends Record & NodeQuestion<A>> Optional<A> ask(
-      int node, Q question) {
+  public <A extends Record, Q extends Record & NodeQuery<A>> Optional<A> query(int node, Q query) {
     try {
-      return Optional.of(calls.read(node, question, LIMIT));
+      return Optional.of(rpc.callReadOnly(node, query, TIMEOUT));
     } catch (IOException e) {
-      LOG.debug("no answer: node={} question={}", node, question.getClass().getName(), e);
+      LOG.debug("peer query failed: node={} query={}", node, query.getClass().getName(), e);
       return Optional.empty();
     }
   }
 
   @Override
-  public <A extends Record, Q extends Record & NodeQuestion<A>> Map<Integer, A> askAll(Q question) {
-    Map<Integer, A> answers = new ConcurrentHashMap<>();
+  public <A extends Record, Q extends Record & NodeQuery<A>> Map<Integer, A> queryAll(Q query) {
+    Map<Integer, A> responses = new ConcurrentHashMap<>();
     CompletableFuture.allOf(
-            others.get().stream()
+            peerIds.get().stream()
                 .map(
                     node ->
                         CompletableFuture.runAsync(
                             () ->
-                                ask(node, question).ifPresent(answer -> answers.put(node, answer)),
+                                query(node, query)
+                                    .ifPresent(response -> responses.put(node, response)),
                             Thread::startVirtualThread))
                 .toArray(CompletableFuture<?>[]::new))
-        .completeOnTimeout(null, LIMIT.toNanos(), TimeUnit.NANOSECONDS)
+        .completeOnTimeout(null, TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
         .join();
-    return new TreeMap<>(answers);
+    return new TreeMap<>(responses);
   }
 }

@@ -22,32 +22,34 @@ import java.util.concurrent.ConcurrentHashMap;
  * Sends and serves the typed requests that address a node rather than a group leader. Thread-safe.
  */
 final class NodeRpc implements PeerService {
-  /** The name of this service. */
-  static final String NAME = "node";
+  static final String SERVICE_NAME = "node";
 
   /** The frame kind of all requests and responses of this service. */
   static final int REQUEST = 2;
 
-  /** What the leading node is asked to submit may fill an entry. */
-  private static final int LONGEST_BYTES = ReplicationGroup.MAX_PAYLOAD_BYTES;
+  /** A command that is forwarded to the controller can be as large as a Raft entry. */
+  private static final int MAX_REQUEST_BYTES = ReplicationGroup.MAX_PAYLOAD_BYTES;
 
-  private static final Duration CALL_LIMIT = Duration.ofSeconds(15);
-
-  /** After this time, a call goes on only while its node is heard. Another one may lead by then. */
-  private static final Duration SILENT_LIMIT = Duration.ofSeconds(2);
-
-  private final NodeStatusPoller watch;
-  private final Optional<PeerTls> tls;
-  private final RpcDispatcher dispatcher = new RpcDispatcher();
-  private final Map<Integer, PeerClient> readers = new ConcurrentHashMap<>();
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(15);
 
   /**
-   * Creates the calls of this node.
-   *
-   * @param watch knows the other nodes' addresses
+   * After this delay, a call keeps waiting only while the target node responds to status polls.
+   * Another node may have become the controller by then.
    */
-  NodeRpc(NodeStatusPoller watch, Optional<PeerTls> tls) {
-    this.watch = watch;
+  private static final Duration LIVENESS_CHECK_DELAY = Duration.ofSeconds(2);
+
+  private final NodeStatusPoller poller;
+  private final Optional<PeerTls> tls;
+  private final RpcDispatcher dispatcher = new RpcDispatcher();
+  private final Map<Integer, PeerClient> pooledClients = new ConcurrentHashMap<>();
+
+  /**
+   * Creates an endpoint without handlers.
+   *
+   * @param poller provides the addresses and liveness of peers
+   */
+  NodeRpc(NodeStatusPoller poller, Optional<PeerTls> tls) {
+    this.poller = poller;
     this.tls = tls;
   }
 
@@ -56,54 +58,57 @@ final class NodeRpc implements PeerService {
   }
 
   /**
-   * Asks another node.
+   * Sends a request over a new connection, and blocks for the response.
    *
-   * @throws IOException if the node does not answer, and at once if it has not been heard lately
+   * @throws IOException if the node does not respond; thrown immediately if there is no recent
+   *     status from it
    */
-  <R> R ask(int node, RpcRequest<R> request) throws IOException {
-    requireHeard(node);
-    try (PeerConnection connection = watch.open(node, NAME)) {
-      long endNanos = System.nanoTime() + CALL_LIMIT.toNanos();
-      Frame answer =
+  <R> R call(int node, RpcRequest<R> request) throws IOException {
+    requireReachable(node);
+    try (PeerConnection connection = poller.connect(node, SERVICE_NAME)) {
+      long deadlineNanos = System.nanoTime() + CALL_TIMEOUT.toNanos();
+      Frame response =
           connection.call(
               frame(request),
-              SILENT_LIMIT,
-              () -> System.nanoTime() - endNanos < 0 && watch.member(node).isPresent());
-      return RpcCodec.decodeResponse(request, answer.body());
+              LIVENESS_CHECK_DELAY,
+              () -> System.nanoTime() - deadlineNanos < 0 && poller.member(node).isPresent());
+      return RpcCodec.decodeResponse(request, response.body());
     }
   }
 
   /**
-   * Asks another node for something that changes nothing. Such calls come by the thousand, so their
-   * connections are kept. A kept connection may have ended since, and then the call is repeated.
+   * Sends a request without side effects, and blocks for the response. Such requests are frequent,
+   * so their connections are pooled. Since a pooled connection may have been closed, the request is
+   * retried once after a connection failure.
    *
-   * @throws IOException as {@link #ask} does
+   * @throws IOException as for {@link #call}
    */
-  <R> R read(int node, RpcRequest<R> request, Duration limit) throws IOException {
-    requireHeard(node);
+  <R> R callReadOnly(int node, RpcRequest<R> request, Duration timeout) throws IOException {
+    requireReachable(node);
     PeerClient client =
-        readers.computeIfAbsent(node, _ -> new PeerClient(() -> watch.addressOf(node), tls, NAME));
+        pooledClients.computeIfAbsent(
+            node, _ -> new PeerClient(() -> poller.addressOf(node), tls, SERVICE_NAME));
     Frame frame = frame(request);
-    Frame answer;
+    Frame response;
     try {
-      answer = client.call(frame, limit);
+      response = client.call(frame, timeout);
     } catch (CallRejectedException | SocketTimeoutException e) {
       throw e;
     } catch (IOException e) {
-      answer = client.call(frame, limit);
+      response = client.call(frame, timeout);
     }
-    return RpcCodec.decodeResponse(request, answer.body());
+    return RpcCodec.decodeResponse(request, response.body());
   }
 
-  private void requireHeard(int node) throws IOException {
-    if (watch.member(node).isEmpty()) {
-      throw new IOException("node " + node + " is not there");
+  private void requireReachable(int node) throws IOException {
+    if (poller.member(node).isEmpty()) {
+      throw new IOException("node " + node + " is unreachable");
     }
   }
 
-  /** Closes the connections that are kept. */
+  /** Closes the pooled connections. */
   void close() {
-    readers.values().forEach(PeerClient::close);
+    pooledClients.values().forEach(PeerClient::close);
   }
 
   /** Sets the handler of a request type. */
@@ -113,7 +118,7 @@ final class NodeRpc implements PeerService {
 
   @Override
   public int maxRequestBytes() {
-    return LONGEST_BYTES;
+    return MAX_REQUEST_BYTES;
   }
 
   @Override

@@ -7,53 +7,54 @@ import java.util.Objects;
 import java.util.UUID;
 
 /**
- * What a node says of itself. Immutable.
+ * Status that a node reports to its peers: identity, known members, clock and hosted brokers.
+ * Immutable.
  *
- * @param deploymentId its deployment; {@link NodeFile#NONE} if it belongs to none yet
- * @param nodes the ids of all nodes of that deployment, in the order of their numbers
- * @param replaced the nodes that took the place of lost ones, by number
- * @param starts the node's own starts, and those that it has seen
- * @param join the peer addresses with which the node was started, sorted
- * @param peers the peer addresses at which nodes answer this one
- * @param url where clients reach the node
- * @param view how much it knows of what the nodes have agreed on
- * @param growth its part while a server with clusters becomes one of several nodes
- * @param nowMs the node's time, in milliseconds since the epoch
- * @param brokers its brokers, and the groups that they lead
+ * @param deploymentId the node's deployment, or {@link NodeFile#NONE} if it has not joined one yet
+ * @param nodes ids of all nodes of that deployment, ordered by node number
+ * @param replaced numbers of the nodes that have been replaced
+ * @param incarnations the node's own incarnations, and those that it has observed
+ * @param joinAddresses the peer addresses that the node was started with, sorted
+ * @param reachablePeers the peer addresses that currently respond to the node
+ * @param url the URL advertised to clients
+ * @param quorum the node's role in the controller quorum, and how current its view is
+ * @param migration the node's progress in a single-node migration
+ * @param nowMs the node's wall-clock time, in milliseconds since the epoch
+ * @param brokers the node's brokers, and the groups that they are leaders of
  */
 record NodeStatus(
     UUID uuid,
     UUID deploymentId,
     List<UUID> nodes,
     List<Integer> replaced,
-    NodeIncarnations starts,
-    List<String> join,
-    List<String> peers,
+    NodeIncarnations incarnations,
+    List<String> joinAddresses,
+    List<String> reachablePeers,
     String url,
-    QuorumStatus view,
-    MigrationStatus growth,
+    QuorumStatus quorum,
+    MigrationStatus migration,
     long nowMs,
     BrokersStatus brokers) {
   NodeStatus {
-    Objects.requireNonNull(starts, "starts");
+    Objects.requireNonNull(incarnations, "starts");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
-    join = List.copyOf(join);
-    peers = List.copyOf(peers);
+    joinAddresses = List.copyOf(joinAddresses);
+    reachablePeers = List.copyOf(reachablePeers);
   }
 
   boolean isMember() {
     return !deploymentId.equals(NodeFile.NONE);
   }
 
-  /** Returns whether this node knows that another one has taken the place of {@code node}. */
-  boolean knowsReplaced(NodeFile node) {
+  /** Returns whether this status shows that {@code node} has been replaced by another node. */
+  boolean reportsReplaced(NodeFile node) {
     return deploymentId.equals(node.deploymentId())
         && replaced.size() > node.replaced().size()
         && !nodes.contains(node.uuid());
   }
 
-  /** The node's number in its deployment, from 1; 0 if it belongs to none. */
+  /** Returns the node's number in its deployment, starting at 1, or 0 if it is not a member. */
   int id() {
     return nodes.indexOf(uuid) + 1;
   }

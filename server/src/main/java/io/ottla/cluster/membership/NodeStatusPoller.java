@@ -35,330 +35,367 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks all nodes again and again who they are. Thread-safe; each address has a virtual thread.
+ * Periodically polls every node for its {@link NodeStatus}. Thread-safe; each address is polled by
+ * its own virtual thread.
  *
- * <p>Each question names the address of the node that asks, and each answer those of all nodes that
- * are there. They are then asked as well. So a node that has moved to another machine is found
- * there, if it knows one of the others.
+ * <p>Addresses are discovered by gossip: a request carries the sender's address, and a response
+ * lists all addresses that the responder can reach. A node that has moved to another machine is
+ * therefore found as long as it has the address of one peer.
  *
- * <p>An answer counts for two seconds, and for longer if it was slow. More than three nodes ask
- * each other less often, and their answers count for longer. A node with news does not wait to be
- * asked: see {@link #tell}.
+ * <p>A status is <em>recent</em> for two seconds plus twice its round-trip time. With more than
+ * three nodes, polls are less frequent and statuses stay recent for longer. A node whose status
+ * changes can trigger an immediate poll with {@link #announceStatusChange}.
  */
 final class NodeStatusPoller implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeStatusPoller.class);
-  private static final Duration CALL_LIMIT = Duration.ofSeconds(1);
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(2);
-  private static final long ASK_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-  private static final long WORD_HOLDS_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final Duration CALL_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
+  private static final long POLL_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long STATUS_TTL_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** The log names a given address at which nobody has answered for so long. */
-  private static final long COMPLAIN_NANOS = TimeUnit.SECONDS.toNanos(10);
+  /** Time without a response from a join address after which a warning is logged. */
+  private static final long WARN_AFTER_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** The most addresses that are asked at once. */
-  private static final int MOST_ADDRESSES = 4 * Membership.MOST;
+  /** Maximum number of addresses that are polled concurrently. */
+  private static final int MAX_ADDRESSES = 4 * Membership.MAX_NODES;
 
-  /** A learned address at which nobody has answered for so long is given up. */
-  private static final long FORGET_NANOS = TimeUnit.MINUTES.toNanos(10);
+  /** Time without a response after which a discovered address is no longer polled. */
+  private static final long ADDRESS_EXPIRY_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  private final String own;
-  private final List<String> given;
+  private final String localAddress;
+  private final List<String> joinAddresses;
   private final Optional<PeerTls> tls;
-  private final Map<String, WakeupSignal> asked = new ConcurrentHashMap<>();
-  private final AtomicLong told = new AtomicLong();
-  private final Map<UUID, LastWord> byNode = new ConcurrentHashMap<>();
-  private volatile Runnable onWord = () -> {};
-  private final Map<String, LastWord> heard = new ConcurrentHashMap<>();
+  private final Map<String, WakeupSignal> wakeupSignals = new ConcurrentHashMap<>();
+  private final AtomicLong localStatusVersion = new AtomicLong();
+  private final Map<UUID, ReceivedStatus> statusByNode = new ConcurrentHashMap<>();
+  private volatile Runnable statusListener = () -> {};
+  private final Map<String, ReceivedStatus> statusByAddress = new ConcurrentHashMap<>();
 
-  /** Why the last question failed, by given address. */
+  /** The error of the last poll, for each join address that is failing. */
   private final Map<String, String> failures = new ConcurrentSkipListMap<>();
 
-  private final Semaphore news = new Semaphore(0);
+  private final Semaphore incarnationChanges = new Semaphore(0);
   private volatile List<UUID> members = List.of();
   private volatile Predicate<NodeIncarnations> isTrusted = _ -> true;
   private volatile boolean closed;
 
-  /** A node's last answer. */
-  private record LastWord(String address, NodeStatus word, long atNanos, long holdsNanos) {
-    /** The time of the node's clock now, in milliseconds since 1970. */
+  /** A status, with where and when it was received. */
+  private record ReceivedStatus(
+      String address, NodeStatus status, long receivedNanos, long ttlNanos) {
+    /** Extrapolates the node's current wall-clock time, in milliseconds since the epoch. */
     long clockMs(long nowNanos) {
-      return word.nowMs() + TimeUnit.NANOSECONDS.toMillis(nowNanos - atNanos);
+      return status.nowMs() + TimeUnit.NANOSECONDS.toMillis(nowNanos - receivedNanos);
     }
 
     boolean isRecent() {
-      return System.nanoTime() - atNanos < holdsNanos;
+      return System.nanoTime() - receivedNanos < ttlNanos;
     }
   }
 
   /**
-   * Creates a watch that asks nobody yet.
+   * Creates a poller that is not started yet.
    *
-   * @param own the address of this node
-   * @param given the addresses that the configuration names; the first nodes are numbered so
+   * @param localAddress the peer address of this node
+   * @param joinAddresses the configured addresses; the initial nodes are numbered in this order
    */
-  NodeStatusPoller(String own, List<String> given, Optional<PeerTls> tls) {
-    this.own = own;
-    this.given = List.copyOf(given);
+  NodeStatusPoller(String localAddress, List<String> joinAddresses, Optional<PeerTls> tls) {
+    this.localAddress = localAddress;
+    this.joinAddresses = List.copyOf(joinAddresses);
     this.tls = tls;
   }
 
-  /** Has all nodes ask this one at once, since its word has changed. Never blocks. */
-  void tell() {
-    told.incrementAndGet();
-    asked.values().forEach(WakeupSignal::signal);
+  /**
+   * Notifies all peers that the local status has changed, so that they poll it immediately. Does
+   * not block.
+   */
+  void announceStatusChange() {
+    localStatusVersion.incrementAndGet();
+    wakeupSignals.values().forEach(WakeupSignal::signal);
   }
 
-  /** Asks at this address at once. */
-  void askNow(String address) {
-    Optional.ofNullable(asked.get(address)).ifPresent(WakeupSignal::signal);
+  /** Triggers an immediate poll of the address, if it is known. */
+  void pollNow(String address) {
+    Optional.ofNullable(wakeupSignals.get(address)).ifPresent(WakeupSignal::signal);
   }
 
-  /** Calls the listener after each answer. It must not block. */
-  void onWord(Runnable listener) {
-    onWord = listener;
+  /** Sets the listener to call after each received status. The listener must not block. */
+  void onStatus(Runnable listener) {
+    statusListener = listener;
   }
 
-  private long pauseNanos() {
-    return members.size() > ClusterLayout.CELL_BROKERS ? 4 * ASK_EVERY_NANOS : ASK_EVERY_NANOS;
+  private long pollIntervalNanos() {
+    return members.size() > ClusterLayout.CELL_BROKERS
+        ? 4 * POLL_INTERVAL_NANOS
+        : POLL_INTERVAL_NANOS;
   }
 
   void start() {
-    given.forEach(this::watch);
+    joinAddresses.forEach(this::startPolling);
   }
 
-  /** Tells which nodes have a place in the deployment now, and which starts were seen of them. */
-  void members(NodeFile now) {
-    members = now.nodes();
-    isTrusted = now.starts()::trusts;
+  /** Updates the current members and their known incarnations from the node file. */
+  void updateMembers(NodeFile file) {
+    members = file.nodes();
+    isTrusted = file.incarnations()::trusts;
   }
 
-  /** Waits until a node tells of another start, or until the next question is due. */
-  void awaitNews() throws InterruptedException {
-    var _ = news.tryAcquire(pauseNanos(), TimeUnit.NANOSECONDS);
-    news.drainPermits();
+  /** Blocks until a node reports a change of incarnations, for at most one poll interval. */
+  void awaitIncarnationChange() throws InterruptedException {
+    var _ = incarnationChanges.tryAcquire(pollIntervalNanos(), TimeUnit.NANOSECONDS);
+    incarnationChanges.drainPermits();
   }
 
   /**
-   * Asks at this address from now on, too.
+   * Starts polling an address, unless {@link #MAX_ADDRESSES} has been reached.
    *
-   * @throws IOException if it is no address
+   * @throws IOException if the address is malformed
    */
-  void learn(String address) throws IOException {
+  void addAddress(String address) throws IOException {
     try {
-      var _ = NodeConfig.address(address);
+      var _ = NodeConfig.parseAddress(address);
     } catch (IllegalArgumentException e) {
       throw new IOException(e.getMessage(), e);
     }
-    if (asked.size() < MOST_ADDRESSES) {
-      watch(address);
+    if (wakeupSignals.size() < MAX_ADDRESSES) {
+      startPolling(address);
     }
   }
 
-  private void watch(String address) {
-    if (!asked.containsKey(address)
-        && asked.putIfAbsent(address, new WakeupSignal(IdleTracker.ALWAYS_ACTIVE)) == null) {
-      Thread.ofVirtual().name("node-watch-" + address).start(() -> ask(address));
+  private void startPolling(String address) {
+    if (!wakeupSignals.containsKey(address)
+        && wakeupSignals.putIfAbsent(address, new WakeupSignal(IdleTracker.ALWAYS_ACTIVE))
+            == null) {
+      Thread.ofVirtual().name("node-watch-" + address).start(() -> pollLoop(address));
     }
   }
 
-  private void ask(String address) {
-    InetSocketAddress target = NodeConfig.address(address);
-    boolean isGiven = given.contains(address);
-    boolean hasComplained = false;
-    long toldThere = 0;
-    long answeredNanos = System.nanoTime();
-    try (PeerClient client = new PeerClient(() -> target, tls, NodeRpc.NAME)) {
-      while (!closed && (isGiven || System.nanoTime() - answeredNanos < FORGET_NANOS)) {
+  private void pollLoop(String address) {
+    InetSocketAddress target = NodeConfig.parseAddress(address);
+    boolean isJoinAddress = joinAddresses.contains(address);
+    boolean hasWarned = false;
+    long announcedVersion = 0;
+    long lastResponseNanos = System.nanoTime();
+    try (PeerClient client = new PeerClient(() -> target, tls, NodeRpc.SERVICE_NAME)) {
+      while (!closed
+          && (isJoinAddress || System.nanoTime() - lastResponseNanos < ADDRESS_EXPIRY_NANOS)) {
         try {
-          long askedNanos = System.nanoTime();
-          long toldNow = told.get();
-          var request = new NodeStatusRequest(own, toldNow != toldThere);
-          var answer = client.call(NodeRpc.frame(request), CALL_LIMIT);
-          toldThere = toldNow;
-          NodeStatus word = RpcCodec.decodeResponse(request, answer.body());
-          answeredNanos = System.nanoTime();
-          long holdsNanos =
-              WORD_HOLDS_NANOS + pauseNanos() - ASK_EVERY_NANOS + 2 * (answeredNanos - askedNanos);
-          note(new LastWord(address, word, answeredNanos, holdsNanos));
+          long sentNanos = System.nanoTime();
+          long version = localStatusVersion.get();
+          var request = new NodeStatusRequest(localAddress, version != announcedVersion);
+          var response = client.call(NodeRpc.frame(request), CALL_TIMEOUT);
+          announcedVersion = version;
+          NodeStatus status = RpcCodec.decodeResponse(request, response.body());
+          lastResponseNanos = System.nanoTime();
+          long ttlNanos =
+              STATUS_TTL_NANOS
+                  + pollIntervalNanos()
+                  - POLL_INTERVAL_NANOS
+                  + 2 * (lastResponseNanos - sentNanos);
+          recordStatus(new ReceivedStatus(address, status, lastResponseNanos, ttlNanos));
           failures.remove(address);
-          hasComplained = false;
+          hasWarned = false;
 
-          for (String other : word.peers()) {
-            learn(other);
+          for (String peer : status.reachablePeers()) {
+            addAddress(peer);
           }
         } catch (IOException | RuntimeException e) {
-          LOG.debug("node does not say who it is: address={}", address, e);
-          if (isGiven) {
+          LOG.debug("status poll failed: address={}", address, e);
+          if (isJoinAddress) {
             failures.put(address, e.toString());
-            if (!hasComplained && !closed && System.nanoTime() - answeredNanos > COMPLAIN_NANOS) {
-              LOG.warn("node does not answer: address={} reason={}", address, e.toString());
-              hasComplained = true;
+            if (!hasWarned && !closed && System.nanoTime() - lastResponseNanos > WARN_AFTER_NANOS) {
+              LOG.warn("node is unreachable: address={} reason={}", address, e.toString());
+              hasWarned = true;
             }
           }
         }
-        asked.get(address).await(Duration.ofNanos(pauseNanos()));
+        wakeupSignals.get(address).await(Duration.ofNanos(pollIntervalNanos()));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    asked.remove(address);
-    heard.remove(address);
+    wakeupSignals.remove(address);
+    statusByAddress.remove(address);
   }
 
-  private void note(LastWord last) {
-    LastWord before = heard.put(last.address(), last);
-    NodeIncarnations starts = last.word().starts();
-    if (members.contains(last.word().uuid())) {
-      byNode.put(last.word().uuid(), last);
+  private void recordStatus(ReceivedStatus received) {
+    ReceivedStatus previous = statusByAddress.put(received.address(), received);
+    NodeIncarnations incarnations = received.status().incarnations();
+    if (members.contains(received.status().uuid())) {
+      statusByNode.put(received.status().uuid(), received);
     }
-    if (before == null
-        || !before.word().starts().seenRuns().equals(starts.seenRuns())
-        || !before.word().starts().now().run().equals(starts.now().run())) {
-      news.release();
+    if (previous == null
+        || !previous
+            .status()
+            .incarnations()
+            .observedIncarnationIds()
+            .equals(incarnations.observedIncarnationIds())
+        || !previous
+            .status()
+            .incarnations()
+            .current()
+            .incarnationId()
+            .equals(incarnations.current().incarnationId())) {
+      incarnationChanges.release();
     }
-    onWord.run();
+    statusListener.run();
   }
 
   /**
-   * Returns what was said within the last two seconds, by address. The nodes at the given addresses
-   * count, and the other nodes of their deployment, which may have moved.
+   * Returns the recent statuses from the join addresses, and from other members of those nodes'
+   * deployments, which may have changed their address.
    */
-  Map<String, NodeStatus> words() {
-    Map<String, NodeStatus> words = new HashMap<>();
+  Map<String, NodeStatus> statusesByAddress() {
+    Map<String, NodeStatus> statuses = new HashMap<>();
     Set<UUID> deployments = new HashSet<>();
-    for (String address : given) {
-      LastWord last = heard.get(address);
-      if (last != null && last.isRecent()) {
-        words.put(address, last.word());
-        if (last.word().isMember()) {
-          deployments.add(last.word().deploymentId());
+    for (String address : joinAddresses) {
+      ReceivedStatus received = statusByAddress.get(address);
+      if (received != null && received.isRecent()) {
+        statuses.put(address, received.status());
+        if (received.status().isMember()) {
+          deployments.add(received.status().deploymentId());
         }
       }
     }
-    heard.values().stream()
-        .filter(LastWord::isRecent)
-        .filter(each -> deployments.contains(each.word().deploymentId()))
-        .forEach(each -> words.put(each.address(), each.word()));
-    return words;
+    statusByAddress.values().stream()
+        .filter(ReceivedStatus::isRecent)
+        .filter(received -> deployments.contains(received.status().deploymentId()))
+        .forEach(received -> statuses.put(received.address(), received.status()));
+    return statuses;
   }
 
-  /** Returns why given addresses do not answer, in brackets; empty if all of them do. */
-  String whySilent() {
-    String all =
+  /**
+   * Returns the errors of unreachable join addresses as a parenthesized message suffix, or an empty
+   * string if there are none.
+   */
+  String describeFailures() {
+    String details =
         failures.entrySet().stream()
-            .map(each -> each.getKey() + ": " + each.getValue())
+            .map(failure -> failure.getKey() + ": " + failure.getValue())
             .collect(Collectors.joining("; "));
-    return all.isEmpty() ? "" : " (" + all + ")";
+    return details.isEmpty() ? "" : " (" + details + ")";
   }
 
-  /** Returns the addresses at which somebody has answered within the last two seconds. */
-  List<String> answering() {
-    return heard.values().stream().filter(LastWord::isRecent).map(LastWord::address).toList();
-  }
-
-  /** Returns the addresses at which nodes of a deployment have answered. */
-  List<String> addressesIn(UUID deployment) {
-    return heard.values().stream()
-        .filter(last -> last.word().deploymentId().equals(deployment))
-        .map(LastWord::address)
+  /** Returns the addresses that have a recent status. */
+  List<String> reachableAddresses() {
+    return statusByAddress.values().stream()
+        .filter(ReceivedStatus::isRecent)
+        .map(ReceivedStatus::address)
         .toList();
   }
 
-  /** Returns what was said at each address within the last two seconds. */
-  List<NodeStatus> recent() {
-    return heard.values().stream().filter(LastWord::isRecent).map(LastWord::word).toList();
+  /** Returns the addresses whose last response came from a member of the deployment. */
+  List<String> addressesIn(UUID deployment) {
+    return statusByAddress.values().stream()
+        .filter(received -> received.status().deploymentId().equals(deployment))
+        .map(ReceivedStatus::address)
+        .toList();
   }
 
-  /** Returns what each node has said within the last two seconds, once for each node. */
-  Collection<NodeStatus> all() {
-    Map<UUID, NodeStatus> words = new HashMap<>();
-    heard.values().stream()
-        .filter(LastWord::isRecent)
-        .sorted(Comparator.comparingLong(LastWord::atNanos))
-        .forEach(each -> words.put(each.word().uuid(), each.word()));
-    return words.values();
+  /** Returns all recent statuses, one per address. */
+  List<NodeStatus> recentStatuses() {
+    return statusByAddress.values().stream()
+        .filter(ReceivedStatus::isRecent)
+        .map(ReceivedStatus::status)
+        .toList();
   }
 
-  /** Returns what the nodes that have a place have said within the last two seconds, by number. */
+  /** Returns the latest status of each node that has a recent one, including non-members. */
+  Collection<NodeStatus> latestStatusPerNode() {
+    Map<UUID, NodeStatus> statuses = new HashMap<>();
+    statusByAddress.values().stream()
+        .filter(ReceivedStatus::isRecent)
+        .sorted(Comparator.comparingLong(ReceivedStatus::receivedNanos))
+        .forEach(received -> statuses.put(received.status().uuid(), received.status()));
+    return statuses.values();
+  }
+
+  /**
+   * Returns the recent statuses of current members, by node number. Excludes stale incarnations.
+   */
   SortedMap<Integer, NodeStatus> members() {
-    SortedMap<Integer, NodeStatus> words = new TreeMap<>();
-    List<UUID> now = members;
-    for (NodeStatus word : recent()) {
-      if (word.id() > 0
-          && word.id() == now.indexOf(word.uuid()) + 1
-          && isTrusted.test(word.starts())) {
-        words.put(word.id(), word);
+    SortedMap<Integer, NodeStatus> statuses = new TreeMap<>();
+    List<UUID> memberIds = members;
+    for (NodeStatus status : recentStatuses()) {
+      if (status.id() > 0
+          && status.id() == memberIds.indexOf(status.uuid()) + 1
+          && isTrusted.test(status.incarnations())) {
+        statuses.put(status.id(), status);
       }
     }
-    return words;
+    return statuses;
   }
 
-  /** Returns what the node with this place has said within the last two seconds. */
+  /** Returns the status of the member with this number, or empty if it has no recent one. */
   Optional<NodeStatus> member(int id) {
-    return lastOf(id)
-        .filter(LastWord::isRecent)
-        .map(LastWord::word)
-        .filter(word -> word.id() == id);
+    return lastStatusOf(id)
+        .filter(ReceivedStatus::isRecent)
+        .map(ReceivedStatus::status)
+        .filter(status -> status.id() == id);
   }
 
   /**
-   * Returns the last answer of the node that has this place now, however long ago it was. An older
-   * copy of the node does not have its place.
+   * Returns the last status of the member with this number, regardless of its age. Ignores stale
+   * incarnations.
    */
-  private Optional<LastWord> lastOf(int id) {
+  private Optional<ReceivedStatus> lastStatusOf(int id) {
 
-    List<UUID> now = members;
-    return id < 1 || id > now.size()
+    List<UUID> memberIds = members;
+    return id < 1 || id > memberIds.size()
         ? Optional.empty()
-        : heard.values().stream()
-            .filter(each -> each.word().uuid().equals(now.get(id - 1)))
-            .filter(each -> isTrusted.test(each.word().starts()))
-            .max(Comparator.comparingLong(LastWord::atNanos));
+        : statusByAddress.values().stream()
+            .filter(received -> received.status().uuid().equals(memberIds.get(id - 1)))
+            .filter(received -> isTrusted.test(received.status().incarnations()))
+            .max(Comparator.comparingLong(ReceivedStatus::receivedNanos));
   }
 
   /**
-   * Returns the times of other nodes' clocks now, in milliseconds since 1970. A node that has
-   * answered once counts for as long as this process runs.
+   * Returns the estimated current time of each peer, in milliseconds since the epoch. Includes
+   * every other member that has responded at least once since this process started.
    */
-  List<Long> clocksMs(UUID self) {
+  List<Long> peerClocksMs(UUID self) {
     long nowNanos = System.nanoTime();
     return members.stream()
-        .map(byNode::get)
+        .map(statusByNode::get)
         .filter(Objects::nonNull)
-        .filter(each -> !each.word().uuid().equals(self))
-        .map(each -> each.clockMs(nowNanos))
+        .filter(received -> !received.status().uuid().equals(self))
+        .map(received -> received.clockMs(nowNanos))
         .toList();
   }
 
   /**
-   * Returns the times of the clocks now, in milliseconds since 1970, by the numbers of the nodes
-   * that have answered within the last two seconds.
+   * Returns the estimated current time of each member that has a recent status, in milliseconds
+   * since the epoch, by node number.
    */
   Map<Integer, Long> clocksMsByNode() {
     long nowNanos = System.nanoTime();
     Map<Integer, Long> clocksMs = new HashMap<>();
     for (int id = 1; id <= members.size(); id++) {
       int node = id;
-      lastOf(id)
-          .filter(LastWord::isRecent)
-          .ifPresent(last -> clocksMs.put(node, last.clockMs(nowNanos)));
+      lastStatusOf(id)
+          .filter(ReceivedStatus::isRecent)
+          .ifPresent(received -> clocksMs.put(node, received.clockMs(nowNanos)));
     }
     return clocksMs;
   }
 
-  /** Opens a connection to a node. A slow handshake goes on for as long as the node answers. */
-  PeerConnection open(int id, String service) throws IOException {
+  /**
+   * Opens a connection to a service of a node. A slow handshake does not time out while the node
+   * responds to status polls.
+   */
+  PeerConnection connect(int id, String service) throws IOException {
     return PeerConnection.open(
-        addressOf(id), tls, service, CONNECT_LIMIT, () -> member(id).isPresent());
+        addressOf(id), tls, service, CONNECT_TIMEOUT, () -> member(id).isPresent());
   }
 
   /**
-   * Returns the address of the node that has this place now. Before the node has said where it is,
-   * this is the address from which the first one has got its number.
+   * Returns the peer address of the member with this number. Until it has responded, falls back to
+   * the join address from which the number was originally derived.
    */
   InetSocketAddress addressOf(int id) {
-    return NodeConfig.address(
-        lastOf(id).map(LastWord::address).orElseGet(() -> given.get((id - 1) % given.size())));
+    return NodeConfig.parseAddress(
+        lastStatusOf(id)
+            .map(ReceivedStatus::address)
+            .orElseGet(() -> joinAddresses.get((id - 1) % joinAddresses.size())));
   }
 
   @Override

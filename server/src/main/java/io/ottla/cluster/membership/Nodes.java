@@ -37,88 +37,93 @@ import org.slf4j.LoggerFactory;
 public final class Nodes implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Nodes.class);
 
-  /** The longest wait for the other nodes' clocks at the start. */
-  private static final long CLOCKS_NANOS = TimeUnit.SECONDS.toNanos(3);
+  /** Maximum time to wait at startup for peers to report their clocks. */
+  private static final long PEER_CLOCK_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
-  private static final long PAUSE_MILLIS = 50;
+  private static final long POLL_INTERVAL_MILLIS = 50;
 
   private final NodeConfig config;
   private final NodeFiles files;
-  private final NodeStatusPoller watch;
-  private final NodeRpc calls;
+  private final NodeStatusPoller poller;
+  private final NodeRpc rpc;
   private final RemoteBrokers brokers;
   private final PeerServer server;
-  private final NodeQueries questions;
-  private final PlacementController planner;
-  private final RecurringTask planning;
+  private final NodeQueries queries;
+  private final PlacementController placementController;
+  private final RecurringTask placementTask;
   private final Membership members;
   private final PeerTransport transport;
 
-  private volatile Supplier<BrokersStatus> ownBrokers = () -> BrokersStatus.NONE;
-  private volatile Runnable onWord = () -> {};
+  private volatile Supplier<BrokersStatus> localBrokersStatus = () -> BrokersStatus.NONE;
+  private volatile Runnable statusListener = () -> {};
 
-  /** This node's part in a growth; empty once it belongs to a deployment. */
-  private volatile Optional<SingleNodeMigration> growth = Optional.empty();
+  /** The local side of a single-node migration; empty once this node has joined a deployment. */
+  private volatile Optional<SingleNodeMigration> migration = Optional.empty();
 
-  /** Null before this node belongs to a deployment. */
-  private volatile @Nullable ControllerQuorum agreement;
+  /** Null until this node has joined a deployment. */
+  private volatile @Nullable ControllerQuorum quorum;
 
   private Nodes(NodeConfig config, NodeFiles files, NodeFile file, PeerServer server) {
     this.config = config;
     this.files = files;
     this.server = server;
-    this.watch = new NodeStatusPoller(config.own(), config.join(), config.tls());
+    this.poller = new NodeStatusPoller(config.peerAddress(), config.joinAddresses(), config.tls());
     this.members =
         new Membership(
-            files, file, watch, server, config.tls(), () -> quorum().view().topology().removed());
-    this.transport = new SocketTransport(members, watch, server);
-    this.calls = new NodeRpc(watch, config.tls());
-    this.brokers = new RemoteBrokers(calls);
-    this.questions =
+            files, file, poller, server, config.tls(), () -> quorum().view().topology().removed());
+    this.transport = new SocketTransport(members, poller, server);
+    this.rpc = new NodeRpc(poller, config.tls());
+    this.brokers = new RemoteBrokers(rpc);
+    this.queries =
         new NodeQueries(
-            calls, () -> members.ids().stream().filter(node -> node != members.id()).toList());
-    this.planner = new PlacementController(config.policy().lostAfter(), System.nanoTime());
-    this.planning = new RecurringTask("planner", Duration.ofMillis(500), this::runPlacementStep);
+            rpc, () -> members.ids().stream().filter(node -> node != members.id()).toList());
+    this.placementController =
+        new PlacementController(config.policy().lostAfter(), System.nanoTime());
+    this.placementTask =
+        new RecurringTask("planner", Duration.ofMillis(500), this::runPlacementStep);
   }
 
   /**
-   * Starts this node. Waits until it belongs to a deployment.
+   * Starts this node, and blocks until it is a member of a deployment.
    *
-   * @param stopping returns whether to give up
-   * @param waitsFor told what the node waits for, in a sentence
+   * @param isStopping returns true to abort the wait
+   * @param onProgress receives a description of what the node is waiting for
    */
-  public static Nodes open(NodeConfig config, BooleanSupplier stopping, Consumer<String> waitsFor)
+  public static Nodes open(
+      NodeConfig config, BooleanSupplier isStopping, Consumer<String> onProgress)
       throws IOException, InterruptedException {
-    NodeFiles files = new NodeFiles(config.disk(), config.directory());
+    NodeFiles files = new NodeFiles(config.disk(), config.primaryDirectory());
     NodeFile file = files.open();
-    Optional<SingleNodeMigration> growth =
+    Optional<SingleNodeMigration> migration =
         file.hasDeployment() ? Optional.empty() : Optional.of(SingleNodeMigration.open(config));
-    InetSocketAddress own = NodeConfig.address(config.own());
+    InetSocketAddress peerAddress = NodeConfig.parseAddress(config.peerAddress());
     Nodes nodes =
         new Nodes(
             config,
             files,
             file,
             PeerServer.start(
-                new InetSocketAddress(own.getHostString(), own.getPort()), config.tls()));
+                new InetSocketAddress(peerAddress.getHostString(), peerAddress.getPort()),
+                config.tls()));
     try {
-      nodes.members.markStart();
-      nodes.calls.register(NodeStatusRequest.class, nodes::word);
-      nodes.server.register(NodeRpc.NAME, nodes.calls);
-      nodes.growth = growth;
-      nodes.watch.start();
-      nodes.watch.learn(config.own());
-      if (growth.isPresent()) {
+      nodes.members.beginIncarnation();
+      nodes.rpc.register(NodeStatusRequest.class, nodes::handleStatus);
+      nodes.server.register(NodeRpc.SERVICE_NAME, nodes.rpc);
+      nodes.migration = migration;
+      nodes.poller.start();
+      nodes.poller.addAddress(config.peerAddress());
+      if (migration.isPresent()) {
         NodeAdmission admission =
-            new NodeAdmission(config, files, growth.get(), nodes.watch, nodes.server);
-        nodes.members.take(admission.await(nodes.members.file(), stopping, waitsFor));
-        nodes.growth = Optional.empty();
+            new NodeAdmission(config, files, migration.get(), nodes.poller, nodes.server);
+        nodes.members.setNodeFile(admission.await(nodes.members.file(), isStopping, onProgress));
+        nodes.migration = Optional.empty();
       }
       SingleNodeMigration.finish(config, nodes.members.file());
-      nodes.startAgreement();
-      Loop.create(Thread.ofVirtual(), "node-witness", nodes.members::trackIncarnations).start();
-      nodes.awaitClocks();
-      QuorumStatus.requireReadable(nodes.members.words().values());
+      nodes.startQuorum();
+      Loop.create(Thread.ofVirtual(), "incarnation-tracker", nodes.members::trackIncarnations)
+          .start();
+      nodes.awaitPeerClocks();
+      QuorumStatus.requireSupportedFeatureLevel(nodes.members.words().values());
       return nodes;
     } catch (IOException | InterruptedException | RuntimeException e) {
       nodes.close();
@@ -126,67 +131,67 @@ public final class Nodes implements AutoCloseable {
     }
   }
 
-  /** Says who this node is, and learns where the one that asks listens. */
-  private NodeStatus word(NodeStatusRequest request) throws IOException {
+  /** Returns the local status, and starts polling the sender's address. */
+  private NodeStatus handleStatus(NodeStatusRequest request) throws IOException {
     if (request.callerChanged()) {
-      watch.askNow(request.callerAddress());
+      poller.pollNow(request.callerAddress());
     }
-    watch.learn(request.callerAddress());
-    NodeFile now = members.file();
+    poller.addAddress(request.callerAddress());
+    NodeFile localFile = members.file();
     return new NodeStatus(
-        now.uuid(),
-        now.deploymentId(),
-        now.nodes(),
-        now.replaced(),
-        now.starts(),
-        config.join(),
-        watch.answering(),
+        localFile.uuid(),
+        localFile.deploymentId(),
+        localFile.nodes(),
+        localFile.replaced(),
+        localFile.incarnations(),
+        config.joinAddresses(),
+        poller.reachableAddresses(),
         config.url(),
-        Optional.ofNullable(agreement).map(ControllerQuorum::word).orElse(QuorumStatus.NONE),
-        growth.map(SingleNodeMigration::word).orElse(MigrationStatus.NONE),
+        Optional.ofNullable(quorum).map(ControllerQuorum::status).orElse(QuorumStatus.NONE),
+        migration.map(SingleNodeMigration::status).orElse(MigrationStatus.NONE),
         config.clock().millis(),
-        ownBrokers.get());
+        localBrokersStatus.get());
   }
 
-  private void startAgreement() throws IOException {
-    ControllerQuorum own =
-        new ControllerQuorum(members, config, files, calls, questions, watch::tell);
-    agreement = own;
+  private void startQuorum() throws IOException {
+    ControllerQuorum newQuorum =
+        new ControllerQuorum(members, config, files, rpc, queries, poller::announceStatusChange);
+    quorum = newQuorum;
     LOG.info("node {} of {}: deployment={}", members.id(), members.count(), members.deploymentId());
-    own.start();
-    members.noteJoined();
-    watch.onWord(
+    newQuorum.start();
+    members.markJoined();
+    poller.onStatus(
         () -> {
-          own.heard(members.words());
-          onWord.run();
+          newQuorum.onStatuses(members.words());
+          statusListener.run();
         });
-    watch.tell();
-    planning.start(Thread.ofVirtual());
+    poller.announceStatusChange();
+    placementTask.start(Thread.ofVirtual());
   }
 
-  /** Waits a moment for the others, as most of the clocks tell the time. */
-  private void awaitClocks() throws InterruptedException {
+  /** Waits briefly for the peers' clocks, because {@link QuorumClock} takes their median. */
+  private void awaitPeerClocks() throws InterruptedException {
     long startNanos = System.nanoTime();
-    while (watch.clocksMs(members.file().uuid()).size() < members.count() - 1
-        && System.nanoTime() - startNanos < CLOCKS_NANOS) {
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+    while (poller.peerClocksMs(members.file().uuid()).size() < members.count() - 1
+        && System.nanoTime() - startNanos < PEER_CLOCK_TIMEOUT_NANOS) {
+      TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
     }
   }
 
-  /** Returns the wall clock that most nodes agree on. */
+  /** Returns a clock that reads the median of the nodes' wall clocks. */
   public InstantSource clock() {
-    return new QuorumClock(config.clock(), () -> watch.clocksMs(members.file().uuid()));
+    return new QuorumClock(config.clock(), () -> poller.peerClocksMs(members.file().uuid()));
   }
 
   private void runPlacementStep() {
-    Optional<TopologyCommand> change = planner.step(observe(), System.nanoTime());
+    Optional<TopologyCommand> command = placementController.runOnce(observe(), System.nanoTime());
     try {
-      if (change.isPresent()) {
-        controller().change(change.get());
-        LOG.info("topology changed: change={}", change.get());
+      if (command.isPresent()) {
+        controller().changeTopology(command.get());
+        LOG.info("topology changed: change={}", command.get());
       }
     } catch (IOException e) {
-      LOG.debug("topology not changed: change={}", change, e);
+      LOG.debug("failed to change the topology: change={}", command, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -194,15 +199,15 @@ public final class Nodes implements AutoCloseable {
 
   private PlacementController.Observation observe() {
     boolean isController = quorum().isLeading();
-    boolean isInSync = isController && quorum().isWhole(); // before the view is read
+    boolean isInSync = isController && quorum().isInSync(); // before the view is read
     return new PlacementController.Observation(
         isController,
         isInSync,
         quorum().view(),
         members.file().ids(),
-        watch.members(),
+        poller.members(),
         members.waitingToJoin(),
-        watch.addressesIn(members.deploymentId()));
+        poller.addressesIn(members.deploymentId()));
   }
 
   public Membership members() {
@@ -210,12 +215,12 @@ public final class Nodes implements AutoCloseable {
   }
 
   public ControllerQuorum quorum() {
-    return Objects.requireNonNull(agreement, "belongs to no deployment yet");
+    return Objects.requireNonNull(quorum, "this node has not joined a deployment yet");
   }
 
   public ControllerClient controller() {
     return new ControllerClient(
-        quorum(), members, () -> planner.placement(observe(), System.nanoTime()));
+        quorum(), members, () -> placementController.placement(observe(), System.nanoTime()));
   }
 
   public PeerTransport transport() {
@@ -227,82 +232,83 @@ public final class Nodes implements AutoCloseable {
   }
 
   /**
-   * The known state of a node.
+   * The locally known state of a node.
    *
-   * @param url where clients reach it; empty while it does not answer
+   * @param url the URL advertised to clients; empty while the node is unreachable
    */
-  public record NodeState(int id, String url, boolean isUp, boolean isLeading) {}
+  public record NodeState(int id, String url, boolean isUp, boolean isController) {}
 
   /** Returns the state of each node. */
   public List<NodeState> states() {
-    OptionalInt leading = quorum().leadingNode();
+    OptionalInt controller = quorum().controllerId();
     List<NodeState> states = new ArrayList<>();
     for (int id : members.ids()) {
-      Optional<NodeStatus> word = watch.member(id);
+      Optional<NodeStatus> status = poller.member(id);
       states.add(
           new NodeState(
               id,
-              word.map(NodeStatus::url).orElse(""),
-              word.isPresent(),
-              leading.isPresent() && leading.getAsInt() == id));
+              status.map(NodeStatus::url).orElse(""),
+              status.isPresent(),
+              controller.isPresent() && controller.getAsInt() == id));
     }
     return states;
   }
 
   /**
-   * Returns how far the clocks of the other nodes that answer are ahead of this one's, by number.
-   * It is right to within the time that an answer takes.
+   * Returns how far each reachable peer's clock is ahead of the local one, by node number. Accurate
+   * to within the latency of a status response.
    */
-  public Map<Integer, Duration> clocksAhead() {
-    long ownMs = config.clock().millis();
-    Map<Integer, Duration> ahead = new TreeMap<>();
-    watch.clocksMsByNode().forEach((id, ms) -> ahead.put(id, Duration.ofMillis(ms - ownMs)));
-    ahead.remove(members.id());
-    return ahead;
+  public Map<Integer, Duration> clockSkews() {
+    long localMs = config.clock().millis();
+    Map<Integer, Duration> skews = new TreeMap<>();
+    poller.clocksMsByNode().forEach((id, ms) -> skews.put(id, Duration.ofMillis(ms - localMs)));
+    skews.remove(members.id());
+    return skews;
   }
 
-  /** The bytes that other nodes have sent to the brokers here, and those of the answers. */
+  /** Bytes that the peer server has received in requests and sent in responses. */
   public record Traffic(long receivedBytes, long sentBytes) {}
 
-  /** Returns how much the other nodes have sent here and fetched since the start. */
+  /** Returns the total traffic of the peer server since startup. */
   public Traffic traffic() {
     return new Traffic(server.receivedBytes(), server.sentBytes());
   }
 
-  /** Returns the brokers of the other nodes. */
+  /** Returns the client for brokers on other nodes. */
   public RemoteBrokers brokers() {
     return brokers;
   }
 
   /**
-   * Tells the other nodes of the brokers here from now on. Neither argument may block.
+   * Includes the local brokers in this node's status from now on. Neither callback may block.
    *
-   * @param heard called when another node has said something
+   * @param onStatus called whenever a status is received
    */
-  public void tellOf(Supplier<BrokersStatus> own, Runnable heard) {
-    ownBrokers = own;
-    onWord = heard;
+  public void registerBrokersStatus(Supplier<BrokersStatus> localStatus, Runnable onStatus) {
+    localBrokersStatus = localStatus;
+    statusListener = onStatus;
   }
 
-  /** Has the other nodes hear of the brokers here at once. Never blocks. */
-  public void tell() {
-    watch.tell();
+  /** Notifies all peers that the local status has changed. Does not block. */
+  public void announceStatusChange() {
+    poller.announceStatusChange();
   }
 
-  public PeerQueries others() {
-    return questions;
+  /** Returns the interface for sending queries to peers and handling theirs. */
+  public PeerQueries peers() {
+    return queries;
   }
 
   @Override
   public void close() throws IOException {
-    planning.close();
-    if (agreement != null) {
-      agreement.close();
+    placementTask.close();
+    if (quorum != null) {
+      quorum.close();
     }
-    members.endWrites();
-    watch.close();
+    members.stopNodeFileWrites();
+    poller.close();
     members.closeLinks();
-    calls.close();
+    rpc.close();
     server.close();
   }
 }

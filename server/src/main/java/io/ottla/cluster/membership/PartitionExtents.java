@@ -6,13 +6,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Tells other nodes what the broker here holds of a cluster. Thread-safe. */
+/** Provides the offset ranges and sizes of local partition replicas to other nodes. Thread-safe. */
 @FunctionalInterface
 public interface PartitionExtents {
   /**
-   * What a broker holds of one partition.
+   * Offset range and size of one partition replica.
    *
-   * @param directory the partition's directory, relative to the broker's
+   * @param directory the partition directory, relative to the broker directory
    */
   record ReplicaExtent(
       UUID topicId,
@@ -21,7 +21,7 @@ public interface PartitionExtents {
       long endOffset,
       long sizeBytes,
       String directory) {
-    /** Returns what the log of a partition holds. */
+    /** Creates an instance from the extent of a partition's log. */
     public static ReplicaExtent of(UUID topicId, int partition, Extent extent) {
       return new ReplicaExtent(
           topicId,
@@ -32,16 +32,16 @@ public interface PartitionExtents {
           extent.directory().toString());
     }
 
-    /** Returns the same as the log itself would describe it. */
+    /** Converts this back to the extent of a log. */
     public Extent extent() {
       return new Extent(startOffset, endOffset, sizeBytes, Path.of(directory));
     }
   }
 
   /**
-   * Returns what the broker here holds.
+   * Returns the extents of a cluster's partition replicas on this node.
    *
-   * @param topicId the topic that is asked for; empty for all
+   * @param topicId the topic to include, or empty for all topics
    */
-  List<ReplicaExtent> held(UUID clusterId, Optional<UUID> topicId);
+  List<ReplicaExtent> localExtents(UUID clusterId, Optional<UUID> topicId);
 }

@@ -5,9 +5,9 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.placement.Placement;
-import io.ottla.cluster.placement.Placement.Presence;
-import io.ottla.cluster.placement.Placement.SeenBroker;
-import io.ottla.cluster.placement.Placement.SeenNode;
+import io.ottla.cluster.placement.Placement.Liveness;
+import io.ottla.cluster.placement.Placement.ObservedBroker;
+import io.ottla.cluster.placement.Placement.ObservedNode;
 import io.ottla.cluster.placement.ReassignmentMonitor;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
@@ -24,24 +24,24 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Decides when the controller admits a node or reassigns a broker, by the rules of {@link
- * Placement}. Does no I/O and reads no clock. One thread calls {@link #step}; any thread may call
- * {@link #placement}.
+ * Placement}. Does no I/O and reads no clock. One thread calls {@link #runOnce}; any thread may
+ * call {@link #placement}.
  */
 final class PlacementController {
 
-  private static final Duration AWAY_AFTER = Duration.ofSeconds(10);
+  private static final Duration DOWN_AFTER = Duration.ofSeconds(10);
 
   private final Duration lostAfter;
 
   /**
-   * When each node was last heard. Time in which this node did not lead, or stood still, does not
-   * count.
+   * When each node was last reachable. Cleared while this node is not the controller and after a
+   * process pause, so that such periods do not count as downtime of other nodes.
    */
-  private final Map<Integer, Long> heardNanos = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> lastSeenNanos = new ConcurrentHashMap<>();
 
-  private final ReassignmentMonitor steps = new ReassignmentMonitor();
+  private final ReassignmentMonitor reassignmentMonitor = new ReassignmentMonitor();
 
-  private long stepNanos;
+  private long lastRunNanos;
 
   /**
    * The input of one step.
@@ -67,7 +67,7 @@ final class PlacementController {
 
   PlacementController(Duration lostAfter, long nowNanos) {
     this.lostAfter = lostAfter;
-    this.stepNanos = nowNanos;
+    this.lastRunNanos = nowNanos;
   }
 
   /**
@@ -76,32 +76,40 @@ final class PlacementController {
    *
    * @param nowNanos the time of the observation, on a monotonic clock
    */
-  Optional<TopologyCommand> step(Observation observed, long nowNanos) {
-    if (!observed.isController() || nowNanos - stepNanos > AWAY_AFTER.toNanos() / 2) {
-      heardNanos.clear();
+  Optional<TopologyCommand> runOnce(Observation observed, long nowNanos) {
+    if (!observed.isController() || nowNanos - lastRunNanos > DOWN_AFTER.toNanos() / 2) {
+      lastSeenNanos.clear();
     }
-    stepNanos = nowNanos;
+    lastRunNanos = nowNanos;
     if (!observed.isController()
         || !observed.isInSync()
         || observed.activeIds().size() < ClusterLayout.CELL_BROKERS) {
       return Optional.empty();
     }
     Placement placement = placement(observed, nowNanos);
-    return newcomer(observed)
-        .or(() -> steps.due(observed.view().topology(), placement::canSpareSeeds, nowNanos))
-        .or(placement::next);
+    return findNodeToAdd(observed)
+        .or(
+            () ->
+                reassignmentMonitor.nextCommand(
+                    observed.view().topology(), placement::canRebuildPendingBrokers, nowNanos))
+        .or(placement::nextCommand);
   }
 
-  /** While a node is missing, a new one may be meant to take its place. A person says so then. */
-  private static Optional<TopologyCommand> newcomer(Observation observed) {
+  /**
+   * Returns a command that adds a waiting node, if any. No node is added while a member is
+   * unreachable: the new node may be meant as its replacement, which the operator must decide.
+   */
+  private static Optional<TopologyCommand> findNodeToAdd(Observation observed) {
     List<Integer> ids = observed.activeIds();
-    if (!observed.statuses().keySet().containsAll(ids) || ids.size() >= Membership.MOST) {
+    if (!observed.statuses().keySet().containsAll(ids) || ids.size() >= Membership.MAX_NODES) {
       return Optional.empty();
     }
     return observed.waiting().stream()
-        .filter(status -> status.growth().equals(MigrationStatus.NONE))
-        .filter(status -> !Collections.disjoint(status.join(), observed.addresses()))
-        .filter(status -> status.view().reads() >= observed.view().topology().formatLevel())
+        .filter(status -> status.migration().equals(MigrationStatus.NONE))
+        .filter(status -> !Collections.disjoint(status.joinAddresses(), observed.addresses()))
+        .filter(
+            status ->
+                status.quorum().maxFeatureLevel() >= observed.view().topology().featureLevel())
         .findFirst()
         .map(status -> new AddNode(observed.allIds().size() + 1, status.uuid()));
   }
@@ -109,39 +117,46 @@ final class PlacementController {
   Placement placement(Observation observed, long nowNanos) {
     DeploymentView view = observed.view();
     Topology topology = view.topology();
-    Map<Integer, NodeStatus> words = observed.statuses();
-    Map<Integer, SeenNode> seen = new TreeMap<>();
+    Map<Integer, NodeStatus> statuses = observed.statuses();
+    Map<Integer, ObservedNode> observedNodes = new TreeMap<>();
     for (int node : observed.activeIds()) {
-      seen.put(node, seen(node, Optional.ofNullable(words.get(node)), nowNanos));
+      observedNodes.put(node, observeNode(node, Optional.ofNullable(statuses.get(node)), nowNanos));
     }
-    Map<BrokerName, SeenBroker> brokers = new LinkedHashMap<>();
+    Map<BrokerName, ObservedBroker> brokers = new LinkedHashMap<>();
     for (BrokerName name : view.brokers()) {
-      BrokerAssignment home = topology.home(name);
-      Optional<NodeStatus> word = Optional.ofNullable(words.get(home.node()));
-      Optional<SeenBroker> said =
+      BrokerAssignment assignment = topology.assignment(name);
+      Optional<NodeStatus> status = Optional.ofNullable(statuses.get(assignment.node()));
+      Optional<ObservedBroker> reported =
           name.cluster().equals(BrokerName.VOTERS)
-              ? word.map(
-                  one ->
-                      new SeenBroker(
-                          one.view().wholeVote().equals(OptionalLong.of(home.since())), 0))
-              : word.flatMap(one -> one.brokers().broker(name, home))
-                  .map(one -> new SeenBroker(one.isWhole(), one.bytes()));
-      brokers.put(name, said.orElse(new SeenBroker(false, 0)));
+              ? status.map(
+                  reported ->
+                      new ObservedBroker(
+                          reported
+                              .quorum()
+                              .inSyncVoterSince()
+                              .equals(OptionalLong.of(assignment.sinceIndex())),
+                          0))
+              : status
+                  .flatMap(reported -> reported.brokers().broker(name, assignment))
+                  .map(reported -> new ObservedBroker(reported.isInSync(), reported.sizeBytes()));
+      brokers.put(name, reported.orElse(new ObservedBroker(false, 0)));
     }
-    return new Placement(topology, seen, brokers);
+    return new Placement(topology, observedNodes, brokers);
   }
 
-  private SeenNode seen(int node, Optional<NodeStatus> word, long nowNanos) {
-    NodeCapacity room = word.map(one -> one.brokers().room()).orElse(NodeCapacity.UNKNOWN);
-    if (word.isPresent()) {
-      heardNanos.put(node, nowNanos);
-      return new SeenNode(room.equals(NodeCapacity.UNKNOWN) ? Presence.SILENT : Presence.UP, room);
+  private ObservedNode observeNode(int node, Optional<NodeStatus> status, long nowNanos) {
+    NodeCapacity capacity =
+        status.map(reported -> reported.brokers().capacity()).orElse(NodeCapacity.UNKNOWN);
+    if (status.isPresent()) {
+      lastSeenNanos.put(node, nowNanos);
+      return new ObservedNode(
+          capacity.equals(NodeCapacity.UNKNOWN) ? Liveness.SUSPECT : Liveness.UP, capacity);
     }
-    long silentNanos = nowNanos - heardNanos.computeIfAbsent(node, _ -> nowNanos);
-    return new SeenNode(
-        silentNanos > lostAfter.toNanos()
-            ? Presence.LOST
-            : silentNanos > AWAY_AFTER.toNanos() ? Presence.AWAY : Presence.SILENT,
-        room);
+    long unreachableNanos = nowNanos - lastSeenNanos.computeIfAbsent(node, _ -> nowNanos);
+    return new ObservedNode(
+        unreachableNanos > lostAfter.toNanos()
+            ? Liveness.LOST
+            : unreachableNanos > DOWN_AFTER.toNanos() ? Liveness.DOWN : Liveness.SUSPECT,
+        capacity);
   }
 }

@@ -7,27 +7,27 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * The time that most nodes agree on, so that one wrong clock cannot make data seem old. It is the
- * median of the nodes' wall clocks. Between two clocks, the earlier one counts. Thread-safe.
+ * A clock that reads the median of the nodes' wall clocks, so that one wrong clock cannot expire
+ * data early. With an even number of clocks, it uses the lower median. Thread-safe.
  */
 final class QuorumClock implements InstantSource {
-  private final InstantSource own;
-  private final Supplier<List<Long>> others;
+  private final InstantSource localClock;
+  private final Supplier<List<Long>> peerClocksMs;
 
   /**
    * Creates a clock.
    *
-   * @param others returns the times of the other nodes' clocks now, in milliseconds since 1970
+   * @param peerClocksMs supplies the current time of each peer, in milliseconds since the epoch
    */
-  QuorumClock(InstantSource own, Supplier<List<Long>> others) {
-    this.own = own;
-    this.others = others;
+  QuorumClock(InstantSource localClock, Supplier<List<Long>> peerClocksMs) {
+    this.localClock = localClock;
+    this.peerClocksMs = peerClocksMs;
   }
 
   @Override
   public long millis() {
-    List<Long> times = new ArrayList<>(others.get());
-    times.add(own.millis());
+    List<Long> times = new ArrayList<>(peerClocksMs.get());
+    times.add(localClock.millis());
     times.sort(null);
     return times.get((times.size() - 1) / 2);
   }

@@ -7,35 +7,37 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * What a node says of the deployment's group. Immutable.
+ * Status that a node reports about the controller quorum. Immutable.
  *
- * @param index the last entry whose view is durable there, and which the node acts on
- * @param wholeVote the stay of the node's vote, if its replica has all that was agreed on
- * @param leadingTerm the term in which the node leads; 0 if it does not
- * @param formatLevel the {@link FeatureLevel} of its view
- * @param reads the highest level that its build reads
+ * @param appliedIndex index of the last entry in the view that the node has persisted and acts on
+ * @param inSyncVoterSince the assignment index of the node's voter; empty unless the node has a
+ *     voter whose replica is in sync
+ * @param leaderTerm the term in which the node is the controller, or 0 if it is not
+ * @param featureLevel the {@link FeatureLevel} of the node's view
+ * @param maxFeatureLevel the highest feature level that the node's version supports
  */
 record QuorumStatus(
-    long index,
-    OptionalLong wholeVote,
-    long leadingTerm,
-    Set<Integer> removed,
-    int formatLevel,
-    int reads) {
+    long appliedIndex,
+    OptionalLong inSyncVoterSince,
+    long leaderTerm,
+    Set<Integer> removedNodes,
+    int featureLevel,
+    int maxFeatureLevel) {
   static final QuorumStatus NONE =
       new QuorumStatus(
-          -1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.FIRST, FeatureLevel.NEWEST);
+          -1, OptionalLong.empty(), 0, Set.of(), FeatureLevel.INITIAL, FeatureLevel.LATEST);
 
-  /** Throws if another node says that the deployment has formats which this build cannot read. */
-  static void requireReadable(Collection<NodeStatus> words) throws IOException {
+  /** Throws if a node reports a feature level that this version does not support. */
+  static void requireSupportedFeatureLevel(Collection<NodeStatus> statuses) throws IOException {
     int level =
-        words.stream()
-            .mapToInt(word -> word.view().formatLevel())
-            .reduce(FeatureLevel.FIRST, Math::max);
-    if (level > FeatureLevel.NEWEST) {
+        statuses.stream()
+            .mapToInt(status -> status.quorum().featureLevel())
+            .reduce(FeatureLevel.INITIAL, Math::max);
+    if (level > FeatureLevel.LATEST) {
       throw new IOException(
-          "the other nodes use format level %d, and this build reads up to %d: upgrade this node"
-              .formatted(level, FeatureLevel.NEWEST));
+          ("the other nodes use feature level %d, but this version supports only up to %d:"
+                  + " upgrade this node")
+              .formatted(level, FeatureLevel.LATEST));
     }
   }
 }

@@ -17,22 +17,26 @@ import java.util.UUID;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The brokers of the other nodes, and what those may ask of the brokers here. Thread-safe. */
+/**
+ * RPC client for the brokers on other nodes, and the matching handlers for local brokers.
+ * Thread-safe.
+ */
 public final class RemoteBrokers {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteBrokers.class);
 
   /**
-   * The time for a batch or a layout. A reader may wait for it, and another node may be quicker.
+   * Timeout for fetching a batch or a layout. It is short because a consumer may be waiting, and
+   * another replica may respond sooner.
    */
-  private static final Duration READ_LIMIT = Duration.ofSeconds(5);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(5);
 
-  /** The time for a digest, for which a node reads a whole segment. */
-  private static final Duration DIGEST_LIMIT = Duration.ofMinutes(1);
+  /** Timeout for fetching a digest, which requires the remote node to read an entire segment. */
+  private static final Duration DIGEST_TIMEOUT = Duration.ofMinutes(1);
 
-  private final NodeRpc calls;
+  private final NodeRpc rpc;
 
-  RemoteBrokers(NodeRpc calls) {
-    this.calls = calls;
+  RemoteBrokers(NodeRpc rpc) {
+    this.rpc = rpc;
   }
 
   /** The response is an error message, which is empty on success. */
@@ -62,78 +66,85 @@ public final class RemoteBrokers {
   private record DigestRequest(RemotePartition partition, SegmentSummary upTo)
       implements RpcRequest<Optional<SegmentDigest>> {}
 
-  /** Finds the replicas of the brokers here. Thread-safe. */
+  /** Looks up the replicas of local brokers. Thread-safe. */
   @FunctionalInterface
-  public interface OwnReplicas {
-    /** Returns the replica of a data group; empty if its broker does not run. */
+  public interface LocalReplicas {
+    /** Returns the local replica of a data group, or empty if its broker is not running. */
     Optional<SegmentSource> find(UUID clusterId, int group);
   }
 
-  /** Lets other nodes control the brokers here, see what they hold, and read their segments. */
-  public void serve(BrokerControl control, PartitionExtents extents, OwnReplicas replicas) {
-    calls.register(
+  /**
+   * Registers the handlers through which peers control local brokers, list their partition extents
+   * and read their segments.
+   */
+  public void registerHandlers(
+      BrokerControl control, PartitionExtents extents, LocalReplicas replicas) {
+    rpc.register(
         ControlRequest.class,
-        request -> control.control(request.clusterId(), request.broker(), request.action()));
-    calls.register(
-        ExtentsRequest.class, request -> extents.held(request.clusterId(), request.topicId()));
-    calls.register(
+        body -> control.control(body.clusterId(), body.broker(), body.action()));
+    rpc.register(
+        ExtentsRequest.class, body -> extents.localExtents(body.clusterId(), body.topicId()));
+    rpc.register(
         BatchRequest.class,
-        request -> {
-          RemotePartition partition = request.partition();
-          return own(replicas, partition)
-              .batchAt(partition.topicId(), partition.number(), request.position());
+        body -> {
+          RemotePartition partition = body.partition();
+          return localReplica(replicas, partition)
+              .batchAt(partition.topicId(), partition.number(), body.position());
         });
-    calls.register(
+    rpc.register(
         LayoutRequest.class,
-        request -> {
-          RemotePartition partition = request.partition();
-          return own(replicas, partition).layout(partition.topicId(), partition.number());
+        body -> {
+          RemotePartition partition = body.partition();
+          return localReplica(replicas, partition).layout(partition.topicId(), partition.number());
         });
-    calls.register(
+    rpc.register(
         DigestRequest.class,
-        request -> {
-          RemotePartition partition = request.partition();
-          return own(replicas, partition)
-              .digest(partition.topicId(), partition.number(), request.upTo());
+        body -> {
+          RemotePartition partition = body.partition();
+          return localReplica(replicas, partition)
+              .digest(partition.topicId(), partition.number(), body.upTo());
         });
   }
 
-  private static SegmentSource own(OwnReplicas replicas, RemotePartition partition)
+  private static SegmentSource localReplica(LocalReplicas replicas, RemotePartition partition)
       throws IOException {
     return replicas
         .find(partition.clusterId(), partition.group())
-        .orElseThrow(() -> new IOException("the replica does not run"));
+        .orElseThrow(() -> new IOException("the replica is not running"));
   }
 
   /**
-   * Stops or starts the broker of a cluster on another node.
+   * Stops or starts a broker on another node.
    *
-   * @return why it could not be done; empty if it is done
+   * @return an error message, or an empty string on success
    */
   public String control(int node, UUID clusterId, int broker, BrokerControl.BrokerAction action) {
     try {
-      return calls.ask(node, new ControlRequest(clusterId, broker, action));
+      return rpc.call(node, new ControlRequest(clusterId, broker, action));
 
     } catch (IOException e) {
-      return "node " + node + " does not answer: " + e.getMessage();
+      return "node " + node + " did not respond: " + e.getMessage();
     }
   }
 
-  /** Returns the replica of a data group on another node. Nothing is asked before it is used. */
+  /**
+   * Returns a proxy for a data group's replica on another node. No request is sent until it is
+   * used.
+   */
   public SegmentSource replica(int node, UUID clusterId, int group) {
     return new SegmentSource() {
       @Override
-      public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place)
+      public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition position)
           throws IOException {
         var request =
-            new BatchRequest(new RemotePartition(clusterId, group, topicId, partition), place);
-        return calls.read(node, request, READ_LIMIT);
+            new BatchRequest(new RemotePartition(clusterId, group, topicId, partition), position);
+        return rpc.callReadOnly(node, request, READ_TIMEOUT);
       }
 
       @Override
       public Optional<Layout> layout(UUID topicId, int partition) throws IOException {
         var request = new LayoutRequest(new RemotePartition(clusterId, group, topicId, partition));
-        return calls.read(node, request, READ_LIMIT);
+        return rpc.callReadOnly(node, request, READ_TIMEOUT);
       }
 
       @Override
@@ -141,18 +152,21 @@ public final class RemoteBrokers {
           throws IOException {
         var request =
             new DigestRequest(new RemotePartition(clusterId, group, topicId, partition), upTo);
-        return calls.read(node, request, DIGEST_LIMIT);
+        return rpc.callReadOnly(node, request, DIGEST_TIMEOUT);
       }
     };
   }
 
-  /** Returns what the broker of another node holds; nothing if the node does not answer. */
+  /**
+   * Fetches the extents of another node's partition replicas. Returns an empty list if the request
+   * fails.
+   */
   public List<ReplicaExtent> extents(int node, UUID clusterId, Optional<UUID> topicId) {
     try {
-      return calls.ask(node, new ExtentsRequest(clusterId, topicId));
+      return rpc.call(node, new ExtentsRequest(clusterId, topicId));
 
     } catch (IOException e) {
-      LOG.debug("a node does not say what it holds: node={}", node, e);
+      LOG.debug("failed to fetch partition extents: node={}", node, e);
       return List.of();
     }
   }

@@ -2,7 +2,7 @@ package io.ottla.cluster.membership;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.reassignment.BootstrapCopy;
-import io.ottla.cluster.reassignment.SingleServer;
+import io.ottla.cluster.reassignment.MigrationSource;
 import io.ottla.cluster.reassignment.TransferSource;
 import java.io.IOException;
 import java.util.List;
@@ -15,141 +15,160 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a new node when a server with clusters becomes one of several nodes. Either this is
- * that server, or it copies its brokers from there. One thread takes the steps; any thread may ask
- * for the {@link #word}.
+ * One node's side of the migration of a standalone server to a multi-node deployment. The node is
+ * either that server (the source), or copies its broker directories from it. One thread drives the
+ * migration; any thread may call {@link #status}.
  *
- * <h2>What is always true</h2>
+ * <h2>Invariants</h2>
  *
- * At most one directory may be opened for each broker. The server's {@code node.json} decides
+ * At most one directory may be opened for each broker. The source's {@code node.json} determines
  * which:
  *
  * <ul>
- *   <li>Until it names a deployment, only the server's directories count. It can be started alone
- *       again, and goes on as before. Copies are never opened.
- *   <li>From then on, the server opens only the broker with its own number, and the copies are the
- *       other brokers. It writes this only when every other node has a complete and durable copy.
- *   <li>A copy names the deployment that it was made for. Each start of the server prepares another
- *       deployment, so a copy from before the server ran alone again never counts.
- *   <li>A copy takes its place only at a node that has not taken part yet. So an old copy never
- *       comes back at a node that took a lost one's place.
+ *   <li>Until it contains a deployment id, only the source's directories are valid. The source can
+ *       still be restarted standalone, and copies are never opened.
+ *   <li>From then on, the source opens only the broker that matches its node number, and the copies
+ *       become the other brokers. The source writes the id only after every other node has a
+ *       complete and durable copy.
+ *   <li>A copy is tagged with its deployment id. The source proposes a new id at every start, so a
+ *       copy becomes invalid if the source runs standalone again.
+ *   <li>A copy is installed only on a node that has not yet participated in the deployment. A stale
+ *       copy is therefore never installed on a node that replaced a lost one.
  * </ul>
  */
 final class SingleNodeMigration {
   private static final Logger LOG = LoggerFactory.getLogger(SingleNodeMigration.class);
 
-  private final BootstrapCopy arrival;
-  private final Optional<SingleServer> server;
-  private final int number;
-  private volatile MigrationStatus word;
+  private final BootstrapCopy bootstrapCopy;
+  private final Optional<MigrationSource> localSource;
+  private final int nodeNumber;
+  private volatile MigrationStatus status;
 
-  /** Connects with the server that offers the brokers of a deployment. */
+  /** Connects to the source of a migration. */
   @FunctionalInterface
   interface Connector {
-    TransferSource connect(String address, UUID deployment) throws IOException;
+    TransferSource connect(String address, UUID deploymentId) throws IOException;
   }
 
   private SingleNodeMigration(
-      BootstrapCopy arrival, Optional<SingleServer> server, int number, MigrationStatus word) {
-    this.arrival = arrival;
-    this.server = server;
-    this.number = number;
-    this.word = word;
+      BootstrapCopy bootstrapCopy,
+      Optional<MigrationSource> localSource,
+      int nodeNumber,
+      MigrationStatus status) {
+    this.bootstrapCopy = bootstrapCopy;
+    this.localSource = localSource;
+    this.nodeNumber = nodeNumber;
+    this.status = status;
   }
 
   /**
-   * Looks at what a node has that belongs to no deployment of several nodes.
+   * Inspects the data directories of a node that has not joined a deployment, to determine its role
+   * in the migration.
    *
-   * @throws IOException if it has clusters that cannot be spread over the nodes
+   * @throws IOException if the node has clusters that cannot be distributed across the nodes
    */
   static SingleNodeMigration open(NodeConfig config) throws IOException {
-    int nodes = config.join().size();
-    BootstrapCopy arrival = new BootstrapCopy(config.disk(), config.directories());
-    SingleServer server =
-        SingleServer.open(
-            config.disk(), config.directories(), nodes, BootstrapState.path(config.directory()));
-    int number = config.join().indexOf(config.own()) + 1;
-    if (server.hasClusters()) {
-      BootstrapState agreement =
-          BootstrapState.on(
-              server.clusters(), server.nextClusterNumber(), nodes, config.tokens().read());
-      UUID deployment = agreement.write(config.disk(), config.directory());
-      LOG.info("this server becomes one of {} nodes: clusters={}", nodes, server.clusters().size());
+    int nodeCount = config.joinAddresses().size();
+    BootstrapCopy bootstrapCopy = new BootstrapCopy(config.disk(), config.directories());
+    MigrationSource localSource =
+        MigrationSource.open(
+            config.disk(),
+            config.directories(),
+            nodeCount,
+            BootstrapState.path(config.primaryDirectory()));
+    int nodeNumber = config.joinAddresses().indexOf(config.peerAddress()) + 1;
+    if (localSource.hasClusters()) {
+      BootstrapState bootstrapState =
+          BootstrapState.create(
+              localSource.clusters(),
+              localSource.nextClusterNumber(),
+              nodeCount,
+              config.tokens().read());
+      UUID deploymentId = bootstrapState.write(config.disk(), config.primaryDirectory());
+      LOG.info(
+          "migrating this server to a deployment of {} nodes: clusters={}",
+          nodeCount,
+          localSource.clusters().size());
       return new SingleNodeMigration(
-          arrival,
-          Optional.of(server),
-          number,
-          new MigrationStatus(deployment, NodeFile.NONE, 0, 0));
+          bootstrapCopy,
+          Optional.of(localSource),
+          nodeNumber,
+          new MigrationStatus(deploymentId, NodeFile.NONE, 0, 0));
     }
-    return new SingleNodeMigration(arrival, Optional.empty(), number, wordOf(arrival));
+    return new SingleNodeMigration(
+        bootstrapCopy, Optional.empty(), nodeNumber, statusOf(bootstrapCopy));
   }
 
-  private static MigrationStatus wordOf(BootstrapCopy arrival) throws IOException {
-    return arrival
-        .complete()
-        .map(copy -> new MigrationStatus(NodeFile.NONE, copy.deployment(), copy.node(), 100))
+  private static MigrationStatus statusOf(BootstrapCopy bootstrapCopy) throws IOException {
+    return bootstrapCopy
+        .findCompleted()
+        .map(copy -> new MigrationStatus(NodeFile.NONE, copy.deploymentId(), copy.node(), 100))
         .orElse(MigrationStatus.NONE);
   }
 
-  MigrationStatus word() {
-    return word;
+  MigrationStatus status() {
+    return status;
   }
 
-  /** Returns the brokers that the others copy; empty if this node has none. */
-  Optional<SingleServer> offer() {
-    return server;
+  /** Returns the files for other nodes to copy, or empty if this node is not the source. */
+  Optional<MigrationSource> source() {
+    return localSource;
   }
 
   /**
-   * Copies this node's brokers, if another node offers them. Returns at once if there is nothing to
-   * copy, and otherwise when the copy is complete and durable.
+   * Copies this node's broker directories from the source, and blocks until the copy is complete
+   * and durable. Returns immediately if there is nothing to copy.
    *
-   * @param words what the nodes say, by address
-   * @param stopping returns whether to give up
-   * @param waitsFor told how far the copy is, in a sentence
-   * @throws IOException if the copy is not complete; the next call goes on with it
+   * @param statuses the node statuses, by address
+   * @param isStopping returns true to abort the copy
+   * @param onProgress receives progress messages
+   * @throws IOException if the copy is incomplete; the next call resumes it
    */
   void copy(
-      Map<String, NodeStatus> words,
+      Map<String, NodeStatus> statuses,
       Connector connector,
-      BooleanSupplier stopping,
-      Consumer<String> waitsFor)
+      BooleanSupplier isStopping,
+      Consumer<String> onProgress)
       throws IOException {
-    List<Map.Entry<String, NodeStatus>> offering =
-        words.entrySet().stream().filter(each -> each.getValue().growth().hasClusters()).toList();
-    if (server.isPresent()
-        || offering.size() != 1
-        || words.values().stream().anyMatch(NodeStatus::isMember)) {
+    List<Map.Entry<String, NodeStatus>> sourceNodes =
+        statuses.entrySet().stream()
+            .filter(entry -> entry.getValue().migration().hasClusters())
+            .toList();
+    if (localSource.isPresent()
+        || sourceNodes.size() != 1
+        || statuses.values().stream().anyMatch(NodeStatus::isMember)) {
       return;
     }
-    String address = offering.getFirst().getKey();
-    UUID deployment = offering.getFirst().getValue().growth().founds();
-    BootstrapCopy.Complete wanted = new BootstrapCopy.Complete(deployment, number);
-    if (word.hasCopyFor(wanted)) {
+    String address = sourceNodes.getFirst().getKey();
+    UUID deploymentId = sourceNodes.getFirst().getValue().migration().proposedDeploymentId();
+    BootstrapCopy.CopyId copyId = new BootstrapCopy.CopyId(deploymentId, nodeNumber);
+    if (status.hasCopyFor(copyId)) {
       return;
     }
-    tell(address, 0, waitsFor); // an older copy counts no longer, and may be changed now
-    try (TransferSource offer = connector.connect(address, deployment)) {
-      arrival.copy(offer, wanted, stopping, percent -> tell(address, percent, waitsFor));
+    // Stop reporting an earlier copy as complete before modifying it.
+    reportProgress(address, 0, onProgress);
+    try (TransferSource source = connector.connect(address, deploymentId)) {
+      bootstrapCopy.copy(
+          source, copyId, isStopping, percent -> reportProgress(address, percent, onProgress));
     }
-    word = wordOf(arrival);
+    status = statusOf(bootstrapCopy);
   }
 
-  private void tell(String address, int percent, Consumer<String> waitsFor) {
-    if (word.hasCopy() || word.percent() != percent || percent == 0) {
-      word = new MigrationStatus(NodeFile.NONE, NodeFile.NONE, 0, percent);
-      waitsFor.accept("copying this node's brokers from %s: %d %%".formatted(address, percent));
+  private void reportProgress(String address, int percent, Consumer<String> onProgress) {
+    if (status.hasCopy() || status.progressPercent() != percent || percent == 0) {
+      status = new MigrationStatus(NodeFile.NONE, NodeFile.NONE, 0, percent);
+      onProgress.accept("copying this node's brokers from %s: %d %%".formatted(address, percent));
     }
   }
 
   /**
-   * Puts the copied brokers in their place, if this node became a member with them. Must be called
-   * before the node takes part in anything.
+   * Installs the copied broker directories, if they were copied for the deployment that this node
+   * has joined. Must be called before the node participates in any Raft group.
    */
-  static void finish(NodeConfig config, NodeFile member) throws IOException {
-    if (!member.joined()) {
+  static void finish(NodeConfig config, NodeFile nodeFile) throws IOException {
+    if (!nodeFile.joined()) {
       new BootstrapCopy(config.disk(), config.directories())
-          .takePlace(new BootstrapCopy.Complete(member.deploymentId(), member.id()));
+          .install(new BootstrapCopy.CopyId(nodeFile.deploymentId(), nodeFile.id()));
     }
   }
 }

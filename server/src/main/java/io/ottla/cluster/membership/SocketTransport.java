@@ -19,7 +19,7 @@ record SocketTransport(Membership members, NodeStatusPoller poller, PeerServer s
 
   @Override
   public PeerConnection open(int node, String name) throws IOException {
-    return poller.open(node, qualified(name));
+    return poller.connect(node, qualified(name));
   }
 
   @Override

@@ -1,7 +1,6 @@
 /**
- * The nodes of a deployment that is spread over several machines. They found the deployment
- * together, agree on its clusters, and know which of them leads. Each node has one broker of each
- * cluster.
+ * Membership of a multi-node deployment: bootstrap, the exchange of node status, and the controller
+ * quorum, which elects the controller and replicates the cluster list and broker assignments.
  */
 @NullMarked
 package io.ottla.cluster.membership;

@@ -3,9 +3,11 @@ package io.ottla.cluster.placement;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 /**
- * The node on which a broker's directory counts. Immutable.
+ * The assignment of a broker to the node that holds its authoritative directory. Immutable.
  *
- * @param since the index of the entry that gave the broker this home; 0 for its first one. It tells
- *     two stays on one node apart
+ * @param sinceIndex the assignment index: the index of the controller quorum entry that initiated
+ *     this assignment, or 0 for the initial placement. It distinguishes successive assignments to
+ *     the same node
  */
-public record BrokerAssignment(@JsonProperty("node") int node, @JsonProperty("since") long since) {}
+public record BrokerAssignment(
+    @JsonProperty("node") int node, @JsonProperty("since") long sinceIndex) {}

@@ -1,19 +1,19 @@
 package io.ottla.cluster.placement;
 
 /**
- * What a node offers to brokers. Immutable.
+ * The resources that a node has for brokers. Immutable.
  *
- * @param zone nodes of one zone may fail together
- * @param totalBytes the size of its fullest disk without reserved blocks, and {@code usableBytes}
- *     what is free there
- * @param mostBrokers the brokers for which it has memory
+ * @param zone failure domain; nodes in the same zone may fail together
+ * @param totalBytes size of the node's fullest disk, excluding reserved blocks
+ * @param usableBytes free space on that disk
+ * @param maxBrokers the number of brokers that the node has memory for
  */
-public record NodeCapacity(String zone, long totalBytes, long usableBytes, int mostBrokers) {
-  /** The room of a node that has not said anything. */
+public record NodeCapacity(String zone, long totalBytes, long usableBytes, int maxBrokers) {
+  /** Placeholder for a node that has not reported its capacity. */
   public static final NodeCapacity UNKNOWN = new NodeCapacity("", 1, 1, 0);
 
-  /** Returns the part of the disk that is used with so many more bytes. */
-  double usedWith(long bytes) {
-    return 1 - ((double) usableBytes - (double) bytes) / (double) Math.max(1, totalBytes);
+  /** Returns the fraction of the disk that would be in use after adding this many bytes. */
+  double diskUsageWith(long additionalBytes) {
+    return 1 - ((double) usableBytes - (double) additionalBytes) / (double) Math.max(1, totalBytes);
   }
 }

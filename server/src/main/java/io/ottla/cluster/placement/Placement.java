@@ -1,9 +1,9 @@
 package io.ottla.cluster.placement;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.placement.TopologyCommand.BeginMove;
-import io.ottla.cluster.placement.TopologyCommand.RemakeBroker;
-import io.ottla.cluster.placement.TopologyCommand.WithdrawMove;
+import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
+import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
+import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -17,84 +17,97 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Decides where brokers go. Immutable. The rules, the strongest first:
+ * Chooses nodes for brokers, based on a snapshot of the deployment. Immutable. The rules, in order
+ * of priority:
  *
  * <ol>
- *   <li>The brokers of a cell are on three nodes. A broker goes only while the other two have
- *       everything.
- *   <li>A node gets no broker that would fill more than 80 % of its disk, or more than its memory.
- *   <li>Brokers leave nodes that are lost, that are drained, or whose disks are 85 % full.
- *   <li>A cell is in as many zones as possible.
- *   <li>All nodes have about the same weight. Each broker weighs 1, and more by its share of the
- *       bytes.
+ *   <li>The brokers of a cell are on three different nodes. A broker is reassigned only while the
+ *       other two are in sync.
+ *   <li>A node receives no broker that would fill its disk beyond 80% or exceed its memory.
+ *   <li>Brokers are moved off nodes that are lost, are draining, or have a disk more than 85% full.
+ *   <li>A cell spans as many zones as possible.
+ *   <li>All nodes carry about the same weight. A broker weighs 1 plus its size relative to the
+ *       mean.
  * </ol>
  *
- * A node takes part in one move at a time. A move for balance lowers the sum of the squared
- * weights, so moves come to an end.
+ * <p>A node is involved in one reassignment at a time. Each balancing reassignment lowers the sum
+ * of the squared node weights, so balancing terminates.
  */
 public final class Placement {
-  private static final double FULL = 0.85;
-  private static final double FULL_ENOUGH = 0.80;
-
-  /** Sizes far below this hardly count, so that small clusters are balanced by numbers. */
-  private static final double SMALL_BYTES = 1 << 30;
+  private static final double EVACUATION_DISK_USAGE = 0.85;
+  private static final double MAX_TARGET_DISK_USAGE = 0.80;
 
   /**
-   * The least weight that a move must win, so that growing data cannot swing a broker back and
-   * forth.
+   * Sizes far below this barely affect the weight, so small clusters are balanced by broker count.
    */
-  private static final double MARGIN = 0.25;
+  private static final double SIZE_DAMPING_BYTES = 1 << 30;
+
+  /** Hysteresis for balancing, so that data growth cannot move a broker back and forth. */
+  private static final double MIN_WEIGHT_GAIN = 0.25;
 
   private final Topology topology;
-  private final SortedMap<Integer, SeenNode> nodes;
-  private final Map<BrokerName, SeenBroker> brokers;
+  private final SortedMap<Integer, ObservedNode> nodes;
+  private final Map<BrokerName, ObservedBroker> brokers;
   private final double meanBytes;
 
-  /** The brokers of each node, as they will be after all present moves. */
-  private final Map<Integer, List<BrokerName>> held = new HashMap<>();
+  /** The brokers that each node will have once all ongoing reassignments have finished. */
+  private final Map<Integer, List<BrokerName>> brokersByNode = new HashMap<>();
 
-  /** For how long a node has not answered. */
-  public enum Presence {
+  /** Classifies a node by how long it has been unreachable. */
+  public enum Liveness {
     UP,
-    /** For a moment, as at a restart. */
-    SILENT,
-    /** For so long that no move waits for it. */
-    AWAY,
-    /** For so long that its brokers are made again elsewhere. */
+    /** Briefly unreachable, for example during a restart. */
+    SUSPECT,
+    /** Unreachable for long enough that its reassignments are cancelled. */
+    DOWN,
+    /** Unreachable for long enough that its brokers are rebuilt on other nodes. */
     LOST
   }
 
-  public record SeenNode(Presence presence, NodeCapacity room) {}
+  /** The state of a node, as observed by the controller. */
+  public record ObservedNode(Liveness liveness, NodeCapacity capacity) {}
 
   /**
-   * A broker as its node describes it.
+   * The state of a broker, as reported by its node.
    *
-   * @param isWhole whether it runs at its home, and has everything
+   * @param isInSync whether the broker is running on its assigned node with all replicas in sync
    */
-  public record SeenBroker(boolean isWhole, long bytes) {}
+  public record ObservedBroker(boolean isInSync, long bytes) {}
 
   /**
-   * @param nodes the nodes that are not removed
-   * @param brokers all brokers, and the votes
+   * Creates a placement for the observed state.
+   *
+   * @param nodes all nodes except removed ones, by node number
+   * @param brokers all brokers, including the voters of the controller quorum
    */
   public Placement(
-      Topology topology, Map<Integer, SeenNode> nodes, Map<BrokerName, SeenBroker> brokers) {
+      Topology topology,
+      Map<Integer, ObservedNode> nodes,
+      Map<BrokerName, ObservedBroker> brokers) {
     this.topology = topology;
     this.nodes = new TreeMap<>(nodes);
     this.brokers = brokers;
-    this.meanBytes = brokers.values().stream().mapToLong(SeenBroker::bytes).average().orElse(0);
-    nodes.keySet().forEach(node -> held.put(node, new ArrayList<>()));
+    this.meanBytes = brokers.values().stream().mapToLong(ObservedBroker::bytes).average().orElse(0);
+    nodes.keySet().forEach(node -> brokersByNode.put(node, new ArrayList<>()));
     for (BrokerName name : brokers.keySet()) {
-      if (!isVote(name)) {
-        held.get(topology.moveOf(name).map(Reassignment::to).orElse(topology.home(name).node()))
+      if (!isVoter(name)) {
+        brokersByNode
+            .get(
+                topology
+                    .reassignmentOf(name)
+                    .map(Reassignment::to)
+                    .orElse(topology.assignment(name).node()))
             .add(name);
       }
     }
   }
 
-  /** Returns the nodes for the brokers of a new cluster; empty if too few have the memory. */
-  public Optional<List<Integer>> ofNewCluster(int cells) {
-    List<Integer> all = new ArrayList<>();
+  /**
+   * Chooses a node for each broker of a new cluster. Returns empty if too few nodes have enough
+   * memory.
+   */
+  public Optional<List<Integer>> placeNewCluster(int cells) {
+    List<Integer> chosen = new ArrayList<>();
     for (int i = 0; i < cells; i++) {
       List<Integer> cell = new ArrayList<>();
       while (cell.size() < ClusterLayout.CELL_BROKERS) {
@@ -104,193 +117,224 @@ public final class Placement {
                 .filter(
                     node ->
                         !isUp(node)
-                            || held.get(node).size() + Collections.frequency(all, node)
-                                < room(node).mostBrokers())
+                            || brokersByNode.get(node).size() + Collections.frequency(chosen, node)
+                                < capacity(node).maxBrokers())
                 .min(
                     Comparator.comparing((Integer node) -> !isUp(node))
-                        .thenComparing(node -> room(node).usedWith(0) > FULL)
-                        .thenComparing(node -> sharesZone(node, cell))
+                        .thenComparing(
+                            node -> capacity(node).diskUsageWith(0) > EVACUATION_DISK_USAGE)
+                        .thenComparing(node -> hasZoneOverlap(node, cell))
                         .thenComparingDouble(
-                            node -> weight(node) + Collections.frequency(all, node)));
+                            node -> weight(node) + Collections.frequency(chosen, node)));
         if (best.isEmpty()) {
           return Optional.empty();
         }
         cell.add(best.get());
       }
-      cell.stream().sorted().forEach(all::add);
+      cell.stream().sorted().forEach(chosen::add);
     }
-    return Optional.of(all);
+    return Optional.of(chosen);
   }
 
-  /** Returns why a split must not begin now; empty if it may. */
-  public Optional<String> objection(TopologyCommand.BeginSplit split) {
+  /** Returns the reason why the split cannot start now, or empty if it can. */
+  public Optional<String> validateSplit(TopologyCommand.BeginSplit split) {
     for (int node : nodes.keySet()) {
       List<BrokerName> parents =
-          held.get(node).stream().filter(name -> name.cluster().equals(split.cluster())).toList();
-      int needed = held.get(node).size() + parents.size() * (split.brokers() / split.parents() - 1);
-      if (!parents.stream().allMatch(name -> brokers.get(name).isWhole())) {
+          brokersByNode.get(node).stream()
+              .filter(name -> name.cluster().equals(split.cluster()))
+              .toList();
+      int brokersAfterSplit =
+          brokersByNode.get(node).size() + parents.size() * (split.brokers() / split.parents() - 1);
+      if (!parents.stream().allMatch(name -> brokers.get(name).isInSync())) {
         return Optional.of(
-            "all brokers must run and have everything, and one of node %d does not"
-                .formatted(node));
+            "all brokers must be running and in sync, but one on node %d is not".formatted(node));
       }
-      if (!parents.isEmpty() && needed > room(node).mostBrokers()) {
+      if (!parents.isEmpty() && brokersAfterSplit > capacity(node).maxBrokers()) {
         return Optional.of(
-            "node %d would have %d brokers, and has memory for %d: add nodes, split in smaller steps, or use --memory"
-                .formatted(node, needed, room(node).mostBrokers()));
+            ("node %d would have %d brokers, but has memory for only %d: add nodes, split in"
+                    + " smaller steps, or increase --memory")
+                .formatted(node, brokersAfterSplit, capacity(node).maxBrokers()));
       }
     }
     return Optional.empty();
   }
 
   /**
-   * Returns whether each new broker that has no seed yet could be rebuilt from the rest of its
-   * cell.
+   * Returns whether every new broker that is not bootstrapped yet could instead be rebuilt from the
+   * rest of its cell.
    */
-  public boolean canSpareSeeds(Split split) {
-    return split.unseeded().stream()
-        .allMatch(broker -> areOthersWhole(new BrokerName(split.cluster(), broker)));
+  public boolean canRebuildPendingBrokers(Split split) {
+    return split.pendingBrokers().stream()
+        .allMatch(broker -> areCellPeersInSync(new BrokerName(split.cluster(), broker)));
   }
 
-  /** Returns the next change; empty if all is well, or nothing can be done now. */
-  public Optional<TopologyCommand> next() {
-    Optional<TopologyCommand> withdrawal =
-        topology.moves().stream()
-            .filter(this::isHopeless)
+  /** Returns the next topology change, or empty if none is needed or currently possible. */
+  public Optional<TopologyCommand> nextCommand() {
+    Optional<TopologyCommand> cancellation =
+        topology.reassignments().stream()
+            .filter(this::shouldCancel)
             .findFirst()
-            .map(move -> new WithdrawMove(move.id()));
-    if (withdrawal.isPresent() || nodes.size() <= ClusterLayout.CELL_BROKERS) {
-      return withdrawal;
+            .map(reassignment -> new CancelReassignment(reassignment.id()));
+    if (cancellation.isPresent() || nodes.size() <= ClusterLayout.CELL_BROKERS) {
+      return cancellation;
     }
     return brokers.keySet().stream()
-        .filter(this::mayGo)
+        .filter(this::canReassign)
         .flatMap(
             name ->
-                nodes.keySet().stream().filter(to -> mayTake(to, name)).map(to -> weigh(name, to)))
-        .filter(PossibleMove::isWorthwhile)
-        .max(PossibleMove.WORTH)
-        .map(this::change);
+                nodes.keySet().stream()
+                    .filter(to -> canHost(to, name))
+                    .map(to -> evaluate(name, to)))
+        .filter(Candidate::isWorthwhile)
+        .max(Candidate.BY_BENEFIT)
+        .map(this::toCommand);
   }
 
-  /** A broker that stands still must start again at once if its cell needs it. */
-  private boolean isHopeless(Reassignment move) {
-    return isAway(move.from())
-        || isAway(move.to())
-        || topology.draining().contains(move.to())
-        || (move.isHanding() && !areOthersWhole(move.name()));
+  /**
+   * Returns whether to cancel a reassignment. In particular, a broker that is stopped for the
+   * handover must restart immediately if its cell needs it.
+   */
+  private boolean shouldCancel(Reassignment reassignment) {
+    return isDown(reassignment.from())
+        || isDown(reassignment.to())
+        || topology.draining().contains(reassignment.to())
+        || (reassignment.isHandingOver() && !areCellPeersInSync(reassignment.name()));
   }
 
-  private TopologyCommand change(PossibleMove chosen) {
-    BrokerName name = chosen.name();
-    return isRemade(name)
-        ? new RemakeBroker(name, chosen.to(), topology.cellOf(name))
-        : new BeginMove(name, chosen.to(), topology.cellOf(name));
+  private TopologyCommand toCommand(Candidate candidate) {
+    BrokerName name = candidate.name();
+    return requiresRebuild(name)
+        ? new RebuildBroker(name, candidate.to(), topology.cellAssignments(name))
+        : new BeginReassignment(name, candidate.to(), topology.cellAssignments(name));
   }
 
-  /** A vote has next to no data, so it is always rebuilt at its new home. */
-  private boolean isRemade(BrokerName name) {
-    int from = topology.home(name).node();
-    return isVote(name)
-        || nodes.get(from).presence() == Presence.LOST
-        || (isAway(from) && topology.draining().contains(from));
+  /**
+   * Returns whether the broker is rebuilt on the target node instead of copied. A voter has almost
+   * no data, so it is always rebuilt.
+   */
+  private boolean requiresRebuild(BrokerName name) {
+    int from = topology.assignment(name).node();
+    return isVoter(name)
+        || nodes.get(from).liveness() == Liveness.LOST
+        || (isDown(from) && topology.draining().contains(from));
   }
 
-  private boolean mayGo(BrokerName name) {
-    return topology.moves().stream().noneMatch(move -> move.name().sharesCell(name))
+  private boolean canReassign(BrokerName name) {
+    return topology.reassignments().stream()
+            .noneMatch(reassignment -> reassignment.name().isInSameCell(name))
         && topology.splitOf(name.cluster()).isEmpty()
-        && areOthersWhole(name)
-        && (isRemade(name) || (brokers.get(name).isWhole() && isFree(topology.home(name).node())));
+        && areCellPeersInSync(name)
+        && (requiresRebuild(name)
+            || (brokers.get(name).isInSync() && isAvailable(topology.assignment(name).node())));
   }
 
-  private boolean areOthersWhole(BrokerName name) {
-    return others(name).allMatch(other -> brokers.get(other).isWhole());
+  private boolean areCellPeersInSync(BrokerName name) {
+    return cellPeers(name).allMatch(other -> brokers.get(other).isInSync());
   }
 
-  private static Stream<BrokerName> others(BrokerName name) {
-    return ClusterLayout.cell(name.broker()).stream()
+  private static Stream<BrokerName> cellPeers(BrokerName name) {
+    return ClusterLayout.cellMembers(name.broker()).stream()
         .filter(other -> other != name.broker())
         .map(other -> new BrokerName(name.cluster(), other));
   }
 
-  private boolean mayTake(int node, BrokerName name) {
-    return isFree(node)
+  private boolean canHost(int node, BrokerName name) {
+    return isAvailable(node)
         && !topology.draining().contains(node)
-        && topology.cellOf(name).stream().noneMatch(home -> home.node() == node)
-        && held.get(node).stream().allMatch(other -> brokers.get(other).isWhole())
-        && (isVote(name)
-            || (held.get(node).size() < room(node).mostBrokers()
-                && room(node).usedWith(bytes(name)) <= FULL_ENOUGH));
+        && topology.cellAssignments(name).stream()
+            .noneMatch(assignment -> assignment.node() == node)
+        && brokersByNode.get(node).stream().allMatch(other -> brokers.get(other).isInSync())
+        && (isVoter(name)
+            || (brokersByNode.get(node).size() < capacity(node).maxBrokers()
+                && capacity(node).diskUsageWith(estimateBytes(name)) <= MAX_TARGET_DISK_USAGE));
   }
 
-  /** What a move would win: zones for its cell, weight, and spread for its cluster. */
-  private record PossibleMove(
-      BrokerName name, int to, boolean isNeeded, int zones, double weight, long spread) {
-    static final Comparator<PossibleMove> WORTH =
-        Comparator.comparing(PossibleMove::isNeeded)
-            .thenComparingInt(PossibleMove::zones)
-            .thenComparingLong(move -> Math.round(move.weight))
-            .thenComparingLong(PossibleMove::spread);
+  /**
+   * A possible reassignment, with its gains in zones spanned by the cell, in weight balance, and in
+   * even distribution of the cluster's brokers.
+   */
+  private record Candidate(
+      BrokerName name,
+      int to,
+      boolean isRequired,
+      int zoneGain,
+      double weightGain,
+      long distributionGain) {
+    static final Comparator<Candidate> BY_BENEFIT =
+        Comparator.comparing(Candidate::isRequired)
+            .thenComparingInt(Candidate::zoneGain)
+            .thenComparingLong(candidate -> Math.round(candidate.weightGain))
+            .thenComparingLong(Candidate::distributionGain);
 
     boolean isWorthwhile() {
-      return isNeeded || zones > 0 || (zones == 0 && weight > MARGIN);
+      return isRequired || zoneGain > 0 || (zoneGain == 0 && weightGain > MIN_WEIGHT_GAIN);
     }
   }
 
-  private PossibleMove weigh(BrokerName name, int to) {
-    int from = topology.home(name).node();
-    List<Integer> rest = others(name).map(other -> topology.home(other).node()).toList();
-    boolean isNeeded =
+  private Candidate evaluate(BrokerName name, int to) {
+    int from = topology.assignment(name).node();
+    List<Integer> peerNodes =
+        cellPeers(name).map(other -> topology.assignment(other).node()).toList();
+    boolean isRequired =
         topology.draining().contains(from)
-            || nodes.get(from).presence() == Presence.LOST
-            || (bytes(name) > 0 && room(from).usedWith(0) > FULL);
-    int zones =
-        isUp(from) || isNeeded ? Boolean.compare(sharesZone(from, rest), sharesZone(to, rest)) : 0;
-    return new PossibleMove(
+            || nodes.get(from).liveness() == Liveness.LOST
+            || (estimateBytes(name) > 0 && capacity(from).diskUsageWith(0) > EVACUATION_DISK_USAGE);
+    int zoneGain =
+        isUp(from) || isRequired
+            ? Boolean.compare(hasZoneOverlap(from, peerNodes), hasZoneOverlap(to, peerNodes))
+            : 0;
+    return new Candidate(
         name,
         to,
-        isNeeded,
-        zones,
-        isVote(name) ? 0 : weight(from) - weight(to) - weight(name),
-        count(from, name.cluster()) - count(to, name.cluster()));
+        isRequired,
+        zoneGain,
+        isVoter(name) ? 0 : weight(from) - weight(to) - weight(name),
+        brokerCount(from, name.cluster()) - brokerCount(to, name.cluster()));
   }
 
-  private long count(int node, UUID cluster) {
-    return held.get(node).stream().filter(name -> name.cluster().equals(cluster)).count();
+  private long brokerCount(int node, UUID cluster) {
+    return brokersByNode.get(node).stream().filter(name -> name.cluster().equals(cluster)).count();
   }
 
   private double weight(int node) {
-    return held.get(node).stream().mapToDouble(this::weight).sum();
+    return brokersByNode.get(node).stream().mapToDouble(this::weight).sum();
   }
 
   private double weight(BrokerName name) {
-    return 1 + (double) bytes(name) / (meanBytes + SMALL_BYTES);
+    return 1 + (double) estimateBytes(name) / (meanBytes + SIZE_DAMPING_BYTES);
   }
 
-  /** A broker that is lost cannot say its size, but the rest of its cell has the same. */
-  private long bytes(BrokerName name) {
-    return others(name).mapToLong(other -> brokers.get(other).bytes()).max().orElse(0);
+  /**
+   * Estimates a broker's size from the rest of its cell, which has the same data. A lost broker
+   * cannot report its own size.
+   */
+  private long estimateBytes(BrokerName name) {
+    return cellPeers(name).mapToLong(other -> brokers.get(other).bytes()).max().orElse(0);
   }
 
-  private boolean sharesZone(int node, List<Integer> others) {
-    return others.stream().anyMatch(other -> room(other).zone().equals(room(node).zone()));
+  private boolean hasZoneOverlap(int node, List<Integer> otherNodes) {
+    return otherNodes.stream()
+        .anyMatch(other -> capacity(other).zone().equals(capacity(node).zone()));
   }
 
-  private static boolean isVote(BrokerName name) {
+  private static boolean isVoter(BrokerName name) {
     return name.cluster().equals(BrokerName.VOTERS);
   }
 
-  private NodeCapacity room(int node) {
-    return nodes.get(node).room();
+  private NodeCapacity capacity(int node) {
+    return nodes.get(node).capacity();
   }
 
   private boolean isUp(int node) {
-    return nodes.get(node).presence() == Presence.UP;
+    return nodes.get(node).liveness() == Liveness.UP;
   }
 
-  private boolean isAway(int node) {
-    return nodes.get(node).presence().compareTo(Presence.AWAY) >= 0;
+  private boolean isDown(int node) {
+    return nodes.get(node).liveness().compareTo(Liveness.DOWN) >= 0;
   }
 
-  private boolean isFree(int node) {
-    return isUp(node) && topology.moves().stream().noneMatch(move -> move.involves(node));
+  private boolean isAvailable(int node) {
+    return isUp(node)
+        && topology.reassignments().stream().noneMatch(reassignment -> reassignment.involves(node));
   }
 }

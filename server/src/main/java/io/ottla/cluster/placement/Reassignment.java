@@ -3,17 +3,20 @@ package io.ottla.cluster.placement;
 import com.fasterxml.jackson.annotation.JsonProperty;
 
 /**
- * A broker whose directory is on its way to another node. Immutable.
+ * An ongoing transfer of a broker and its directory to another node. Immutable.
  *
- * @param id the index of the entry that began the move
- * @param isHanding whether the broker must stand still, so that the rest can be copied
+ * @param id index of the controller quorum entry that started the reassignment
+ * @param from the source node
+ * @param to the target node
+ * @param isHandingOver whether the reassignment is in its final phase, the handover, in which the
+ *     broker is stopped so that the remaining data can be copied
  */
 public record Reassignment(
     @JsonProperty("id") long id,
     @JsonProperty("name") BrokerName name,
     @JsonProperty("from") int from,
     @JsonProperty("to") int to,
-    @JsonProperty("is_handing") boolean isHanding) {
+    @JsonProperty("is_handing") boolean isHandingOver) {
   boolean involves(int node) {
     return from == node || to == node;
   }

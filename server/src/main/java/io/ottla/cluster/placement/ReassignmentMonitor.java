@@ -8,39 +8,47 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Ends moves and splits that are done or take too long. Time counts from when this watch first sees
- * a step. One owner.
+ * Cancels reassignments whose handover has timed out, and finishes splits that are complete or have
+ * timed out. A timeout starts when this monitor first observes the phase. Not thread-safe.
  */
 public final class ReassignmentMonitor {
-  /** A target whose disk hangs still answers. It must not keep a cell at two replicas. */
-  private static final Duration LONGEST_HANDING = Duration.ofMinutes(5);
+  /**
+   * A target with a hung disk still responds to polls, but must not leave a cell with two replicas
+   * indefinitely.
+   */
+  private static final Duration HANDOVER_TIMEOUT = Duration.ofMinutes(5);
 
-  /** A seed spares a whole copy, but no broker of the cluster can be replaced meanwhile. */
-  private static final Duration LONGEST_SEEDING = Duration.ofMinutes(1);
+  /**
+   * Bootstrapping from the parent avoids a full copy, but no broker of the cluster can be replaced
+   * while the split waits for it.
+   */
+  private static final Duration SPLIT_BOOTSTRAP_TIMEOUT = Duration.ofMinutes(1);
 
-  private final Map<Record, Long> seenNanos = new HashMap<>();
+  private final Map<Record, Long> firstSeenNanos = new HashMap<>();
 
-  /** Returns the change that ends a step; empty if none is due. */
-  public Optional<TopologyCommand> due(
-      Topology topology, Predicate<Split> canSpareSeeds, long nowNanos) {
-    seenNanos
+  /** Returns a command that cancels a reassignment or finishes a split, or empty if none is due. */
+  public Optional<TopologyCommand> nextCommand(
+      Topology topology, Predicate<Split> canRebuildPendingBrokers, long nowNanos) {
+    firstSeenNanos
         .keySet()
-        .retainAll(Stream.concat(topology.moves().stream(), topology.splits().stream()).toList());
-    for (Reassignment move : topology.moves()) {
-      if (move.isHanding() && isOlder(move, LONGEST_HANDING, nowNanos)) {
-        return Optional.of(new TopologyCommand.WithdrawMove(move.id()));
+        .retainAll(
+            Stream.concat(topology.reassignments().stream(), topology.splits().stream()).toList());
+    for (Reassignment reassignment : topology.reassignments()) {
+      if (reassignment.isHandingOver() && hasTimedOut(reassignment, HANDOVER_TIMEOUT, nowNanos)) {
+        return Optional.of(new TopologyCommand.CancelReassignment(reassignment.id()));
       }
     }
     for (Split split : topology.splits()) {
-      if (split.unseeded().isEmpty()
-          || (isOlder(split, LONGEST_SEEDING, nowNanos) && canSpareSeeds.test(split))) {
+      if (split.pendingBrokers().isEmpty()
+          || (hasTimedOut(split, SPLIT_BOOTSTRAP_TIMEOUT, nowNanos)
+              && canRebuildPendingBrokers.test(split))) {
         return Optional.of(new TopologyCommand.FinishSplit(split.id()));
       }
     }
     return Optional.empty();
   }
 
-  private boolean isOlder(Record step, Duration limit, long nowNanos) {
-    return nowNanos - seenNanos.computeIfAbsent(step, _ -> nowNanos) > limit.toNanos();
+  private boolean hasTimedOut(Record phase, Duration timeout, long nowNanos) {
+    return nowNanos - firstSeenNanos.computeIfAbsent(phase, _ -> nowNanos) > timeout.toNanos();
   }
 }

@@ -6,23 +6,30 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * The split of all cells of a cluster, while it is under way. Each new broker begins on the node of
- * its parent. Immutable.
+ * An ongoing split of all cells of a cluster. Each new broker starts on the node of its parent.
+ * Immutable.
  *
- * @param id the index of the entry that began the split
- * @param unseeded the new brokers that must not run yet, as their first directory is not noted
+ * @param id index of the controller quorum entry that started the split
+ * @param pendingBrokers the new brokers that must not run yet, because their bootstrap is not
+ *     committed
  */
 public record Split(
     @JsonProperty("id") long id,
     @JsonProperty("cluster") UUID cluster,
-    @JsonProperty("unseeded") List<Integer> unseeded) {
-  Split without(List<Integer> seeded) {
+    @JsonProperty("unseeded") List<Integer> pendingBrokers) {
+  Split withBootstrapped(List<Integer> bootstrapped) {
     return new Split(
-        id, cluster, unseeded.stream().filter(broker -> !seeded.contains(broker)).toList());
+        id,
+        cluster,
+        pendingBrokers.stream().filter(broker -> !bootstrapped.contains(broker)).toList());
   }
 
-  /** Returns whether each new cell has a majority, from which the rest can be rebuilt. */
+  /**
+   * Returns whether a majority of each new cell is bootstrapped, so that the rest can be rebuilt
+   * from it.
+   */
   boolean hasMajorities() {
-    return unseeded.stream().map(ClusterLayout::cellOf).distinct().count() == unseeded.size();
+    return pendingBrokers.stream().map(ClusterLayout::cellOf).distinct().count()
+        == pendingBrokers.size();
   }
 }

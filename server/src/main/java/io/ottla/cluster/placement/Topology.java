@@ -7,18 +7,18 @@ import com.fasterxml.jackson.annotation.OptBoolean;
 import io.ottla.cluster.directory.identity.FeatureLevel;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.placement.TopologyCommand.AddNode;
-import io.ottla.cluster.placement.TopologyCommand.BeginMove;
+import io.ottla.cluster.placement.TopologyCommand.AssignCluster;
+import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
+import io.ottla.cluster.placement.TopologyCommand.BeginReassignment;
 import io.ottla.cluster.placement.TopologyCommand.BeginSplit;
+import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
 import io.ottla.cluster.placement.TopologyCommand.DrainNode;
-import io.ottla.cluster.placement.TopologyCommand.FinishMove;
+import io.ottla.cluster.placement.TopologyCommand.FinishReassignment;
 import io.ottla.cluster.placement.TopologyCommand.FinishSplit;
-import io.ottla.cluster.placement.TopologyCommand.HandOverMove;
-import io.ottla.cluster.placement.TopologyCommand.NoteSeeds;
-import io.ottla.cluster.placement.TopologyCommand.RaiseLevel;
-import io.ottla.cluster.placement.TopologyCommand.RemakeBroker;
+import io.ottla.cluster.placement.TopologyCommand.MarkBootstrapped;
+import io.ottla.cluster.placement.TopologyCommand.RaiseFeatureLevel;
+import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import io.ottla.cluster.placement.TopologyCommand.RemoveNode;
-import io.ottla.cluster.placement.TopologyCommand.SettleCluster;
-import io.ottla.cluster.placement.TopologyCommand.WithdrawMove;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -31,21 +31,23 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * The nodes that came and went, and the homes of all brokers. Immutable.
+ * The nodes that were added to or removed from a deployment, and the assignment of brokers to
+ * nodes. Immutable.
  *
- * <p>Always true: each broker has one home, which is not a removed node. The brokers of a cell are
- * on different nodes, and at most one of them moves.
+ * <p>Invariant: each broker is assigned to exactly one node, which is not a removed one. The
+ * brokers of a cell are on different nodes, and at most one of them is being reassigned.
  *
- * @param joined the nodes that came after the founding, by number
- * @param homes the homes by cluster and broker. Broker k is on node k unless it is named here
- * @param formatLevel the {@link FeatureLevel} that all nodes read
+ * @param joined the nodes that were added after bootstrap, by node number
+ * @param assignments the assignments, by cluster and broker. Broker k is on node k unless it is
+ *     listed here
+ * @param featureLevel the {@link FeatureLevel} that all nodes support
  */
 public record Topology(
     @JsonProperty("joined") SortedMap<Integer, UUID> joined,
     @JsonProperty("draining") Set<Integer> draining,
     @JsonProperty("removed") Set<Integer> removed,
-    @JsonProperty("homes") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> homes,
-    @JsonProperty("moves") List<Reassignment> moves,
+    @JsonProperty("homes") SortedMap<UUID, SortedMap<Integer, BrokerAssignment>> assignments,
+    @JsonProperty("moves") List<Reassignment> reassignments,
     @JsonProperty("splits")
         @JacksonInject(value = "none", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_EMPTY)
@@ -53,9 +55,9 @@ public record Topology(
     @JsonProperty("format_level")
         @JacksonInject(value = "zero", useInput = OptBoolean.TRUE)
         @JsonInclude(JsonInclude.Include.NON_DEFAULT)
-        int formatLevel) {
-  /** The topology of a deployment as it was founded. */
-  public static final Topology FOUNDED =
+        int featureLevel) {
+  /** The topology of a newly bootstrapped deployment. */
+  public static final Topology INITIAL =
       new Topology(
           new TreeMap<>(),
           new TreeSet<>(),
@@ -63,25 +65,28 @@ public record Topology(
           new TreeMap<>(),
           List.of(),
           List.of(),
-          FeatureLevel.FIRST);
+          FeatureLevel.INITIAL);
 
-  public BrokerAssignment home(BrokerName name) {
-    BrokerAssignment named =
-        homes.getOrDefault(name.cluster(), Collections.emptySortedMap()).get(name.broker());
-    return named == null ? new BrokerAssignment(name.broker(), 0) : named;
+  /**
+   * Returns a broker's assignment. It refers to the source node until a reassignment has finished.
+   */
+  public BrokerAssignment assignment(BrokerName name) {
+    BrokerAssignment assignment =
+        assignments.getOrDefault(name.cluster(), Collections.emptySortedMap()).get(name.broker());
+    return assignment == null ? new BrokerAssignment(name.broker(), 0) : assignment;
   }
 
-  /** Returns the homes of a cluster's brokers. Broker k is element k - 1. */
-  public List<BrokerAssignment> homesOf(UUID cluster, int brokers) {
-    return IntStream.rangeClosed(1, brokers)
-        .mapToObj(broker -> home(new BrokerName(cluster, broker)))
+  /** Returns the assignments of a cluster's brokers. Broker k is at index k - 1. */
+  public List<BrokerAssignment> assignmentsOf(UUID cluster, int brokerCount) {
+    return IntStream.rangeClosed(1, brokerCount)
+        .mapToObj(broker -> assignment(new BrokerName(cluster, broker)))
         .toList();
   }
 
-  /** Returns the homes of the three brokers in this one's cell. */
-  public List<BrokerAssignment> cellOf(BrokerName name) {
-    return ClusterLayout.cell(name.broker()).stream()
-        .map(broker -> home(new BrokerName(name.cluster(), broker)))
+  /** Returns the assignments of the three brokers in the given broker's cell. */
+  public List<BrokerAssignment> cellAssignments(BrokerName name) {
+    return ClusterLayout.cellMembers(name.broker()).stream()
+        .map(broker -> assignment(new BrokerName(name.cluster(), broker)))
         .toList();
   }
 
@@ -89,152 +94,170 @@ public record Topology(
     return splits.stream().filter(split -> split.cluster().equals(cluster)).findAny();
   }
 
-  /** Returns whether a broker is new, and must not run yet. */
-  public boolean isUnseeded(BrokerName name) {
+  /**
+   * Returns whether the broker was added by a split and must not run until its bootstrap is
+   * committed.
+   */
+  public boolean isPendingBootstrap(BrokerName name) {
     return splitOf(name.cluster())
-        .filter(split -> split.unseeded().contains(name.broker()))
+        .filter(split -> split.pendingBrokers().contains(name.broker()))
         .isPresent();
   }
 
-  public Optional<Reassignment> move(long id) {
-    return moves.stream().filter(move -> move.id() == id).findAny();
+  public Optional<Reassignment> reassignment(long id) {
+    return reassignments.stream().filter(ongoing -> ongoing.id() == id).findAny();
   }
 
-  public Optional<Reassignment> moveOf(BrokerName name) {
-    return moves.stream().filter(move -> move.name().equals(name)).findAny();
+  public Optional<Reassignment> reassignmentOf(BrokerName name) {
+    return reassignments.stream().filter(ongoing -> ongoing.name().equals(name)).findAny();
   }
 
   /**
-   * Returns why a change cannot be made; empty if it can.
+   * Returns the reason why a command must be rejected, or empty if it is valid.
    *
-   * @param brokers all brokers that exist, and the votes
+   * @param brokers all existing brokers, including the voters of the controller quorum
    */
-  public Optional<String> refusal(TopologyCommand change, List<BrokerName> brokers) {
-    return switch (change) {
+  public Optional<String> validate(TopologyCommand command, List<BrokerName> brokers) {
+    return switch (command) {
       case AddNode(int node, UUID uuid) ->
-          unless(
+          errorUnless(
               !joined.containsKey(node) && !joined.containsValue(uuid),
-              "the node or its number is known already");
+              "the node or its number is already registered");
       case DrainNode(int node, _) ->
-          unless(!removed.contains(node), "node " + node + " is removed");
+          errorUnless(!removed.contains(node), "node " + node + " has been removed");
       case RemoveNode(int node) ->
-          unless(
-              brokers.stream().noneMatch(name -> home(name).node() == node)
-                  && moves.stream().noneMatch(move -> move.involves(node)),
-              "node " + node + " still has brokers or a vote: drain it first");
-      case SettleCluster(_, List<Integer> nodes) ->
-          unless(nodes.stream().noneMatch(removed::contains), "a node was removed meanwhile");
-      case BeginMove(BrokerName name, int to, List<BrokerAssignment> seen) ->
-          unless(brokers.contains(name) && mayGo(name, to, seen), "the cell has changed");
-      case RemakeBroker(BrokerName name, int to, List<BrokerAssignment> seen) ->
-          unless(brokers.contains(name) && mayGo(name, to, seen), "the cell has changed");
-      case HandOverMove(long id) -> unless(move(id).isPresent(), "the move is over");
-      case FinishMove(long id) ->
-          unless(move(id).filter(Reassignment::isHanding).isPresent(), "the move is over");
+          errorUnless(
+              brokers.stream().noneMatch(name -> assignment(name).node() == node)
+                  && reassignments.stream().noneMatch(ongoing -> ongoing.involves(node)),
+              "node " + node + " still hosts brokers or a controller quorum voter: drain it first");
+      case AssignCluster(_, List<Integer> nodes) ->
+          errorUnless(
+              nodes.stream().noneMatch(removed::contains),
+              "one of the chosen nodes has been removed");
+      case BeginReassignment(BrokerName name, int to, List<BrokerAssignment> expected) ->
+          errorUnless(
+              brokers.contains(name) && canReassign(name, to, expected), "the cell has changed");
+      case RebuildBroker(BrokerName name, int to, List<BrokerAssignment> expected) ->
+          errorUnless(
+              brokers.contains(name) && canReassign(name, to, expected), "the cell has changed");
+      case BeginHandover(long id) ->
+          errorUnless(reassignment(id).isPresent(), "the reassignment is no longer in progress");
+      case FinishReassignment(long id) ->
+          errorUnless(
+              reassignment(id).filter(Reassignment::isHandingOver).isPresent(),
+              "the reassignment is no longer in progress");
       case BeginSplit(UUID cluster, int parents, _) ->
-          unless(
+          errorUnless(
               brokers.stream().filter(name -> name.cluster().equals(cluster)).count() == parents
                   && splitOf(cluster).isEmpty()
-                  && moves.stream().noneMatch(move -> move.name().cluster().equals(cluster)),
-              "brokers of the cluster are moving or splitting: wait until that is over");
+                  && reassignments.stream()
+                      .noneMatch(ongoing -> ongoing.name().cluster().equals(cluster)),
+              "the cluster has a reassignment or split in progress: wait until it finishes");
       case FinishSplit(long id) ->
-          unless(
+          errorUnless(
               splits.stream().filter(split -> split.id() == id).allMatch(Split::hasMajorities),
               "a new cell has no majority yet");
-      case WithdrawMove _, NoteSeeds _, RaiseLevel _ -> Optional.empty();
+      case CancelReassignment _, MarkBootstrapped _, RaiseFeatureLevel _ -> Optional.empty();
     };
   }
 
-  private static Optional<String> unless(boolean isAllowed, String refusal) {
-    return isAllowed ? Optional.empty() : Optional.of(refusal);
+  private static Optional<String> errorUnless(boolean isAllowed, String error) {
+    return isAllowed ? Optional.empty() : Optional.of(error);
   }
 
-  private boolean mayGo(BrokerName name, int to, List<BrokerAssignment> seen) {
-    return cellOf(name).equals(seen)
-        && seen.stream().noneMatch(home -> home.node() == to)
+  private boolean canReassign(BrokerName name, int to, List<BrokerAssignment> expected) {
+    return cellAssignments(name).equals(expected)
+        && expected.stream().noneMatch(assignment -> assignment.node() == to)
         && !removed.contains(to)
         && splitOf(name.cluster()).isEmpty()
-        && moves.stream().noneMatch(move -> move.name().sharesCell(name));
+        && reassignments.stream().noneMatch(ongoing -> ongoing.name().isInSameCell(name));
   }
 
   /**
-   * Returns the topology after a change that has no {@link #refusal}, in the entry of this index.
+   * Returns the topology that results from a command that has passed {@link #validate}.
+   *
+   * @param index index of the entry that contains the command
    */
-  public Topology after(TopologyCommand change, long index) {
-    Topology next = copy(formatLevel);
-    switch (change) {
-      case RaiseLevel(int level) -> {
-        return copy(Math.max(formatLevel, level));
+  public Topology apply(TopologyCommand command, long index) {
+    Topology next = copy(featureLevel);
+    switch (command) {
+      case RaiseFeatureLevel(int level) -> {
+        return copy(Math.max(featureLevel, level));
       }
       case AddNode(int node, UUID uuid) -> next.joined.put(node, uuid);
-      case DrainNode(int node, boolean drains) when drains -> next.draining.add(node);
+      case DrainNode(int node, boolean isDraining) when isDraining -> next.draining.add(node);
       case DrainNode(int node, _) -> next.draining.remove(node);
       case RemoveNode(int node) -> {
         next.draining.remove(node);
         next.removed.add(node);
       }
-      case SettleCluster(UUID cluster, List<Integer> nodes) -> {
+      case AssignCluster(UUID cluster, List<Integer> nodes) -> {
         for (int broker = 1; broker <= nodes.size(); broker++) {
-          next.put(new BrokerName(cluster, broker), new BrokerAssignment(nodes.get(broker - 1), 0));
+          next.assign(
+              new BrokerName(cluster, broker), new BrokerAssignment(nodes.get(broker - 1), 0));
         }
       }
-      case BeginMove(BrokerName name, int to, _) ->
-          next.moves.add(new Reassignment(index, name, home(name).node(), to, false));
-      case RemakeBroker(BrokerName name, int to, _) ->
-          next.put(name, new BrokerAssignment(to, index));
-      case HandOverMove(long id) ->
-          next.moves.replaceAll(
-              move ->
-                  move.id() == id
-                      ? new Reassignment(id, move.name(), move.from(), move.to(), true)
-                      : move);
-      case FinishMove(long id) -> {
-        Reassignment move = move(id).orElseThrow();
-        next.moves.remove(move);
-        next.put(move.name(), new BrokerAssignment(move.to(), id));
+      case BeginReassignment(BrokerName name, int to, _) ->
+          next.reassignments.add(new Reassignment(index, name, assignment(name).node(), to, false));
+      case RebuildBroker(BrokerName name, int to, _) ->
+          next.assign(name, new BrokerAssignment(to, index));
+      case BeginHandover(long id) ->
+          next.reassignments.replaceAll(
+              ongoing ->
+                  ongoing.id() == id
+                      ? new Reassignment(id, ongoing.name(), ongoing.from(), ongoing.to(), true)
+                      : ongoing);
+      case FinishReassignment(long id) -> {
+        Reassignment ongoing = reassignment(id).orElseThrow();
+        next.reassignments.remove(ongoing);
+        next.assign(ongoing.name(), new BrokerAssignment(ongoing.to(), id));
       }
-      case WithdrawMove(long id) -> next.moves.removeIf(move -> move.id() == id);
+      case CancelReassignment(long id) ->
+          next.reassignments.removeIf(ongoing -> ongoing.id() == id);
       case BeginSplit(UUID cluster, int parents, int brokers) -> {
         List<Integer> children = IntStream.rangeClosed(parents + 1, brokers).boxed().toList();
-        List<BrokerAssignment> former = homesOf(cluster, parents);
+        List<BrokerAssignment> parentAssignments = assignmentsOf(cluster, parents);
         children.forEach(
             child ->
-                next.put(
+                next.assign(
                     new BrokerName(cluster, child),
-                    new BrokerAssignment(former.get((child - 1) % parents).node(), index)));
+                    new BrokerAssignment(
+                        parentAssignments.get((child - 1) % parents).node(), index)));
         next.splits.add(new Split(index, cluster, children));
       }
-      case NoteSeeds(long id, List<Integer> brokers) ->
-          next.splits.replaceAll(split -> split.id() == id ? split.without(brokers) : split);
+      case MarkBootstrapped(long id, List<Integer> brokers) ->
+          next.splits.replaceAll(
+              split -> split.id() == id ? split.withBootstrapped(brokers) : split);
       case FinishSplit(long id) -> next.splits.removeIf(split -> split.id() == id);
     }
     return next;
   }
 
   /** Returns the topology without a cluster that was deleted. */
-  public Topology without(UUID cluster) {
-    Topology next = copy(formatLevel);
-    next.homes.remove(cluster);
+  public Topology withoutCluster(UUID cluster) {
+    Topology next = copy(featureLevel);
+    next.assignments.remove(cluster);
     next.splits.removeIf(split -> split.cluster().equals(cluster));
-    next.moves.removeIf(move -> move.name().cluster().equals(cluster));
+    next.reassignments.removeIf(ongoing -> ongoing.name().cluster().equals(cluster));
     return next;
   }
 
-  /** Returns a copy, which is changed only before anybody else has it. */
+  /** Returns a mutable copy, which may be modified only until it is published. */
   private Topology copy(int level) {
     return new Topology(
         new TreeMap<>(joined),
         new TreeSet<>(draining),
         new TreeSet<>(removed),
-        new TreeMap<>(homes),
-        new ArrayList<>(moves),
+        new TreeMap<>(assignments),
+        new ArrayList<>(reassignments),
         new ArrayList<>(splits),
         level);
   }
 
-  private void put(BrokerName name, BrokerAssignment home) {
-    var ofCluster = new TreeMap<>(homes.getOrDefault(name.cluster(), Collections.emptySortedMap()));
-    ofCluster.put(name.broker(), home);
-    homes.put(name.cluster(), ofCluster);
+  private void assign(BrokerName name, BrokerAssignment assignment) {
+    var byBroker =
+        new TreeMap<>(assignments.getOrDefault(name.cluster(), Collections.emptySortedMap()));
+    byBroker.put(name.broker(), assignment);
+    assignments.put(name.cluster(), byBroker);
   }
 }

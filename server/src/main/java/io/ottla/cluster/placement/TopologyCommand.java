@@ -7,62 +7,68 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * A change of the {@link Topology}. Each may come late or twice. Journals hold the names of these
- * records.
+ * A command that changes the {@link Topology}. Commands may be delayed or duplicated. Their JSON
+ * type names are persisted in the journal and must not change.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "change")
 public sealed interface TopologyCommand {
-  /** Takes in a new node, which holds nothing. */
+  /** Adds a node without brokers. */
   @JsonTypeName("AddNode")
   record AddNode(@JsonProperty("node") int node, @JsonProperty("uuid") UUID uuid)
       implements TopologyCommand {}
 
-  /** Has all brokers leave a node, or lets it have brokers again. */
+  /** Starts moving all brokers off a node, or makes the node eligible for brokers again. */
   @JsonTypeName("DrainNode")
-  record DrainNode(@JsonProperty("node") int node, @JsonProperty("drains") boolean drains)
+  record DrainNode(@JsonProperty("node") int node, @JsonProperty("drains") boolean isDraining)
       implements TopologyCommand {}
 
-  /** Removes a node that holds nothing. Its number is never used again. */
+  /** Removes a node that has no brokers and no voter. Its number is never reused. */
   @JsonTypeName("RemoveNode")
   record RemoveNode(@JsonProperty("node") int node) implements TopologyCommand {}
 
-  /** Gives a new cluster its homes. Broker k is element k - 1. */
+  /** Assigns the brokers of a new cluster to nodes. The node of broker k is at index k - 1. */
   @JsonTypeName("SettleCluster")
-  record SettleCluster(
+  record AssignCluster(
       @JsonProperty("cluster") UUID cluster, @JsonProperty("nodes") List<Integer> nodes)
       implements TopologyCommand {}
 
-  /** Begins a move, unless a broker of the cell has other homes than those that the sender saw. */
+  /**
+   * Starts a reassignment. Rejected if the assignments of the cell differ from {@code
+   * expectedCell}.
+   */
   @JsonTypeName("BeginMove")
-  record BeginMove(
+  record BeginReassignment(
       @JsonProperty("name") BrokerName name,
       @JsonProperty("to") int to,
-      @JsonProperty("seen") List<BrokerAssignment> seen)
+      @JsonProperty("seen") List<BrokerAssignment> expectedCell)
       implements TopologyCommand {}
 
-  /** Has the old home stop the broker. */
+  /** Makes the source node of a reassignment stop the broker for the final copy pass. */
   @JsonTypeName("HandOverMove")
-  record HandOverMove(@JsonProperty("id") long id) implements TopologyCommand {}
+  record BeginHandover(@JsonProperty("id") long id) implements TopologyCommand {}
 
-  /** Makes the copy count in place of the old directory. */
+  /** Assigns the broker to the target node, whose copy becomes the authoritative directory. */
   @JsonTypeName("FinishMove")
-  record FinishMove(@JsonProperty("id") long id) implements TopologyCommand {}
+  record FinishReassignment(@JsonProperty("id") long id) implements TopologyCommand {}
 
-  /** Ends a move, and leaves the broker where it was. */
+  /** Cancels a reassignment, leaving the broker on the source node. */
   @JsonTypeName("WithdrawMove")
-  record WithdrawMove(@JsonProperty("id") long id) implements TopologyCommand {}
+  record CancelReassignment(@JsonProperty("id") long id) implements TopologyCommand {}
 
-  /** Gives a broker a home without its directory. It is rebuilt there from the rest of its cell. */
+  /**
+   * Assigns a broker to another node without copying its directory. It is rebuilt there from the
+   * rest of its cell.
+   */
   @JsonTypeName("RemakeBroker")
-  record RemakeBroker(
+  record RebuildBroker(
       @JsonProperty("name") BrokerName name,
       @JsonProperty("to") int to,
-      @JsonProperty("seen") List<BrokerAssignment> seen)
+      @JsonProperty("seen") List<BrokerAssignment> expectedCell)
       implements TopologyCommand {}
 
   /**
-   * Gives a cluster of {@code parents} brokers a multiple of them. None of them moves until the
-   * split is over.
+   * Expands a cluster from {@code parents} brokers to {@code brokers}, a multiple of that number.
+   * None of them is reassigned until the split has finished.
    */
   @JsonTypeName("BeginSplit")
   record BeginSplit(
@@ -72,21 +78,22 @@ public sealed interface TopologyCommand {
       implements TopologyCommand {}
 
   /**
-   * Lets new brokers of a split run. If their directories are gone later, they are lost, and not
-   * new.
+   * Allows new brokers of a split to run. From then on, a missing directory means data loss rather
+   * than a new broker.
    */
   @JsonTypeName("NoteSeeds")
-  record NoteSeeds(@JsonProperty("id") long id, @JsonProperty("brokers") List<Integer> brokers)
+  record MarkBootstrapped(
+      @JsonProperty("id") long id, @JsonProperty("brokers") List<Integer> brokers)
       implements TopologyCommand {}
 
   /**
-   * Ends a split, so that the parents drop what they have handed over. Brokers without a seed are
-   * rebuilt.
+   * Finishes a split, so that the parents drop the partitions that moved to new cells. Brokers that
+   * were not bootstrapped are rebuilt.
    */
   @JsonTypeName("FinishSplit")
   record FinishSplit(@JsonProperty("id") long id) implements TopologyCommand {}
 
-  /** Allows the formats of a higher level. */
+  /** Raises the feature level, which allows nodes to write its formats. */
   @JsonTypeName("RaiseLevel")
-  record RaiseLevel(@JsonProperty("level") int level) implements TopologyCommand {}
+  record RaiseFeatureLevel(@JsonProperty("level") int level) implements TopologyCommand {}
 }

@@ -1,6 +1,6 @@
 /**
- * Which node has which broker, and where brokers should go. All of it is pure: no I/O, no clock, no
- * threads.
+ * The assignment of brokers to nodes, and the policy for placing and reassigning them. All code
+ * here is pure: no I/O, no clock, no threads.
  */
 @NullMarked
 package io.ottla.cluster.placement;

@@ -1,13 +1,13 @@
 package io.ottla.cluster.reassignment;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories;
-import io.ottla.cluster.directory.identity.ClusterFile.Stay;
+import io.ottla.cluster.directory.identity.ClusterFile.AssignmentState;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
-import io.ottla.cluster.placement.TopologyCommand.WithdrawMove;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
+import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
+import io.ottla.cluster.reassignment.ReassignmentContext.TopologySnapshot;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -24,19 +24,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes the brokers of one cluster on this node match their homes. One thread at a time.
+ * Starts and stops the local brokers of one cluster to match the assignments in {@link Topology}.
+ * Not thread-safe.
  *
- * <p>Always true: at most one directory of a broker may run with what the broker has voted and
- * acked.
+ * <p>Invariant: at most one copy of a broker's directory, which holds its votes and acknowledged
+ * entries, takes part in Raft.
  *
  * <ul>
- *   <li>A directory runs only if the topology names this node and this stay as the home.
- *   <li>The last copy is offered only once the broker has stopped, and that is durable. The broker
- *       runs here again only if a later topology has withdrawn the move.
- *   <li>The entry that finishes a move is refused after a withdrawal. So one entry decides between
+ *   <li>A directory is used only if both this node and the directory's assignment index match the
+ *       topology.
+ *   <li>The final copy pass is served only after the broker has stopped and that fact is durable.
+ *       The broker restarts here only if a later topology has cancelled the reassignment.
+ *   <li>A cancelled reassignment cannot be finished, so a single committed entry decides between
  *       the two directories.
- *   <li>A directory is deleted only if it was moved, and the broker has everything at its new home.
- *       Any other is set aside.
+ *   <li>A directory is deleted only if it was transferred and the broker is in sync on its new
+ *       node. Any other unassigned directory is quarantined.
  * </ul>
  */
 final class AssignmentReconciler {
@@ -44,132 +46,165 @@ final class AssignmentReconciler {
 
   private final ClusterIdentity cluster;
   private final Disk disk;
-  private final BrokerDirectories homes;
-  private final ReassignmentContext host;
+  private final BrokerDirectories directories;
+  private final ReassignmentContext context;
 
-  /** The brokers that are offered, by move. */
-  private final Map<Long, OpenOffer> offers = new HashMap<>();
+  /** The broker directories that are being served to other nodes, by reassignment id. */
+  private final Map<Long, OutgoingTransfer> transfers = new HashMap<>();
 
   private Set<Integer> running = Set.of();
 
-  private record OpenOffer(ReassignmentSource broker, Runnable end) {}
+  private record OutgoingTransfer(ReassignmentSource source, Runnable unregister) {}
 
   AssignmentReconciler(
-      ClusterIdentity cluster, Disk disk, BrokerDirectories homes, ReassignmentContext host) {
+      ClusterIdentity cluster,
+      Disk disk,
+      BrokerDirectories directories,
+      ReassignmentContext context) {
     this.cluster = cluster;
     this.disk = disk;
-    this.homes = homes;
-    this.host = host;
-  }
-
-  /** Takes all steps that are due. Returns whether none is left before the topology changes. */
-  boolean settle(AgreedHomes agreed) throws IOException, InterruptedException {
-    Topology topology = agreed.topology();
-    // A directory that has seen a later entry waits until this node has heard of it again.
-    List<BrokerName> known =
-        agreed.brokers().stream()
-            .filter(name -> !topology.isUnseeded(name))
-            .filter(name -> !isAhead(homes.stay(name.broker()), agreed))
-            .toList();
-    Set<Integer> wereWhole = running.stream().filter(host::isWhole).collect(Collectors.toSet());
-    endOffersBut(topology);
-    Set<Integer> staying = new TreeSet<>();
-    for (BrokerName name : known) {
-      if (counts(name, topology)
-          && !isHanding(name, topology)
-          && !disk.exists(arrived(name, topology))) {
-        staying.add(name.broker());
-      }
-    }
-    host.stopAllBut(staying);
-    try {
-      for (BrokerName name : known) {
-        if (topology.home(name).node() == host.node()
-            && !staying.contains(name.broker())
-            && !isHanding(name, topology)) {
-          homes.takeIn(name.broker(), topology.home(name).since(), arrived(name, topology));
-          staying.add(name.broker());
-          LOG.info("broker has come: cluster={} broker={}", cluster.name(), name.broker());
-        }
-      }
-    } finally {
-      running = staying;
-      host.run(staying, topology.homesOf(cluster.clusterId(), agreed.cluster().brokers().size()));
-    }
-    boolean isSettled = true;
-    for (BrokerName name : known) {
-      Optional<Reassignment> move = topology.moveOf(name);
-      if (topology.home(name).node() != host.node()) {
-        isSettled &= clearAway(name.broker(), topology.home(name));
-      } else if (move.isPresent()) {
-        offer(move.get(), wereWhole.contains(name.broker()));
-      }
-    }
-    return new SplitBootstrap(disk, homes, host).step(agreed) && isSettled;
-  }
-
-  private static boolean isAhead(Stay stay, AgreedHomes agreed) {
-    return Math.max(stay.since(), stay.leaving()) > Math.max(0, agreed.index())
-        || agreed.topology().move(stay.since()).isPresent();
-  }
-
-  private boolean counts(BrokerName name, Topology topology) {
-    return topology
-        .home(name)
-        .equals(new BrokerAssignment(host.node(), homes.stay(name.broker()).since()));
-  }
-
-  private boolean isHanding(BrokerName name, Topology topology) {
-    return topology
-        .moveOf(name)
-        .filter(move -> move.isHanding() || move.id() == homes.stay(name.broker()).leaving())
-        .isPresent();
-  }
-
-  private Path arrived(BrokerName name, Topology topology) {
-    return ReassignmentTarget.arrived(homes.directory(name.broker()), topology.home(name).since());
+    this.directories = directories;
+    this.context = context;
   }
 
   /**
-   * @param wasWhole whether the broker has run until now. A directory that has not may be an older
-   *     copy
+   * Runs one reconciliation pass. Returns true if nothing is left to do until the topology changes.
    */
-  private void offer(Reassignment move, boolean wasWhole) throws IOException, InterruptedException {
-    int id = move.name().broker();
-    ReassignmentSource leaving =
-        offers
+  boolean reconcile(TopologySnapshot snapshot) throws IOException, InterruptedException {
+    Topology topology = snapshot.topology();
+    // Skip directories that reflect a later entry, until the local view has caught up.
+    List<BrokerName> brokers =
+        snapshot.brokers().stream()
+            .filter(name -> !topology.isPendingBootstrap(name))
+            .filter(
+                name -> !isAheadOfSnapshot(directories.assignmentState(name.broker()), snapshot))
+            .toList();
+    Set<Integer> previouslyInSync =
+        running.stream().filter(context::isInSync).collect(Collectors.toSet());
+    closeObsoleteTransfers(topology);
+    Set<Integer> toRun = new TreeSet<>();
+    for (BrokerName name : brokers) {
+      if (isAuthoritative(name, topology)
+          && !isHandingOver(name, topology)
+          && !disk.exists(completedCopyPath(name, topology))) {
+        toRun.add(name.broker());
+      }
+    }
+    context.stopAllExcept(toRun);
+    try {
+      for (BrokerName name : brokers) {
+        if (topology.assignment(name).node() == context.localNode()
+            && !toRun.contains(name.broker())
+            && !isHandingOver(name, topology)) {
+          directories.acceptAssignment(
+              name.broker(),
+              topology.assignment(name).sinceIndex(),
+              completedCopyPath(name, topology));
+          toRun.add(name.broker());
+          LOG.info(
+              "broker assigned to this node: cluster={} broker={}", cluster.name(), name.broker());
+        }
+      }
+    } finally {
+      running = toRun;
+      context.startBrokers(
+          toRun, topology.assignmentsOf(cluster.clusterId(), snapshot.cluster().brokers().size()));
+    }
+    boolean isConverged = true;
+    for (BrokerName name : brokers) {
+      Optional<Reassignment> reassignment = topology.reassignmentOf(name);
+      if (topology.assignment(name).node() != context.localNode()) {
+        isConverged &= removeDirectory(name.broker(), topology.assignment(name));
+      } else if (reassignment.isPresent()) {
+        serveFiles(reassignment.get(), previouslyInSync.contains(name.broker()));
+      }
+    }
+    return new SplitBootstrap(disk, directories, context).runOnce(snapshot) && isConverged;
+  }
+
+  private static boolean isAheadOfSnapshot(
+      AssignmentState localAssignment, TopologySnapshot snapshot) {
+    return Math.max(localAssignment.sinceIndex(), localAssignment.outgoingReassignment())
+            > Math.max(0, snapshot.index())
+        || snapshot.topology().reassignment(localAssignment.sinceIndex()).isPresent();
+  }
+
+  private boolean isAuthoritative(BrokerName name, Topology topology) {
+    return topology
+        .assignment(name)
+        .equals(
+            new BrokerAssignment(
+                context.localNode(), directories.assignmentState(name.broker()).sinceIndex()));
+  }
+
+  private boolean isHandingOver(BrokerName name, Topology topology) {
+    return topology
+        .reassignmentOf(name)
+        .filter(
+            reassignment ->
+                reassignment.isHandingOver()
+                    || reassignment.id()
+                        == directories.assignmentState(name.broker()).outgoingReassignment())
+        .isPresent();
+  }
+
+  private Path completedCopyPath(BrokerName name, Topology topology) {
+    return ReassignmentTarget.completedPath(
+        directories.directory(name.broker()), topology.assignment(name).sinceIndex());
+  }
+
+  /**
+   * Serves a broker's files to the target of its reassignment.
+   *
+   * @param wasInSync whether the broker was running and in sync before this pass. If not, its
+   *     directory may be stale and must not be handed over
+   */
+  private void serveFiles(Reassignment reassignment, boolean wasInSync)
+      throws IOException, InterruptedException {
+    int id = reassignment.name().broker();
+    ReassignmentSource source =
+        transfers
             .computeIfAbsent(
-                move.id(),
+                reassignment.id(),
                 _ -> {
-                  ReassignmentSource made = new ReassignmentSource(disk, homes.directory(id));
-                  return new OpenOffer(made, host.offer(move, made));
+                  ReassignmentSource created =
+                      new ReassignmentSource(disk, directories.directory(id));
+                  return new OutgoingTransfer(created, context.serveFiles(reassignment, created));
                 })
-            .broker();
-    if (move.isHanding() && wasWhole) {
-      homes.leave(id, move.id());
-      leaving.stopped();
-    } else if (move.isHanding() && !leaving.standsStill()) {
-      host.submit(new WithdrawMove(move.id()));
+            .source();
+    if (reassignment.isHandingOver() && wasInSync) {
+      directories.markLeaving(id, reassignment.id());
+      source.markStopped();
+    } else if (reassignment.isHandingOver() && !source.isStopped()) {
+      context.submit(new CancelReassignment(reassignment.id()));
     }
   }
 
-  /** Ends the offers of moves that this topology does not have. */
-  void endOffersBut(Topology topology) {
-    for (long id : List.copyOf(offers.keySet())) {
-      if (topology.move(id).isEmpty()) {
-        Objects.requireNonNull(offers.remove(id)).end().run();
+  /** Stops serving files for reassignments that are not in this topology. */
+  void closeObsoleteTransfers(Topology topology) {
+    for (long id : List.copyOf(transfers.keySet())) {
+      if (topology.reassignment(id).isEmpty()) {
+        Objects.requireNonNull(transfers.remove(id)).unregister().run();
       }
     }
   }
 
-  /** Returns whether the directory of a broker that lives elsewhere is gone. */
-  private boolean clearAway(int id, BrokerAssignment home) throws IOException {
-    Path directory = homes.directory(id);
-    if (home.since() == 0 || homes.stay(id).leaving() != home.since()) {
-      homes.setAside(id, "moved-to-node-" + home.node());
-    } else if (host.isWhole(id) && disk.exists(directory)) {
+  /**
+   * Deletes or quarantines the directory of a broker that is assigned to another node. Returns
+   * whether the directory is gone.
+   */
+  private boolean removeDirectory(int id, BrokerAssignment assignment) throws IOException {
+    Path directory = directories.directory(id);
+    if (assignment.sinceIndex() == 0
+        || directories.assignmentState(id).outgoingReassignment() != assignment.sinceIndex()) {
+      directories.quarantine(id, "moved-to-node-" + assignment.node());
+    } else if (context.isInSync(id) && disk.exists(directory)) {
       disk.deleteTree(directory);
-      LOG.info("broker has left: cluster={} broker={} node={}", cluster.name(), id, home.node());
+      LOG.info(
+          "deleted the directory of a reassigned broker: cluster={} broker={} node={}",
+          cluster.name(),
+          id,
+          assignment.node());
     }
     return !disk.exists(directory);
   }

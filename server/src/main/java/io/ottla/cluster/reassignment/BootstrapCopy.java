@@ -17,104 +17,107 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The brokers that a new node copies from a server with clusters. One owner at a time.
+ * The copy of its broker directories that a new node fetches during a single-node migration. Not
+ * thread-safe.
  *
  * <pre>{@code
- * <data-dir>/.arriving/…                       a copy that is not complete
- * <data-dir>/.arrived-<deployment>-<node>/…    a complete one: all bytes are checked and forced
+ * <data-dir>/.arriving/…                       incomplete copy
+ * <data-dir>/.arrived-<deployment>-<node>/…    complete copy, verified and fsynced
  * }</pre>
  *
- * Below these names, files lie as below a data directory. A complete copy takes its place by
- * renames, but only if this node became that node of that deployment. No other copy is ever opened.
- * A copy that was interrupted goes on: files that are whole stay.
+ * <p>Both have the layout of a data directory. A complete copy is installed by renaming, but only
+ * if this node has joined that deployment under that node number. No other copy is ever opened. An
+ * interrupted copy is resumed, and keeps the files that are already intact.
  */
 public final class BootstrapCopy {
   private static final Logger LOG = LoggerFactory.getLogger(BootstrapCopy.class);
-  private static final String ARRIVING = ".arriving";
-  private static final Pattern ARRIVED = Pattern.compile("\\.arrived-([0-9a-f-]{36})-([1-9])");
+  private static final String STAGING_NAME = ".arriving";
+  private static final Pattern COMPLETED_NAME =
+      Pattern.compile("\\.arrived-([0-9a-f-]{36})-([1-9])");
 
   private final Disk disk;
   private final List<Path> dataDirectories;
-  private final Path first;
+  private final Path primaryDirectory;
 
-  /** Creates the arrival of brokers in the first of these data directories. */
+  /** Creates an instance that stores the copy in the first data directory. */
   public BootstrapCopy(Disk disk, List<Path> dataDirectories) {
     this.disk = disk;
     this.dataDirectories = List.copyOf(dataDirectories);
-    this.first = dataDirectories.getFirst();
+    this.primaryDirectory = dataDirectories.getFirst();
   }
 
-  /** The node of a deployment for which there is a complete copy. */
-  public record Complete(UUID deployment, int node) {
-    private String directory() {
-      return ".arrived-" + deployment + "-" + node;
+  /** Identifies the deployment and the node number that a copy is for. */
+  public record CopyId(UUID deploymentId, int node) {
+    private String directoryName() {
+      return ".arrived-" + deploymentId + "-" + node;
     }
   }
 
-  /** Returns for which node there is a complete copy; empty if there is none. */
-  public Optional<Complete> complete() throws IOException {
-    for (Path path : disk.list(first)) {
-      Matcher name = ARRIVED.matcher(path.getFileName().toString());
-      if (name.matches()) {
+  /** Returns the id of the complete copy on disk, or empty if there is none. */
+  public Optional<CopyId> findCompleted() throws IOException {
+    for (Path path : disk.list(primaryDirectory)) {
+      Matcher matcher = COMPLETED_NAME.matcher(path.getFileName().toString());
+      if (matcher.matches()) {
         return Optional.of(
-            new Complete(UUID.fromString(name.group(1)), Integer.parseInt(name.group(2))));
+            new CopyId(UUID.fromString(matcher.group(1)), Integer.parseInt(matcher.group(2))));
       }
     }
     return Optional.empty();
   }
 
   /**
-   * Makes a complete copy. It is durable when this returns.
+   * Fetches the files, and blocks until the copy is complete and durable.
    *
-   * @param stopping returns whether to give up
-   * @param percent told how far the copy is
+   * @param isStopping returns true to abort the copy
+   * @param onProgress receives the progress in percent
    */
   public void copy(
-      TransferSource offer, Complete wanted, BooleanSupplier stopping, IntConsumer percent)
+      TransferSource source, CopyId copyId, BooleanSupplier isStopping, IntConsumer onProgress)
       throws IOException {
-    Optional<Complete> before = complete();
-    if (before.equals(Optional.of(wanted))) {
+    Optional<CopyId> existing = findCompleted();
+    if (existing.equals(Optional.of(copyId))) {
       return;
     }
-    Path arriving = first.resolve(ARRIVING);
-    if (before.isPresent()) {
-      // The server that it came from founds another deployment now, and may have changed since.
-      disk.deleteTree(arriving);
-      disk.rename(first.resolve(before.get().directory()), arriving);
-      disk.forceDirectory(first);
+    Path staging = primaryDirectory.resolve(STAGING_NAME);
+    if (existing.isPresent()) {
+      // The source now proposes another deployment, and its files may have changed.
+      disk.deleteTree(staging);
+      disk.rename(primaryDirectory.resolve(existing.get().directoryName()), staging);
+      disk.forceDirectory(primaryDirectory);
     }
-    List<TransferFile> files = offer.files(wanted.node());
-    requireRoom(files);
+    List<TransferFile> files = source.files(copyId.node());
+    requireEmptyDestinations(files);
     long fetchedBytes =
-        new DirectoryCopy(disk, arriving)
-            .pass(
-                offer,
-                wanted.node(),
+        new DirectoryCopy(disk, staging)
+            .runPass(
+                source,
+                copyId.node(),
                 true,
                 (doneBytes, totalBytes, _) -> {
-                  if (stopping.getAsBoolean()) {
+                  if (isStopping.getAsBoolean()) {
                     throw new IOException("the node is stopping");
                   }
-                  percent.accept((int) (doneBytes * 99 / totalBytes));
+                  onProgress.accept((int) (doneBytes * 99 / totalBytes));
                 });
-    disk.rename(arriving, first.resolve(wanted.directory()));
-    disk.forceDirectory(first);
+    disk.rename(staging, primaryDirectory.resolve(copyId.directoryName()));
+    disk.forceDirectory(primaryDirectory);
     LOG.info(
         "brokers copied: deployment={} node={} files={} bytes={}",
-        wanted.deployment(),
-        wanted.node(),
+        copyId.deploymentId(),
+        copyId.node(),
         files.size(),
         fetchedBytes);
   }
 
-  /** Makes sure that nothing is in the places of the clusters. */
-  private void requireRoom(List<TransferFile> files) throws IOException {
+  /** Checks that the directories in which the clusters will be installed are empty or absent. */
+  private void requireEmptyDestinations(List<TransferFile> files) throws IOException {
     for (TransferFile file : files) {
       if (ClusterFiles.isClusterFile(file.path())) {
         for (Path dataDirectory : dataDirectories) {
-          Path place = dataDirectory.resolve(file.path()).getParent();
-          if (!disk.list(place).isEmpty()) {
-            throw new IOException(place + " is in the place of a cluster: move it away");
+          Path destination = dataDirectory.resolve(file.path()).getParent();
+          if (!disk.list(destination).isEmpty()) {
+            throw new IOException(
+                destination + " is needed for a cluster but is not empty: move it away");
           }
         }
       }
@@ -122,36 +125,37 @@ public final class BootstrapCopy {
   }
 
   /**
-   * Puts a complete copy in its place, if there is one for this node. Must be done before the node
-   * takes part in anything, and each time until it has. Each step may be done twice.
+   * Moves the complete copy with this id into the data directory, if it exists. Must be called at
+   * every startup until the node has participated in the deployment, and before it does. Every step
+   * is idempotent.
    */
-  public void takePlace(Complete member) throws IOException {
-    Path copy = first.resolve(member.directory());
+  public void install(CopyId copyId) throws IOException {
+    Path copy = primaryDirectory.resolve(copyId.directoryName());
     if (!disk.exists(copy)) {
       return;
     }
-    DeploymentFiles deployment =
+    DeploymentFiles deploymentFiles =
         DeploymentFiles.open(disk, dataDirectories, new ClusterFiles(disk, dataDirectories));
-    List<Path> arrived = new ArrayList<>();
+    List<Path> relativePaths = new ArrayList<>();
     for (String cluster : new ClusterFiles(disk, List.of(copy)).search()) {
-      deployment.add(cluster);
-      arrived.add(Path.of(cluster));
+      deploymentFiles.add(cluster);
+      relativePaths.add(Path.of(cluster));
     }
     for (Path child : disk.list(copy)) {
-      // What belongs to no cluster has such a name.
+      // Files that belong to no cluster start with a dot.
       if (child.getFileName().toString().startsWith(".")) {
-        arrived.add(copy.relativize(child));
+        relativePaths.add(copy.relativize(child));
       }
     }
-    for (Path each : arrived) {
-      Path place = first.resolve(each);
-      disk.createDirectoriesDurably(place.getParent());
-      disk.delete(place); // an empty directory at most
-      disk.rename(copy.resolve(each), place);
-      disk.forceDirectory(place.getParent());
+    for (Path relativePath : relativePaths) {
+      Path destination = primaryDirectory.resolve(relativePath);
+      disk.createDirectoriesDurably(destination.getParent());
+      disk.delete(destination); // absent or an empty directory
+      disk.rename(copy.resolve(relativePath), destination);
+      disk.forceDirectory(destination.getParent());
     }
     disk.deleteTree(copy);
-    disk.forceDirectory(first);
-    LOG.info("copied brokers have taken their place: clusters={}", deployment.logDirectories());
+    disk.forceDirectory(primaryDirectory);
+    LOG.info("copied brokers installed: clusters={}", deploymentFiles.logDirectories());
   }
 }

@@ -14,19 +14,19 @@ import java.util.Set;
 import java.util.zip.CRC32C;
 
 /**
- * Makes a directory equal to a list of offered files. It fetches only the pieces that differ, so a
- * later pass is short, and one after a crash goes on. One owner at a time.
+ * Synchronizes a local directory with a manifest of a {@link TransferSource}. Only chunks that
+ * differ are fetched, so later passes are short and a copy resumes after a crash. Not thread-safe.
  */
 final class DirectoryCopy {
   private final Disk disk;
   private final Path directory;
 
-  /** The files that earlier passes have copied and forced. */
+  /** The files that earlier passes have copied and fsynced. */
   private final Set<TransferFile> copied = new HashSet<>();
 
-  /** Told of each piece. It may wait, and ends the copy by an exception. */
-  interface CopyProgress {
-    void at(long doneBytes, long totalBytes, int fetchedBytes) throws IOException;
+  /** Called after each chunk. May block to throttle the copy, or throw to abort it. */
+  interface ProgressListener {
+    void onChunk(long doneBytes, long totalBytes, int fetchedBytes) throws IOException;
   }
 
   DirectoryCopy(Disk disk, Path directory) {
@@ -35,41 +35,41 @@ final class DirectoryCopy {
   }
 
   /**
-   * Makes one pass. All that it has written is durable when it returns.
+   * Runs one copy pass. Everything that it wrote is durable when it returns.
    *
-   * @param isFinal whether the offered files stand still. Otherwise a file that changes is left for
-   *     the next pass
-   * @return the number of bytes that it fetched
+   * @param isFinal whether the source files no longer change. If false, a file that changes is left
+   *     for the next pass
+   * @return the number of bytes fetched
    */
-  long pass(TransferSource offer, int list, boolean isFinal, CopyProgress progress)
+  long runPass(TransferSource source, int manifestId, boolean isFinal, ProgressListener progress)
       throws IOException {
-    List<TransferFile> files = offer.files(list);
-    Map<Path, Boolean> areDirectories = new HashMap<>();
+    List<TransferFile> files = source.files(manifestId);
+    Map<Path, Boolean> isDirectoryByPath = new HashMap<>();
     for (TransferFile file : files) {
-      areDirectories.put(directory.resolve(file.path()), file.isDirectory());
-      for (Path above = file.path().getParent(); above != null; above = above.getParent()) {
-        areDirectories.put(directory.resolve(above), true);
+      isDirectoryByPath.put(directory.resolve(file.path()), file.isDirectory());
+      for (Path parent = file.path().getParent(); parent != null; parent = parent.getParent()) {
+        isDirectoryByPath.put(directory.resolve(parent), true);
       }
     }
     disk.createDirectories(directory);
     copied.retainAll(new HashSet<>(files));
-    removeOthers(directory, areDirectories);
+    deleteUnlisted(directory, isDirectoryByPath);
     CopyPass pass =
         new CopyPass(
-            offer,
-            list,
+            source,
+            manifestId,
             progress,
             files.stream().mapToLong(file -> Math.max(0, file.sizeBytes())).sum());
-    for (int number = 0; number < files.size(); number++) {
-      TransferFile file = files.get(number);
+    for (int fileIndex = 0; fileIndex < files.size(); fileIndex++) {
+      TransferFile file = files.get(fileIndex);
       if (file.isDirectory()) {
         disk.createDirectories(directory.resolve(file.path()));
-      } else if (file.stamp() != 0 && copied.contains(file)) {
+      } else if (file.version() != 0 && copied.contains(file)) {
         pass.doneBytes += file.sizeBytes();
-      } else if (pass.copy(number, file, isFinal)) {
+      } else if (pass.copy(fileIndex, file, isFinal)) {
         copied.add(file);
       } else if (isFinal) {
-        throw new IOException("a file has arrived damaged: " + file.path());
+        throw new IOException("checksum mismatch in copied file: " + file.path());
       }
     }
     forceDirectories(directory);
@@ -77,56 +77,63 @@ final class DirectoryCopy {
   }
 
   private final class CopyPass {
-    private final TransferSource offer;
-    private final int list;
-    private final CopyProgress progress;
+    private final TransferSource source;
+    private final int manifestId;
+    private final ProgressListener progress;
     private final long totalBytes;
-    private final ByteBuffer piece = ByteBuffer.allocate(TransferSource.PIECE_BYTES);
+    private final ByteBuffer chunk = ByteBuffer.allocate(TransferSource.CHUNK_BYTES);
     private long doneBytes;
     private long fetchedBytes;
 
-    CopyPass(TransferSource offer, int list, CopyProgress progress, long totalBytes) {
-      this.offer = offer;
-      this.list = list;
+    CopyPass(TransferSource source, int manifestId, ProgressListener progress, long totalBytes) {
+      this.source = source;
+      this.manifestId = manifestId;
       this.progress = progress;
       this.totalBytes = totalBytes;
     }
 
     /**
-     * Returns whether all pieces are whole. Before the final pass, a new piece needs only one call,
-     * as its frame has a checksum.
+     * Copies one file, and returns whether all chunks are intact. Before the final pass, a new
+     * chunk is fetched without a separate checksum request, because its frame is already
+     * checksummed.
      */
-    boolean copy(int number, TransferFile file, boolean isFinal) throws IOException {
+    boolean copy(int fileIndex, TransferFile file, boolean isFinal) throws IOException {
       Path target = directory.resolve(file.path());
-      boolean isEqual = true;
-      try (DiskFile own =
+      boolean isIntact = true;
+      try (DiskFile localFile =
           disk.open(
               target, disk.exists(target) ? Disk.OpenMode.READ_WRITE : Disk.OpenMode.CREATE)) {
-        if (own.sizeBytes() > file.sizeBytes()) {
-          own.truncate(file.sizeBytes());
+        if (localFile.sizeBytes() > file.sizeBytes()) {
+          localFile.truncate(file.sizeBytes());
         }
-        for (long at = 0; at < file.sizeBytes() && isEqual; at += piece.capacity()) {
-          int length = (int) Math.min(piece.capacity(), file.sizeBytes() - at);
-          boolean compares = isFinal || at < own.sizeBytes();
-          int wanted = compares ? offer.checksum(list, number, at, length) : 0;
+        for (long position = 0;
+            position < file.sizeBytes() && isIntact;
+            position += chunk.capacity()) {
+          int length = (int) Math.min(chunk.capacity(), file.sizeBytes() - position);
+          boolean verify = isFinal || position < localFile.sizeBytes();
+          int expectedCrc = verify ? source.checksum(manifestId, fileIndex, position, length) : 0;
           int fetched = 0;
-          if (!compares || !has(own, at, length, wanted)) {
-            fetched = offer.read(list, number, piece.clear().limit(length), at);
-            own.write(piece.flip(), at);
-            isEqual = compares ? has(own, at, length, wanted) : fetched == length;
+          if (!verify || !matchesChecksum(localFile, position, length, expectedCrc)) {
+            fetched = source.read(manifestId, fileIndex, chunk.clear().limit(length), position);
+            localFile.write(chunk.flip(), position);
+            isIntact =
+                verify
+                    ? matchesChecksum(localFile, position, length, expectedCrc)
+                    : fetched == length;
           }
           doneBytes += length;
           fetchedBytes += fetched;
-          progress.at(doneBytes, totalBytes, fetched);
+          progress.onChunk(doneBytes, totalBytes, fetched);
         }
-        own.force();
+        localFile.force();
       }
-      return isEqual;
+      return isIntact;
     }
 
-    private boolean has(DiskFile own, long at, int length, int wanted) throws IOException {
-      return own.read(piece.clear().limit(length), at) == length
-          && checksum(piece.flip()) == wanted;
+    private boolean matchesChecksum(DiskFile localFile, long position, int length, int expectedCrc)
+        throws IOException {
+      return localFile.read(chunk.clear().limit(length), position) == length
+          && checksum(chunk.flip()) == expectedCrc;
     }
   }
 
@@ -136,23 +143,24 @@ final class DirectoryCopy {
     return (int) checksum.getValue();
   }
 
-  private void removeOthers(Path below, Map<Path, Boolean> areDirectories) throws IOException {
-    for (Path child : disk.list(below)) {
+  private void deleteUnlisted(Path parent, Map<Path, Boolean> isDirectoryByPath)
+      throws IOException {
+    for (Path child : disk.list(parent)) {
       boolean isDirectory = TransferManifest.isDirectory(disk, child);
-      if (!Objects.equals(areDirectories.get(child), isDirectory)) {
+      if (!Objects.equals(isDirectoryByPath.get(child), isDirectory)) {
         disk.deleteTree(child);
       } else if (isDirectory) {
-        removeOthers(child, areDirectories);
+        deleteUnlisted(child, isDirectoryByPath);
       }
     }
   }
 
-  private void forceDirectories(Path below) throws IOException {
-    for (Path child : disk.list(below)) {
+  private void forceDirectories(Path parent) throws IOException {
+    for (Path child : disk.list(parent)) {
       if (TransferManifest.isDirectory(disk, child)) {
         forceDirectories(child);
       }
     }
-    disk.forceDirectory(below);
+    disk.forceDirectory(parent);
   }
 }

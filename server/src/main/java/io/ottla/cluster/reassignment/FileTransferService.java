@@ -7,37 +7,38 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Answers a node that copies brokers. Thread-safe.
+ * Serves a {@link TransferSource} to a node that copies broker directories. Thread-safe.
  *
- * <p>Each request begins with i32, the number of the list:
+ * <p>Each request starts with the manifest id as an i32:
  *
  * <pre>{@code
- * FILES     | i32 position                  the answer is a piece of the list, empty at its end
- * READ      | i32 file | i64 position | i32 most bytes    the answer is the bytes
- * CHECKSUM | i32 file | i64 position | i32 bytes        the answer is i32
+ * kind       remaining fields                          response
+ * FILES      i32 position                              manifest chunk; empty at the end
+ * READ       i32 file | i64 position | i32 max bytes   file content
+ * CHECKSUM   i32 file | i64 position | i32 length      i32 CRC-32C
  * }</pre>
  */
-public record FileTransferService(TransferSource offer) implements PeerService {
+public record FileTransferService(TransferSource source) implements PeerService {
   static final int FILES = 1;
   static final int READ = 2;
   static final int CHECKSUM = 3;
 
-  private static final int LONGEST_BYTES = 3 * Integer.BYTES + Long.BYTES;
+  private static final int MAX_REQUEST_BYTES = 3 * Integer.BYTES + Long.BYTES;
 
   /**
-   * Returns the name of the service. It is another one after each start of the server, so nobody
-   * goes on with files that may have changed.
+   * Returns the service name for a single-node migration. The deployment id changes with every
+   * restart of the source, so a transfer cannot continue on files that may have changed.
    */
-  public static String name(UUID deployment) {
-    return "growth/" + deployment;
+  public static String migrationServiceName(UUID deploymentId) {
+    return "growth/" + deploymentId;
   }
 
   @Override
   public int maxRequestBytes() {
-    return LONGEST_BYTES;
+    return MAX_REQUEST_BYTES;
   }
 
-  /** Reads of files would keep a carrier of virtual threads from requests. */
+  /** Returns true, because file reads would block a virtual thread carrier that requests need. */
   @Override
   public boolean usesPlatformThreads() {
     return true;
@@ -47,52 +48,54 @@ public record FileTransferService(TransferSource offer) implements PeerService {
   public ConnectionHandler newHandler() {
     return request -> {
       ByteBuffer body = request.body();
-      int least = request.kind() != FILES ? LONGEST_BYTES : 2 * Integer.BYTES;
-      if (body.remaining() < least) {
-        throw new IOException("a request of " + body.remaining() + " bytes is too short");
+      int minBytes = request.kind() != FILES ? MAX_REQUEST_BYTES : 2 * Integer.BYTES;
+      if (body.remaining() < minBytes) {
+        throw new IOException("request is too short: " + body.remaining() + " bytes");
       }
-      int list = body.getInt();
-      int number = body.getInt();
+      int manifestId = body.getInt();
+      int fileOrPosition = body.getInt();
       return switch (request.kind()) {
-        case FILES -> files(list, number);
-        case READ -> read(list, number, body.getLong(), body.getInt());
-        case CHECKSUM -> checksum(list, number, body.getLong(), body.getInt());
-        default -> throw new IOException("no call has the kind " + request.kind());
+        case FILES -> files(manifestId, fileOrPosition);
+        case READ -> read(manifestId, fileOrPosition, body.getLong(), body.getInt());
+        case CHECKSUM -> checksum(manifestId, fileOrPosition, body.getLong(), body.getInt());
+        default -> throw new IOException("unknown request kind " + request.kind());
       };
     };
   }
 
-  private Frame files(int list, int position) throws IOException {
-    byte[] all = TransferFile.toBytes(offer.files(list));
-    int start = Math.clamp(position, 0, all.length);
-    int count = Math.min(TransferSource.PIECE_BYTES, all.length - start);
-    Frame answer = Frame.allocate(FILES, count);
-    answer.body().put(all, start, count);
-    return answer;
+  private Frame files(int manifestId, int position) throws IOException {
+    byte[] manifest = TransferFile.toBytes(source.files(manifestId));
+    int start = Math.clamp(position, 0, manifest.length);
+    int count = Math.min(TransferSource.CHUNK_BYTES, manifest.length - start);
+    Frame response = Frame.allocate(FILES, count);
+    response.body().put(manifest, start, count);
+    return response;
   }
 
-  private Frame read(int list, int file, long position, int mostBytes) throws IOException {
-    int wanted = Math.clamp(mostBytes, 0, TransferSource.PIECE_BYTES);
-    Frame whole = Frame.allocate(READ, wanted);
-    int count = offer.read(list, file, whole.body(), Math.max(0, position));
-    if (count == wanted) {
-      return whole;
+  private Frame read(int manifestId, int fileIndex, long position, int maxBytes)
+      throws IOException {
+    int length = Math.clamp(maxBytes, 0, TransferSource.CHUNK_BYTES);
+    Frame response = Frame.allocate(READ, length);
+    int count = source.read(manifestId, fileIndex, response.body(), Math.max(0, position));
+    if (count == length) {
+      return response;
     }
-    byte[] rest = new byte[count];
-    whole.body().get(rest);
-    return Frame.of(READ, rest);
+    byte[] partial = new byte[count];
+    response.body().get(partial);
+    return Frame.of(READ, partial);
   }
 
-  private Frame checksum(int list, int file, long position, int bytes) throws IOException {
-    Frame answer = Frame.allocate(CHECKSUM, Integer.BYTES);
-    answer
+  private Frame checksum(int manifestId, int fileIndex, long position, int lengthBytes)
+      throws IOException {
+    Frame response = Frame.allocate(CHECKSUM, Integer.BYTES);
+    response
         .body()
         .putInt(
-            offer.checksum(
-                list,
-                file,
+            source.checksum(
+                manifestId,
+                fileIndex,
                 Math.max(0, position),
-                Math.clamp(bytes, 0, TransferSource.PIECE_BYTES)));
-    return answer;
+                Math.clamp(lengthBytes, 0, TransferSource.CHUNK_BYTES)));
+    return response;
   }
 }

@@ -12,10 +12,15 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** What moves need of the node on which they run, for one cluster. Thread-safe. */
+/**
+ * The operations on the local node that the reassignments of one cluster depend on. Thread-safe.
+ */
 public interface ReassignmentContext {
-  /** A cluster and the topology after the entry of this index. It is durable on this node. */
-  record AgreedHomes(long index, ClusterIdentity cluster, Topology topology) {
+  /**
+   * A cluster and the committed topology as of the entry at {@code index}, which is durable on this
+   * node.
+   */
+  record TopologySnapshot(long index, ClusterIdentity cluster, Topology topology) {
     List<BrokerName> brokers() {
       return cluster.brokers().stream()
           .map(broker -> new BrokerName(cluster.clusterId(), broker.id()))
@@ -23,39 +28,45 @@ public interface ReassignmentContext {
     }
   }
 
-  /** The number of this node. */
-  int node();
+  /** Returns the number of this node. */
+  int localNode();
 
-  /** Returns the newest topology; empty while it does not know the cluster. */
-  Optional<AgreedHomes> agreed();
-
-  /** Has the nodes agree on a change. After an exception, it may or may not be made. */
-  void submit(TopologyCommand change) throws IOException, InterruptedException;
-
-  /** Stops all brokers here but these, and returns when their files stand still. */
-  void stopAllBut(Set<Integer> brokers);
+  /** Returns the latest snapshot, or empty if the local view does not contain the cluster. */
+  Optional<TopologySnapshot> snapshot();
 
   /**
-   * Speaks only with these homes from now on, and starts those of these brokers that were not here
-   * before.
+   * Commits a command through the controller quorum. After an exception, the outcome is unknown.
    */
-  void run(Set<Integer> brokers, List<BrokerAssignment> homes);
+  void submit(TopologyCommand command) throws IOException, InterruptedException;
 
-  /** Returns whether a broker runs at its home, and has everything. */
-  boolean isWhole(int broker);
-
-  /** Offers files to the target of a move, until the result is run. */
-  Runnable offer(Reassignment move, TransferSource offer);
-
-  /** Connects with the offer of a move's source. */
-  TransferSource connect(Reassignment move) throws IOException;
+  /** Stops all local brokers except these, and blocks until they no longer write to their files. */
+  void stopAllExcept(Set<Integer> brokers);
 
   /**
-   * Returns the seeds that a parent's replica on this node has for a split. No start of that
-   * replica goes back behind them any more.
+   * Updates the Raft links to match the assignments, then starts those of the given brokers that
+   * are new on this node.
+   */
+  void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments);
+
+  /** Returns whether a broker is running on its assigned node with all replicas in sync. */
+  boolean isInSync(int broker);
+
+  /**
+   * Serves files to the target of a reassignment.
    *
-   * @param size the number of brokers after the split
-   * @throws IOException if the replica does not have them within a moment
+   * @return an action that stops serving them
    */
-  SplitCheckpoints seeds(int broker, int group, int size) throws IOException;
+  Runnable serveFiles(Reassignment reassignment, TransferSource source);
+
+  /** Connects to the source node of a reassignment. */
+  TransferSource connect(Reassignment reassignment) throws IOException;
+
+  /**
+   * Returns the split checkpoints of a parent broker's local replica, and ensures that the replica
+   * never replays the entries that they cover.
+   *
+   * @param brokerCount the number of brokers after the split
+   * @throws IOException if the replica has not created them after a short wait
+   */
+  SplitCheckpoints splitCheckpoints(int broker, int group, int brokerCount) throws IOException;
 }

@@ -3,8 +3,8 @@ package io.ottla.cluster.reassignment;
 import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
-import io.ottla.cluster.placement.TopologyCommand.WithdrawMove;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
+import io.ottla.cluster.placement.TopologyCommand.CancelReassignment;
+import io.ottla.cluster.reassignment.ReassignmentContext.TopologySnapshot;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.concurrent.WakeupSignal;
@@ -21,120 +21,135 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the {@link AssignmentReconciler} and the {@link ReassignmentTarget} of a cluster. Each has a
- * thread, so that a long copy delays no start or stop. Thread-safe.
+ * Runs the {@link AssignmentReconciler} and the {@link ReassignmentTarget} of a cluster. Each has
+ * its own thread, so that a long copy does not delay starting or stopping brokers. Thread-safe.
  */
 public final class ReassignmentRunner implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReassignmentRunner.class);
-  private static final Duration PAUSE = Duration.ofMillis(200);
-  private static final Duration IDLE = Duration.ofSeconds(5);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(200);
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(5);
 
   /**
-   * A step may have to wait for another node. After so many failures in a row, it is in trouble.
+   * Consecutive failures after which a step is considered stuck. Some failures are normal while it
+   * waits for another node.
    */
-  private static final int MOST_FAILURES = 50;
+  private static final int MAX_FAILURES = 50;
 
-  private final String name;
-  private final ReassignmentContext host;
-  private final AssignmentReconciler keeper;
+  private final String clusterName;
+  private final ReassignmentContext context;
+  private final AssignmentReconciler reconciler;
   private final ReassignmentTarget target;
-  private final List<MoveLoop> loops;
+  private final List<StepLoop> loops;
   private volatile boolean closed;
 
   public ReassignmentRunner(
-      ClusterIdentity cluster, Disk disk, BrokerDirectories homes, ReassignmentContext host) {
-    this.name = cluster.name();
-    this.host = host;
-    this.keeper = new AssignmentReconciler(cluster, disk, homes, host);
-    this.target = new ReassignmentTarget(cluster, disk, homes, host, () -> closed);
+      ClusterIdentity cluster,
+      Disk disk,
+      BrokerDirectories directories,
+      ReassignmentContext context) {
+    this.clusterName = cluster.name();
+    this.context = context;
+    this.reconciler = new AssignmentReconciler(cluster, disk, directories, context);
+    this.target = new ReassignmentTarget(cluster, disk, directories, context, () -> closed);
     this.loops =
         List.of(
-            new MoveLoop(keeper::settle, _ -> List.of()),
-            new MoveLoop(target::step, target::moves));
+            new StepLoop(reconciler::reconcile, _ -> List.of()),
+            new StepLoop(target::runOnce, target::incoming));
   }
 
-  /** Starts the brokers that are known to live here, and then follows their homes. */
+  /**
+   * Starts the brokers that are assigned to this node, then the threads that apply topology
+   * changes.
+   */
   public void start() {
-    loops.getFirst().step();
+    loops.getFirst().runStep();
     loops.forEach(
-        loop -> Loop.create(Thread.ofPlatform().daemon(), "moves-" + name, loop::turn).start());
+        loop ->
+            Loop.create(Thread.ofPlatform().daemon(), "moves-" + clusterName, loop::runOnce)
+                .start());
   }
 
-  /** Says that the topology may have changed. Never blocks. */
-  public void nudge() {
-    loops.forEach(loop -> loop.nudge.signal());
+  /** Signals that the topology may have changed. Does not block. */
+  public void wakeUp() {
+    loops.forEach(loop -> loop.wakeupSignal.signal());
   }
 
-  /** Returns how far the copies to this node are, by move. */
-  public Map<Long, Integer> percents() {
-    return target.percents();
+  /** Returns the progress of incoming copies in percent, by reassignment id. */
+  public Map<Long, Integer> progressPercents() {
+    return target.progressPercents();
   }
 
-  private interface MoveStep {
-    boolean take(AgreedHomes agreed) throws IOException, InterruptedException;
+  private interface Step {
+
+    /** Runs the step. Returns true if nothing is left to do until the topology changes. */
+    boolean run(TopologySnapshot snapshot) throws IOException, InterruptedException;
   }
 
-  private final class MoveLoop {
-    private final WakeupSignal nudge = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
-    private final MoveStep step;
-    private final Function<AgreedHomes, List<Reassignment>> hindered;
+  private final class StepLoop {
+    private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
+    private final Step step;
+    private final Function<TopologySnapshot, List<Reassignment>> cancelOnFailure;
 
-    /** Taken during each step. Only the end of the cluster waits for it. */
-    private final Semaphore working = new Semaphore(1);
+    /** Held during each step. Only {@code close} contends for it. */
+    private final Semaphore stepPermit = new Semaphore(1);
 
-    private Optional<AgreedHomes> settled = Optional.empty();
+    private Optional<TopologySnapshot> convergedSnapshot = Optional.empty();
     private int failures;
 
     /**
-     * @param hindered the moves to withdraw if the step keeps failing
+     * Creates a loop.
+     *
+     * @param cancelOnFailure returns the reassignments to cancel if the step keeps failing
      */
-    MoveLoop(MoveStep step, Function<AgreedHomes, List<Reassignment>> hindered) {
+    StepLoop(Step step, Function<TopologySnapshot, List<Reassignment>> cancelOnFailure) {
       this.step = step;
-      this.hindered = hindered;
+      this.cancelOnFailure = cancelOnFailure;
     }
 
-    boolean turn() throws InterruptedException {
-      nudge.await(settled.equals(host.agreed()) ? IDLE : PAUSE);
-      step();
+    boolean runOnce() throws InterruptedException {
+      wakeupSignal.await(
+          convergedSnapshot.equals(context.snapshot()) ? IDLE_INTERVAL : RETRY_INTERVAL);
+      runStep();
       return !closed;
     }
 
-    void step() {
-      working.acquireUninterruptibly();
-      Optional<AgreedHomes> agreed = host.agreed();
+    void runStep() {
+      stepPermit.acquireUninterruptibly();
+      Optional<TopologySnapshot> snapshot = context.snapshot();
       try {
-        if (!closed && agreed.isPresent() && !agreed.equals(settled)) {
-          if (failures >= MOST_FAILURES) {
+        if (!closed && snapshot.isPresent() && !snapshot.equals(convergedSnapshot)) {
+          if (failures >= MAX_FAILURES) {
             failures = 0;
-            for (Reassignment move : hindered.apply(agreed.get())) {
-              host.submit(new WithdrawMove(move.id()));
+            for (Reassignment reassignment : cancelOnFailure.apply(snapshot.get())) {
+              context.submit(new CancelReassignment(reassignment.id()));
             }
           } else {
-            settled = step.take(agreed.get()) ? agreed : Optional.empty();
+            convergedSnapshot = step.run(snapshot.get()) ? snapshot : Optional.empty();
             failures = 0;
           }
         }
       } catch (IOException e) {
-        if (++failures == MOST_FAILURES) {
-          LOG.warn("a broker cannot come or leave: cluster={} reason={}", name, e.toString());
+        if (++failures == MAX_FAILURES) {
+          LOG.warn(
+              "broker reassignment keeps failing: cluster={} reason={}", clusterName, e.toString());
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       } finally {
-        working.release();
+        stepPermit.release();
       }
     }
   }
 
-  /** Returns when no file is written any more. */
+  /** Stops both loops, and blocks until they no longer write files. */
   @Override
   public void close() {
     closed = true;
-    for (MoveLoop loop : loops) {
-      loop.working.acquireUninterruptibly();
-      loop.working.release();
+    for (StepLoop loop : loops) {
+      loop.stepPermit.acquireUninterruptibly();
+      loop.stepPermit.release();
     }
-    nudge();
-    keeper.endOffersBut(Topology.FOUNDED);
+    wakeUp();
+    reconciler.closeObsoleteTransfers(Topology.INITIAL);
   }
 }

@@ -12,67 +12,69 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The directory of a broker that moves away, as its next home reads it. Thread-safe. */
+/** Exposes the directory of a broker that is being reassigned to the target node. Thread-safe. */
 final class ReassignmentSource implements TransferSource {
   /**
-   * The number of the list that exists only while the broker stands still. Each other number takes
-   * a new look.
+   * Id of the manifest that is available only once the broker has stopped. Requesting any new id
+   * lists the directory again.
    */
-  static final int FINAL = 0;
+  static final int FINAL_MANIFEST_ID = 0;
 
-  /** The beginnings of the files that each node makes for itself. */
-  private static final List<String> OF_NODE = List.of("broker.", "catalog.db", Ballast.NAME);
+  /** Name prefixes of files that are not transferred, because each node creates its own. */
+  private static final List<String> NODE_LOCAL_PREFIXES =
+      List.of("broker.", "catalog.db", Ballast.NAME);
 
   private final Disk disk;
   private final Path directory;
-  private final Map<Integer, TransferManifest> lists = new ConcurrentHashMap<>();
-  private volatile boolean standsStill;
+  private final Map<Integer, TransferManifest> manifests = new ConcurrentHashMap<>();
+  private volatile boolean isStopped;
 
   ReassignmentSource(Disk disk, Path directory) {
     this.disk = disk;
     this.directory = directory;
   }
 
-  /** Says that the broker has stopped, and will not start while the move lasts. */
-  void stopped() {
-    standsStill = true;
+  /** Records that the broker has stopped and will not restart during the reassignment. */
+  void markStopped() {
+    isStopped = true;
   }
 
-  boolean standsStill() {
-    return standsStill;
+  boolean isStopped() {
+    return isStopped;
   }
 
   @Override
-  public List<TransferFile> files(int list) throws IOException {
-    if (list == FINAL && !standsStill) {
-      throw new IOException("the broker still runs");
+  public List<TransferFile> files(int manifestId) throws IOException {
+    if (manifestId == FINAL_MANIFEST_ID && !isStopped) {
+      throw new IOException("the broker is still running");
     }
-    TransferManifest all = lists.get(list);
-    if (all == null) {
-      all = new TransferManifest(disk);
-      // The journals come last, as most of their files are gone by the end of a long pass.
+    TransferManifest manifest = manifests.get(manifestId);
+    if (manifest == null) {
+      manifest = new TransferManifest(disk);
+      // List the journals last, because many of their files are deleted during a long pass.
       Comparator<Path> order = Comparator.comparing(ReplicaFiles.raft(directory)::equals);
       for (Path child : disk.list(directory).stream().sorted(order).toList()) {
-        if (OF_NODE.stream().noneMatch(child.getFileName().toString()::startsWith)) {
-          all.addTree(child, child.getFileName());
+        if (NODE_LOCAL_PREFIXES.stream().noneMatch(child.getFileName().toString()::startsWith)) {
+          manifest.addTree(child, child.getFileName());
         }
       }
-      lists.clear();
-      lists.put(list, all);
+      manifests.clear();
+      manifests.put(manifestId, manifest);
     }
-    return all.files();
+    return manifest.files();
   }
 
   @Override
-  public int read(int list, int file, ByteBuffer target, long positionBytes) throws IOException {
-    TransferManifest all = lists.get(list);
-    if (all == null) {
-      throw new IOException("there is a newer list");
+  public int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes)
+      throws IOException {
+    TransferManifest manifest = manifests.get(manifestId);
+    if (manifest == null) {
+      throw new IOException("the manifest has been superseded");
     }
     try {
-      return all.read(file, target, positionBytes);
+      return manifest.read(fileIndex, target, positionBytes);
     } catch (NoSuchFileException e) {
-      return 0; // retention has removed it, and the reader sees that its piece is missing
+      return 0; // Deleted by retention. The target detects the missing chunk.
     }
   }
 }

@@ -6,9 +6,9 @@ import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Reassignment;
 import io.ottla.cluster.placement.Topology;
-import io.ottla.cluster.placement.TopologyCommand.FinishMove;
-import io.ottla.cluster.placement.TopologyCommand.HandOverMove;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
+import io.ottla.cluster.placement.TopologyCommand.BeginHandover;
+import io.ottla.cluster.placement.TopologyCommand.FinishReassignment;
+import io.ottla.cluster.reassignment.ReassignmentContext.TopologySnapshot;
 import io.ottla.platform.disk.Disk;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.IOException;
@@ -27,168 +27,192 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the brokers of one cluster that move to this node. One thread at a time; any may ask for
- * the progress.
+ * Copies the directories of a cluster's brokers that are being reassigned to this node. Not
+ * thread-safe, except that any thread may read the progress.
  *
  * <pre>{@code
- * broker-2.arriving-17    the copy of move 17, not complete
- * broker-2.arrived-17     a complete and durable copy of the stopped broker, which never changes again
+ * broker-2.arriving-17    incomplete copy for reassignment 17
+ * broker-2.arrived-17     complete, durable copy of the stopped broker; never modified
  * }</pre>
  */
 final class ReassignmentTarget {
   private static final Logger LOG = LoggerFactory.getLogger(ReassignmentTarget.class);
-  private static final Pattern COPY =
+  private static final Pattern COPY_NAME =
       Pattern.compile("broker-(\\d+)\\.(arriving|arrived)-(\\d{1,18})");
 
   /**
-   * More than the goal of 64 MiB/s, as hand-overs take time too. A quarter of a gigabit line stays
-   * free.
+   * Higher than the overall goal of 64 MiB/s, because handovers also take time. Leaves a quarter of
+   * a gigabit link free.
    */
-  private static final long BYTES_PER_SECOND = 80L << 20;
+  private static final long THROTTLE_BYTES_PER_SECOND = 80L << 20;
 
-  private static final long LONGEST_BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_BURST_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The broker stops once a pass has fetched less than this, or after so many passes. */
-  private static final long LAST_BYTES = 256L << 20;
+  /**
+   * The handover starts once a pass fetches no more than this, or after {@link #MAX_PASSES} passes.
+   */
+  private static final long HANDOVER_THRESHOLD_BYTES = 256L << 20;
 
-  private static final int MOST_PASSES = 10;
+  private static final int MAX_PASSES = 10;
 
   private final ClusterIdentity cluster;
   private final Disk disk;
-  private final BrokerDirectories homes;
-  private final ReassignmentContext host;
+  private final BrokerDirectories directories;
+  private final ReassignmentContext context;
   private final BooleanSupplier isClosed;
   private final Map<Long, DirectoryCopy> copies = new HashMap<>();
-  private final Map<Long, Integer> percents = new ConcurrentHashMap<>();
-  private int lists;
+  private final Map<Long, Integer> progressPercents = new ConcurrentHashMap<>();
+  private int lastManifestId;
 
   ReassignmentTarget(
       ClusterIdentity cluster,
       Disk disk,
-      BrokerDirectories homes,
-      ReassignmentContext host,
+      BrokerDirectories directories,
+      ReassignmentContext context,
       BooleanSupplier isClosed) {
     this.cluster = cluster;
     this.disk = disk;
-    this.homes = homes;
-    this.host = host;
+    this.directories = directories;
+    this.context = context;
     this.isClosed = isClosed;
   }
 
-  static Path arriving(Path place, long move) {
-    return place.resolveSibling(place.getFileName() + ".arriving-" + move);
+  static Path stagingPath(Path brokerDirectory, long reassignmentId) {
+    return brokerDirectory.resolveSibling(
+        brokerDirectory.getFileName() + ".arriving-" + reassignmentId);
   }
 
-  static Path arrived(Path place, long move) {
-    return place.resolveSibling(place.getFileName() + ".arrived-" + move);
+  static Path completedPath(Path brokerDirectory, long reassignmentId) {
+    return brokerDirectory.resolveSibling(
+        brokerDirectory.getFileName() + ".arrived-" + reassignmentId);
   }
 
-  /** Returns how far each copy is, by move. */
-  Map<Long, Integer> percents() {
-    return Map.copyOf(percents);
+  /** Returns the progress of each copy in percent, by reassignment id. */
+  Map<Long, Integer> progressPercents() {
+    return Map.copyOf(progressPercents);
   }
 
-  /** Returns the moves of the cluster's brokers to this node. */
-  List<Reassignment> moves(AgreedHomes agreed) {
-    return agreed.topology().moves().stream()
+  /** Returns the cluster's reassignments whose target is this node. */
+  List<Reassignment> incoming(TopologySnapshot snapshot) {
+    return snapshot.topology().reassignments().stream()
         .filter(
-            move -> move.to() == host.node() && move.name().cluster().equals(cluster.clusterId()))
+            reassignment ->
+                reassignment.to() == context.localNode()
+                    && reassignment.name().cluster().equals(cluster.clusterId()))
         .toList();
   }
 
-  /** Takes the next step of each move. Returns whether none is left before the topology changes. */
-  boolean step(AgreedHomes agreed) throws IOException, InterruptedException {
-    removeWithdrawn(agreed);
-    for (Reassignment move : moves(agreed)) {
-      step(move);
+  /**
+   * Advances each incoming reassignment by one phase. Returns true if nothing is left to do until
+   * the topology changes.
+   */
+  boolean runOnce(TopologySnapshot snapshot) throws IOException, InterruptedException {
+    deleteObsoleteCopies(snapshot);
+    for (Reassignment reassignment : incoming(snapshot)) {
+      advance(reassignment);
     }
-    return moves(agreed).isEmpty();
+    return incoming(snapshot).isEmpty();
   }
 
-  private void step(Reassignment move) throws IOException, InterruptedException {
-    Path place = homes.directory(move.name().broker());
-    Path arriving = arriving(place, move.id());
-    DirectoryCopy copy = copies.computeIfAbsent(move.id(), _ -> new DirectoryCopy(disk, arriving));
-    if (!move.isHanding()) {
-      requireWholeCell(move);
-      try (TransferSource offer = host.connect(move)) {
-        long begunNanos = System.nanoTime();
-        long allBytes = 0;
-        long lastBytes = Long.MAX_VALUE;
-        for (int passes = 0; passes < MOST_PASSES && lastBytes > LAST_BYTES; passes++) {
-          lastBytes = copy.pass(offer, ++lists, false, progress(move));
-          allBytes += lastBytes;
+  private void advance(Reassignment reassignment) throws IOException, InterruptedException {
+    Path brokerDirectory = directories.directory(reassignment.name().broker());
+    Path staging = stagingPath(brokerDirectory, reassignment.id());
+    DirectoryCopy copy =
+        copies.computeIfAbsent(reassignment.id(), _ -> new DirectoryCopy(disk, staging));
+    if (!reassignment.isHandingOver()) {
+      requireCellInSync(reassignment);
+      try (TransferSource source = context.connect(reassignment)) {
+        long startNanos = System.nanoTime();
+        long totalBytes = 0;
+        long lastPassBytes = Long.MAX_VALUE;
+        for (int passes = 0;
+            passes < MAX_PASSES && lastPassBytes > HANDOVER_THRESHOLD_BYTES;
+            passes++) {
+          lastPassBytes =
+              copy.runPass(source, ++lastManifestId, false, progressListener(reassignment));
+          totalBytes += lastPassBytes;
         }
         LOG.info(
             "broker copied: cluster={} broker={} MiB={} ms={}",
             cluster.name(),
-            move.name().broker(),
-            allBytes >> 20,
-            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - begunNanos));
+            reassignment.name().broker(),
+            totalBytes >> 20,
+            TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
       }
-      requireWholeCell(move);
-      host.submit(new HandOverMove(move.id()));
+      requireCellInSync(reassignment);
+      context.submit(new BeginHandover(reassignment.id()));
       return;
     }
-    // In this order: the keeper notes the stay before it renames the copy, which must not be made
-    // again then.
-    if (!disk.exists(arrived(place, move.id()))
-        && homes.stay(move.name().broker()).since() != move.id()) {
-      try (TransferSource offer = host.connect(move)) {
-        copy.pass(offer, ReassignmentSource.FINAL, true, progress(move));
+    // Check in this order: the reconciler persists the assignment index before it renames the
+    // completed copy, which must not be fetched again afterwards.
+    if (!disk.exists(completedPath(brokerDirectory, reassignment.id()))
+        && directories.assignmentState(reassignment.name().broker()).sinceIndex()
+            != reassignment.id()) {
+      try (TransferSource source = context.connect(reassignment)) {
+        copy.runPass(
+            source, ReassignmentSource.FINAL_MANIFEST_ID, true, progressListener(reassignment));
       }
-      disk.rename(arriving, arrived(place, move.id()));
+      disk.rename(staging, completedPath(brokerDirectory, reassignment.id()));
     }
-    disk.createDirectoriesDurably(place.getParent());
-    disk.forceDirectory(place.getParent());
-    host.submit(new FinishMove(move.id()));
+    disk.createDirectoriesDurably(brokerDirectory.getParent());
+    disk.forceDirectory(brokerDirectory.getParent());
+    context.submit(new FinishReassignment(reassignment.id()));
   }
 
-  private void requireWholeCell(Reassignment move) throws IOException {
-    if (!ClusterLayout.cell(move.name().broker()).stream().allMatch(host::isWhole)) {
-      throw new IOException("not all brokers of the cell have everything");
+  private void requireCellInSync(Reassignment reassignment) throws IOException {
+    if (!ClusterLayout.cellMembers(reassignment.name().broker()).stream()
+        .allMatch(context::isInSync)) {
+      throw new IOException("not all brokers of the cell are in sync");
     }
   }
 
-  /** Keeps the pace while the broker runs. Once it stands still, the copy hurries. */
-  private DirectoryCopy.CopyProgress progress(Reassignment move) {
+  /**
+   * Returns a listener that records progress and throttles the copy. The final pass is not
+   * throttled, because the broker is stopped.
+   */
+  private DirectoryCopy.ProgressListener progressListener(Reassignment reassignment) {
     AtomicLong dueNanos = new AtomicLong(System.nanoTime());
     return (doneBytes, totalBytes, fetchedBytes) -> {
       if (isClosed.getAsBoolean()
-          || host.agreed().flatMap(now -> now.topology().move(move.id())).isEmpty()) {
-        throw new IOException("the move is over");
+          || context
+              .snapshot()
+              .flatMap(snapshot -> snapshot.topology().reassignment(reassignment.id()))
+              .isEmpty()) {
+        throw new IOException("the reassignment is no longer in progress");
       }
-      percents.merge(move.id(), (int) (doneBytes * 99 / totalBytes), Math::max);
-      if (!move.isHanding()) {
-        // Time in which the copy has stalled is not made up for.
-        dueNanos.accumulateAndGet(System.nanoTime() - LONGEST_BURST_NANOS, Math::max);
+      progressPercents.merge(reassignment.id(), (int) (doneBytes * 99 / totalBytes), Math::max);
+      if (!reassignment.isHandingOver()) {
+        // Limit the burst that follows a stall.
+        dueNanos.accumulateAndGet(System.nanoTime() - MAX_BURST_NANOS, Math::max);
         LockSupport.parkNanos(
-            dueNanos.addAndGet(TimeUnit.SECONDS.toNanos(fetchedBytes) / BYTES_PER_SECOND)
+            dueNanos.addAndGet(TimeUnit.SECONDS.toNanos(fetchedBytes) / THROTTLE_BYTES_PER_SECOND)
                 - System.nanoTime());
       }
     };
   }
 
-  private void removeWithdrawn(AgreedHomes agreed) throws IOException {
-    Topology topology = agreed.topology();
-    copies.keySet().removeIf(id -> topology.move(id).isEmpty());
-    percents.keySet().retainAll(copies.keySet());
+  private void deleteObsoleteCopies(TopologySnapshot snapshot) throws IOException {
+    Topology topology = snapshot.topology();
+    copies.keySet().removeIf(id -> topology.reassignment(id).isEmpty());
+    progressPercents.keySet().retainAll(copies.keySet());
     for (Path parent :
-        agreed.cluster().brokers().stream()
-            .map(broker -> homes.directory(broker.id()).getParent())
+        snapshot.cluster().brokers().stream()
+            .map(broker -> directories.directory(broker.id()).getParent())
             .distinct()
             .toList()) {
       for (Path child : disk.list(parent)) {
-        Matcher name = COPY.matcher(child.getFileName().toString());
-        if (name.matches()) {
-          long id = Long.parseLong(name.group(3));
-          BrokerAssignment home =
-              topology.home(new BrokerName(cluster.clusterId(), Integer.parseInt(name.group(1))));
-          boolean isUnderWay =
-              id > agreed.index()
-                  || topology.move(id).isPresent()
+        Matcher matcher = COPY_NAME.matcher(child.getFileName().toString());
+        if (matcher.matches()) {
+          long id = Long.parseLong(matcher.group(3));
+          BrokerAssignment assignment =
+              topology.assignment(
+                  new BrokerName(cluster.clusterId(), Integer.parseInt(matcher.group(1))));
+          boolean isInProgress =
+              id > snapshot.index()
+                  || topology.reassignment(id).isPresent()
                   || topology.splits().stream().anyMatch(split -> split.id() == id);
-          if (!isUnderWay && (home.since() != id || name.group(2).equals("arriving"))) {
+          if (!isInProgress
+              && (assignment.sinceIndex() != id || matcher.group(2).equals("arriving"))) {
             disk.deleteTree(child);
           }
         }

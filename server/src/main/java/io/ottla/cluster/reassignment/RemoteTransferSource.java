@@ -8,51 +8,60 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 
-/** The offer of a server on another machine, read over one connection. One owner at a time. */
+/**
+ * Client for the {@link FileTransferService} of another node, over one connection. Not thread-safe.
+ */
 public final class RemoteTransferSource implements TransferSource {
-  private static final Duration READ_LIMIT = Duration.ofSeconds(30);
+  private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
   private final PeerConnection connection;
 
-  /** Creates the offer at the other end of this connection, which is closed with it. */
+  /** Creates a client that takes ownership of the connection. */
   public RemoteTransferSource(PeerConnection connection) {
     this.connection = connection;
   }
 
   @Override
-  public List<TransferFile> files(int list) throws IOException {
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
+  public List<TransferFile> files(int manifestId) throws IOException {
+    ByteArrayOutputStream manifest = new ByteArrayOutputStream();
     while (true) {
       Frame request = Frame.allocate(FileTransferService.FILES, 2 * Integer.BYTES);
-      request.body().putInt(list).putInt(all.size());
-      ByteBuffer piece = connection.call(request, READ_LIMIT).body();
-      if (!piece.hasRemaining()) {
-        return TransferFile.parse(all.toByteArray());
+      request.body().putInt(manifestId).putInt(manifest.size());
+      ByteBuffer chunk = connection.call(request, READ_TIMEOUT).body();
+      if (!chunk.hasRemaining()) {
+        return TransferFile.parse(manifest.toByteArray());
       }
-      byte[] bytes = new byte[piece.remaining()];
-      piece.get(bytes);
-      all.writeBytes(bytes);
+      byte[] bytes = new byte[chunk.remaining()];
+      chunk.get(bytes);
+      manifest.writeBytes(bytes);
     }
   }
 
   @Override
-  public int read(int list, int file, ByteBuffer target, long positionBytes) throws IOException {
+  public int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes)
+      throws IOException {
     Frame request = Frame.allocate(FileTransferService.READ, 3 * Integer.BYTES + Long.BYTES);
-    request.body().putInt(list).putInt(file).putLong(positionBytes).putInt(target.remaining());
-    ByteBuffer answer = connection.call(request, READ_LIMIT).body();
-    int count = answer.remaining();
+    request
+        .body()
+        .putInt(manifestId)
+        .putInt(fileIndex)
+        .putLong(positionBytes)
+        .putInt(target.remaining());
+    ByteBuffer response = connection.call(request, READ_TIMEOUT).body();
+    int count = response.remaining();
     if (count > target.remaining()) {
-      throw new IOException("more bytes than were asked for: " + count);
+      throw new IOException("received more bytes than requested: " + count);
     }
-    target.put(answer);
+    target.put(response);
     return count;
   }
 
   @Override
-  public int checksum(int list, int file, long positionBytes, int lengthBytes) throws IOException {
+  public int checksum(int manifestId, int fileIndex, long positionBytes, int lengthBytes)
+      throws IOException {
     Frame request = Frame.allocate(FileTransferService.CHECKSUM, 3 * Integer.BYTES + Long.BYTES);
-    request.body().putInt(list).putInt(file).putLong(positionBytes).putInt(lengthBytes);
-    return connection.call(request, READ_LIMIT).body().getInt();
+    request.body().putInt(manifestId).putInt(fileIndex).putLong(positionBytes).putInt(lengthBytes);
+    return connection.call(request, READ_TIMEOUT).body().getInt();
   }
 
   @Override

@@ -6,7 +6,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.Split;
 import io.ottla.cluster.placement.Topology;
 import io.ottla.cluster.placement.TopologyCommand;
-import io.ottla.cluster.reassignment.ReassignmentContext.AgreedHomes;
+import io.ottla.cluster.reassignment.ReassignmentContext.TopologySnapshot;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.Checkpoint;
 import io.ottla.replication.api.GroupSpec;
@@ -20,56 +20,65 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Makes the first directories of the brokers that a split brings to this node. They arrive as the
- * copies of moves do, but consist of links to their parents' files. Used by the {@link
- * AssignmentReconciler}'s thread.
+ * Creates the initial directories of the brokers that a split adds on this node. They are staged
+ * like the copies of a reassignment, but consist of hard links to the parent broker's files. Runs
+ * on the thread of the {@link AssignmentReconciler}.
  *
- * <p>Always true: a broker gets a seed only while it has never run. A second one would make it
- * forget its votes and acks.
+ * <p>Invariant: a broker is bootstrapped only if it has never run. A second bootstrap would discard
+ * its votes and acknowledged entries.
  */
-record SplitBootstrap(Disk disk, BrokerDirectories homes, ReassignmentContext host) {
-  /** Seeds the brokers that are due, and has that noted. Returns whether there were none. */
-  boolean step(AgreedHomes agreed) throws IOException, InterruptedException {
-    Topology topology = agreed.topology();
-    Split split = topology.splitOf(agreed.cluster().clusterId()).orElse(null);
+record SplitBootstrap(Disk disk, BrokerDirectories directories, ReassignmentContext context) {
+  /**
+   * Bootstraps the pending local brokers, and records that in the topology. Returns true if none
+   * was pending.
+   */
+  boolean runOnce(TopologySnapshot snapshot) throws IOException, InterruptedException {
+    Topology topology = snapshot.topology();
+    Split split = topology.splitOf(snapshot.cluster().clusterId()).orElse(null);
     if (split == null) {
       return true;
     }
-    List<Integer> due =
-        agreed.brokers().stream()
-            .filter(name -> topology.isUnseeded(name) && topology.home(name).node() == host.node())
+    List<Integer> pending =
+        snapshot.brokers().stream()
+            .filter(
+                name ->
+                    topology.isPendingBootstrap(name)
+                        && topology.assignment(name).node() == context.localNode())
             .map(BrokerName::broker)
-            .filter(broker -> homes.stay(broker).since() < split.id())
+            .filter(broker -> directories.assignmentState(broker).sinceIndex() < split.id())
             .toList();
-    for (int broker : due) {
-      Path place = homes.directory(broker);
-      if (!disk.exists(ReassignmentTarget.arrived(place, split.id()))) {
-        Path arriving = ReassignmentTarget.arriving(place, split.id());
-        disk.deleteTree(arriving);
-        write(agreed.cluster(), broker, arriving);
-        disk.rename(arriving, ReassignmentTarget.arrived(place, split.id()));
+    for (int broker : pending) {
+      Path brokerDirectory = directories.directory(broker);
+      if (!disk.exists(ReassignmentTarget.completedPath(brokerDirectory, split.id()))) {
+        Path staging = ReassignmentTarget.stagingPath(brokerDirectory, split.id());
+        disk.deleteTree(staging);
+        writeDirectory(snapshot.cluster(), broker, staging);
+        disk.rename(staging, ReassignmentTarget.completedPath(brokerDirectory, split.id()));
       }
-      disk.forceDirectory(place.getParent());
+      disk.forceDirectory(brokerDirectory.getParent());
     }
-    if (!due.isEmpty()) {
-      host.submit(new TopologyCommand.NoteSeeds(split.id(), due));
+    if (!pending.isEmpty()) {
+      context.submit(new TopologyCommand.MarkBootstrapped(split.id(), pending));
     }
-    return due.isEmpty();
+    return pending.isEmpty();
   }
 
-  private void write(ClusterIdentity cluster, int broker, Path directory) throws IOException {
+  private void writeDirectory(ClusterIdentity cluster, int broker, Path directory)
+      throws IOException {
     int parent = cluster.parentOf(broker);
-    Map<GroupSpec, Checkpoint> first = new LinkedHashMap<>();
+    Map<GroupSpec, Checkpoint> initialCheckpoints = new LinkedHashMap<>();
     disk.createDirectoriesDurably(directory);
     for (GroupSpec group : ClusterLayout.groups(cluster)) {
       if (group.memberBrokerIds().contains(broker)) {
         int parentGroup = cluster.parentOf(group.number());
-        SplitCheckpoints seeds = host.seeds(parent, parentGroup, cluster.dataGroupCount());
-        first.put(
+        SplitCheckpoints splitCheckpoints =
+            context.splitCheckpoints(parent, parentGroup, cluster.dataGroupCount());
+        initialCheckpoints.put(
             group,
-            seeds.bootstrapChild(disk, parentGroup, homes.directory(parent), group, directory));
+            splitCheckpoints.bootstrapChild(
+                disk, parentGroup, directories.directory(parent), group, directory));
       }
     }
-    ReplicaBootstrap.write(disk, directory, broker, first);
+    ReplicaBootstrap.write(disk, directory, broker, initialCheckpoints);
   }
 }

@@ -7,33 +7,33 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A file or a directory that a new node copies. Immutable.
+ * A file or directory in a transfer manifest. Immutable.
  *
- * @param path relative to the data directory, below it
- * @param sizeBytes the size of the file; {@link #DIRECTORY} for a directory
- * @param stamp a number that changes with the file; 0 if nothing is known
+ * @param path relative to the destination directory, which it must not escape
+ * @param sizeBytes the file size, or {@link #DIRECTORY} for a directory
+ * @param version a value that changes when the file is modified, or 0 if unknown
  */
-record TransferFile(Path path, long sizeBytes, long stamp) {
+record TransferFile(Path path, long sizeBytes, long version) {
   static final long DIRECTORY = -1;
 
   boolean isDirectory() {
     return sizeBytes == DIRECTORY;
   }
 
-  /** Returns the list as a text: in each line a size, a stamp and a path. */
+  /** Encodes a manifest as UTF-8 text, with one line of size, version and path per file. */
   static byte[] toBytes(List<TransferFile> files) {
     StringBuilder text = new StringBuilder();
     for (TransferFile file : files) {
-      text.append(file.sizeBytes()).append(' ').append(file.stamp()).append(' ');
+      text.append(file.sizeBytes()).append(' ').append(file.version()).append(' ');
       text.append(file.path().toString().replace('\\', '/')).append('\n');
     }
     return text.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /**
-   * Returns the files of a text that {@link #toBytes} has made.
+   * Decodes the output of {@link #toBytes}.
    *
-   * @throws IOException if a path leads out of the data directory, or if the text is no such list
+   * @throws IOException if the text is malformed, or a path escapes the destination directory
    */
   static List<TransferFile> parse(byte[] bytes) throws IOException {
     List<TransferFile> files = new ArrayList<>();
@@ -42,11 +42,12 @@ record TransferFile(Path path, long sizeBytes, long stamp) {
       try {
         Path path = Path.of(parts[2]);
         if (path.isAbsolute() || !path.equals(path.normalize()) || path.startsWith("..")) {
-          throw new IOException("a file of another node leads out of the data directory: " + path);
+          throw new IOException(
+              "a path received from another node escapes the data directory: " + path);
         }
         files.add(new TransferFile(path, Long.parseLong(parts[0]), Long.parseLong(parts[1])));
       } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
-        throw new IOException("not a list of files: " + line, e);
+        throw new IOException("malformed manifest line: " + line, e);
       }
     }
     return files;

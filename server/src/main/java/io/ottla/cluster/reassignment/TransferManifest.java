@@ -11,42 +11,48 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One list of an offer, and where its files are here. One thread fills it; then any may read. */
+/**
+ * A list of files to transfer, with their local paths. One thread builds it; afterwards any thread
+ * may read it.
+ */
 final class TransferManifest {
-  /** A file that was written more recently may change again without a new time. */
-  private static final Duration SETTLED = Duration.ofSeconds(2);
+  /**
+   * A file that was modified more recently than this may change again without a new modification
+   * time.
+   */
+  private static final Duration MTIME_GRANULARITY = Duration.ofSeconds(2);
 
   private final Disk disk;
-  private final List<Path> paths = new ArrayList<>();
+  private final List<Path> localPaths = new ArrayList<>();
   private final List<TransferFile> files = new ArrayList<>();
 
   TransferManifest(Disk disk) {
     this.disk = disk;
   }
 
-  /** Adds a directory without what it holds. */
-  void addDirectory(Path path, Path place) {
-    paths.add(path);
-    files.add(new TransferFile(place, TransferFile.DIRECTORY, 0));
+  /** Adds a directory without its contents. */
+  void addDirectory(Path path, Path destination) {
+    localPaths.add(path);
+    files.add(new TransferFile(destination, TransferFile.DIRECTORY, 0));
   }
 
   /**
-   * Adds a file, or a directory with all that it holds. The other node gets it at {@code place}.
+   * Adds a file, or a directory recursively. The receiving node stores it at {@code destination}.
    */
-  void addTree(Path path, Path place) throws IOException {
+  void addTree(Path path, Path destination) throws IOException {
     if (isDirectory(disk, path)) {
-      addDirectory(path, place);
+      addDirectory(path, destination);
       for (Path child : disk.list(path)) {
-        addTree(child, place.resolve(child.getFileName().toString()));
+        addTree(child, destination.resolve(child.getFileName().toString()));
       }
     } else {
-      long stamp =
+      long version =
           disk.lastModified(path)
-              .filter(Instant.now().minus(SETTLED)::isAfter)
+              .filter(Instant.now().minus(MTIME_GRANULARITY)::isAfter)
               .map(Instant::toEpochMilli)
               .orElse(0L);
-      files.add(new TransferFile(place, disk.sizeBytes(path), stamp));
-      paths.add(path);
+      files.add(new TransferFile(destination, disk.sizeBytes(path), version));
+      localPaths.add(path);
     }
   }
 
@@ -63,12 +69,12 @@ final class TransferManifest {
     return List.copyOf(files);
   }
 
-  int read(int file, ByteBuffer target, long positionBytes) throws IOException {
-    if (file < 0 || file >= files.size() || files.get(file).isDirectory()) {
-      throw new IOException("there is no file " + file);
+  int read(int fileIndex, ByteBuffer target, long positionBytes) throws IOException {
+    if (fileIndex < 0 || fileIndex >= files.size() || files.get(fileIndex).isDirectory()) {
+      throw new IOException("the manifest has no file at index " + fileIndex);
     }
-    try (DiskFile open = disk.open(paths.get(file), Disk.OpenMode.READ)) {
-      return open.read(target, positionBytes);
+    try (DiskFile file = disk.open(localPaths.get(fileIndex), Disk.OpenMode.READ)) {
+      return file.read(target, positionBytes);
     }
   }
 }

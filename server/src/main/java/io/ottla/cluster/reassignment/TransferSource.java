@@ -4,27 +4,31 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Files that another node may copy. An offer has several lists of files, each with a number. */
+/**
+ * Files that another node can copy. A source has one or more manifests (file lists), each
+ * identified by a number.
+ */
 public interface TransferSource extends AutoCloseable {
-  /** The most bytes of one read, and the bytes that a checksum covers. */
-  int PIECE_BYTES = 1024 * 1024;
+  /** Maximum number of bytes that one read or checksum covers. */
+  int CHUNK_BYTES = 1024 * 1024;
 
-  /** Returns the files of a list, each directory before what it holds. */
-  List<TransferFile> files(int list) throws IOException;
+  /** Returns the entries of a manifest. A directory precedes its contents. */
+  List<TransferFile> files(int manifestId) throws IOException;
 
   /**
-   * Reads a piece of a file.
+   * Reads a chunk of a file.
    *
-   * @param file the place in the list of {@link #files}, from 0
-   * @return the number of bytes read, 0 at or behind the end
+   * @param fileIndex zero-based index in the result of {@link #files}
+   * @return the number of bytes read; 0 at or past the end of the file
    */
-  int read(int list, int file, ByteBuffer target, long positionBytes) throws IOException;
+  int read(int manifestId, int fileIndex, ByteBuffer target, long positionBytes) throws IOException;
 
-  /** Returns the CRC-32C of a piece of a file. */
-  default int checksum(int list, int file, long positionBytes, int lengthBytes) throws IOException {
-    ByteBuffer piece = ByteBuffer.allocate(lengthBytes);
-    read(list, file, piece, positionBytes);
-    return DirectoryCopy.checksum(piece.flip());
+  /** Returns the CRC-32C of a chunk of a file. */
+  default int checksum(int manifestId, int fileIndex, long positionBytes, int lengthBytes)
+      throws IOException {
+    ByteBuffer chunk = ByteBuffer.allocate(lengthBytes);
+    read(manifestId, fileIndex, chunk, positionBytes);
+    return DirectoryCopy.checksum(chunk.flip());
   }
 
   @Override

@@ -1,6 +1,6 @@
 /**
- * How a broker's directory gets to another node, with its votes: while its cluster works, or when a
- * single server becomes one of several nodes.
+ * Transfers a broker directory, including its Raft state, to another node: either while the cluster
+ * is online, or when a standalone server is migrated to multiple nodes.
  */
 @NullMarked
 package io.ottla.cluster.reassignment;

@@ -26,78 +26,79 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * A broker of a cluster, with its directory, its replicas of the groups and its catalog. It may be
- * stopped and started while the process runs.
+ * A broker of a cluster: its directory, its Raft group replicas and its SQL catalog. It can be
+ * stopped and restarted while the process runs.
  *
  * <h2>Threads</h2>
  *
- * Only the thread of the cluster's life cycle calls {@link #start} and the methods that end the
- * broker. Any thread may call the others. The lock guards writes of {@code state}, {@code running},
- * {@code failure} and {@code closed}, as any thread may report a failure during the start.
+ * Only the cluster's {@link BrokerLifeCycle} calls {@link #start} and the methods that shut the
+ * broker down. Any thread may call the others. The monitor guards writes to {@code state}, {@code
+ * components}, {@code failure} and {@code closed}, because any thread may report a failure during
+ * startup.
  *
  * <h2>Failure</h2>
  *
- * When the broker's disk fails, the replication reports it, and the broker does no work until it is
- * started again. If the broker lacked a resource that may become available again, it waits, and
- * {@link BrokerRestarter} starts it.
+ * When the replication layer reports a disk failure, the broker stops serving until it is
+ * restarted. If the cause is a temporary resource shortage, the broker enters {@link
+ * BrokerState#WAITING} and {@link BrokerRestarter} restarts it.
  */
 public final class Broker {
   private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
 
-  /** The parts of its cluster that a broker uses. */
+  /** The dependencies that a broker gets from its cluster. */
   interface BrokerContext {
     /** Returns the disk that holds the broker's files. */
     Disk disk();
 
     /**
-     * Makes sure that the directory belongs to this broker; called before each start.
+     * Verifies that the directory belongs to this broker. Called before each start.
      *
-     * @return whether the broker was part of the cluster before. If so, a missing journal means
-     *     data loss and never a fresh start
-     * @throws BrokerDirectoryException when the broker must not start
+     * @return whether the broker has been a member of the cluster before. If so, a missing journal
+     *     means data loss, never a first start
+     * @throws BrokerDirectoryException if the broker must not start
      */
-    boolean prepareHome(int brokerId) throws IOException;
+    boolean prepareDirectory(int brokerId) throws IOException;
 
-    /** Moves parts that belong to no group out of a broker's directory; deletes nothing. */
-    void setAside(int brokerId, List<Path> parts) throws IOException;
+    /** Moves paths that belong to no group out of a broker's directory, without deleting them. */
+    void quarantine(int brokerId, List<Path> paths) throws IOException;
 
-    /** Returns the settings of the broker's replication. */
-    RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean known);
+    /** Returns the broker's Raft configuration. */
+    RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean wasMember);
 
-    /** Creates the state of the broker's replica of the metadata group. */
-    MetadataStateMachine newMetadata();
+    /** Creates the state machine for the broker's replica of the metadata group. */
+    MetadataStateMachine newMetadataStateMachine();
 
-    /** Creates the state of the broker's replica of a data group. */
-    DataGroupStateMachine newStore(
+    /** Creates the state machine for the broker's replica of a data group. */
+    DataGroupStateMachine newDataStateMachine(
         int group, PartitionDirectories directories, OpenFileCache files);
 
     /**
-     * Returns the resource that the broker lacks at this moment, on its disk or in the process.
-     * Does not block.
+     * Returns the resource, if any, that is currently exhausted on the broker's disk or in the
+     * process. Does not block.
      */
-    Optional<Shortage> shortOf(Path directory);
+    Optional<Shortage> currentShortage(Path directory);
 
     /** Reports that the broker has failed. Called on any thread, once per start. */
-    void brokerFailed(int brokerId);
+    void onBrokerFailure(int brokerId);
   }
 
   private final BrokerIdentity identity;
   private final Path directory;
   private final BrokerContext context;
   private final int maxOpenFiles;
-  private volatile @Nullable Running running;
+  private volatile @Nullable Components components;
   private volatile BrokerState state = BrokerState.STOPPED;
   private volatile @Nullable BrokerFailure failure;
   private boolean closed;
 
-  /** The number of attempts to start. Guarded by the monitor. */
-  private int starts;
+  /** Guarded by the monitor. */
+  private int startAttempts;
 
-  private volatile String refusal = "";
-  private volatile boolean lacksHome;
+  private volatile String directoryError = "";
+  private volatile boolean isDirectoryMissing;
 
-  private record Running(
-      RaftBroker raft, Map<Integer, DataGroupStateMachine> stores, BrokerCatalog catalog) {}
+  private record Components(
+      RaftBroker raft, Map<Integer, DataGroupStateMachine> stateMachines, BrokerCatalog catalog) {}
 
   Broker(BrokerIdentity identity, Path directory, BrokerContext context, int maxOpenFiles) {
     this.identity = identity;
@@ -122,47 +123,52 @@ public final class Broker {
     return state;
   }
 
+  /** Returns the error message if the last start was rejected because of the broker's directory. */
+  Optional<String> directoryError() {
+    return Optional.of(directoryError).filter(reason -> !reason.isEmpty());
+  }
+
   /**
-   * Returns the reason if the last start was refused because of the broker's directory; otherwise
-   * empty.
+   * Returns the state machine of a data group, or empty if the broker is not running or has no
+   * replica of the group.
    */
-  Optional<String> refusal() {
-    return Optional.of(refusal).filter(reason -> !reason.isEmpty());
+  public Optional<DataGroupStateMachine> stateMachine(int group) {
+    Components current = components;
+    return current == null
+        ? Optional.empty()
+        : Optional.ofNullable(current.stateMachines().get(group));
   }
 
-  /** Returns the broker's replica of a data group; empty while the broker does not run. */
-  public Optional<DataGroupStateMachine> store(int group) {
-    Running now = running;
-    return now == null ? Optional.empty() : Optional.ofNullable(now.stores().get(group));
+  /** Returns the state machines of the broker's data groups; empty if the broker is not running. */
+  public Collection<DataGroupStateMachine> stateMachines() {
+    Components current = components;
+    return current == null ? List.of() : current.stateMachines().values();
   }
 
-  /** Returns the broker's replicas of the data groups; empty while the broker does not run. */
-  public Collection<DataGroupStateMachine> stores() {
-    Running now = running;
-    return now == null ? List.of() : now.stores().values();
-  }
-
-  /** Returns the size of all its partitions; 0 while the broker does not run. */
+  /** Returns the total size of the broker's partitions, or 0 if it is not running. */
   public long sizeBytes() {
-    return stores().stream()
-        .flatMap(store -> store.partitions().stream())
+    return stateMachines().stream()
+        .flatMap(stateMachine -> stateMachine.partitions().stream())
         .mapToLong(PartitionReplica::sizeBytes)
         .sum();
   }
 
-  /** Returns whether the last start found no directory, and too few brokers to rebuild it from. */
-  boolean lacksHome() {
-    return lacksHome && state() == BrokerState.FAILED;
+  /**
+   * Returns whether the last start failed because the directory was missing and too few brokers
+   * were available to rebuild it.
+   */
+  boolean isDirectoryMissing() {
+    return isDirectoryMissing && state() == BrokerState.FAILED;
   }
 
-  /** Returns the broker's replication; empty while the broker does not run. */
+  /** Returns the broker's replication layer, or empty if the broker is not running. */
   public Optional<RaftBroker> raft() {
-    return Optional.ofNullable(running).map(Running::raft);
+    return Optional.ofNullable(components).map(Components::raft);
   }
 
-  /** Returns the broker's SQL view; empty while the broker does not run. */
+  /** Returns the broker's SQL catalog, or empty if the broker is not running. */
   Optional<BrokerCatalog> catalog() {
-    return Optional.ofNullable(running).map(Running::catalog);
+    return Optional.ofNullable(components).map(Components::catalog);
   }
 
   /**
@@ -171,75 +177,78 @@ public final class Broker {
    * @throws BrokerDirectoryException when the directory is missing or does not belong to the broker
    */
   public void start() throws IOException {
-    if (running != null) {
+    if (components != null) {
       return;
     }
-    starting();
-    boolean known = prepareHome();
+    beginStart();
+    boolean wasMember = prepareDirectory();
     OpenFileCache files = new OpenFileCache(maxOpenFiles);
-    Map<Integer, DataGroupStateMachine> stores = new ConcurrentHashMap<>();
+    Map<Integer, DataGroupStateMachine> stateMachines = new ConcurrentHashMap<>();
     RaftBroker raft;
     PartitionDirectories directories;
     try {
       directories = PartitionDirectories.open(context.disk(), directory);
       raft =
           RaftBroker.start(
-              context.raftConfig(id(), directory, known),
-              group -> newState(group, directories, files, stores),
-              this::failed);
+              context.raftConfig(id(), directory, wasMember),
+              group -> newStateMachine(group, directories, files, stateMachines),
+              this::onReplicationFailure);
     } catch (IOException | RuntimeException | Error e) {
-      fail("it could not start", e);
+      fail("startup failed", e);
       throw e;
     }
-    setAsideUnknown(directories);
-    Path view = directory.resolve("catalog.db");
-    started(new Running(raft, stores, new BrokerCatalog(view, Catalog::open, System::nanoTime)));
+    quarantineOrphans(directories);
+    Path catalogFile = directory.resolve("catalog.db");
+    completeStart(
+        new Components(
+            raft, stateMachines, new BrokerCatalog(catalogFile, Catalog::open, System::nanoTime)));
   }
 
   /**
-   * Sets aside the partition directories that no group uses. All groups have restored their state
-   * by now.
+   * Quarantines partition directories that no group uses. Call only after all groups have restored
+   * their state.
    */
-  private void setAsideUnknown(PartitionDirectories directories) {
+  private void quarantineOrphans(PartitionDirectories directories) {
     try {
-      directories.quarantineUnowned(parts -> context.setAside(id(), parts));
+      directories.quarantineUnowned(paths -> context.quarantine(id(), paths));
     } catch (IOException | RuntimeException | Error e) {
-      LOG.warn("directories that are nobody's stay: broker={} directory={}", id(), directory, e);
+      LOG.warn(
+          "failed to quarantine orphaned directories: broker={} directory={}", id(), directory, e);
     }
   }
 
-  private synchronized void starting() throws IOException {
+  private synchronized void beginStart() throws IOException {
     if (closed) {
-      throw new IOException("broker " + id() + " belongs to a cluster that has ended");
+      throw new IOException("broker " + id() + " belongs to a cluster that is closed");
     }
     state = BrokerState.STOPPED;
     failure = null;
-    starts++;
+    startAttempts++;
   }
 
-  private synchronized void started(Running now) {
-    running = now;
+  private synchronized void completeStart(Components current) {
+    components = current;
     if (failure != null) {
-      return; // it failed during the start and is being closed already
+      return; // The broker failed during startup and is already being closed.
     }
     state = BrokerState.RUNNING;
-    // The line about the cluster covers the first start of its brokers.
-    LOG.atLevel(starts == 1 ? Level.DEBUG : Level.INFO)
+    // The first start is already covered by the cluster's own log message.
+    LOG.atLevel(startAttempts == 1 ? Level.DEBUG : Level.INFO)
         .log("broker started: broker={} directory={}", id(), directory);
   }
 
-  private boolean prepareHome() throws IOException {
-    refusal = "";
-    lacksHome = false;
+  private boolean prepareDirectory() throws IOException {
+    directoryError = "";
+    isDirectoryMissing = false;
     try {
-      return context.prepareHome(id());
+      return context.prepareDirectory(id());
     } catch (BrokerDirectoryException e) {
-      refusal = e.getMessage();
-      lacksHome = e.getCause() == null;
-      refused(
+      directoryError = e.getMessage();
+      isDirectoryMissing = e.getCause() == null;
+      recordDirectoryFailure(
           e.getCause() == null
               ? new BrokerFailure(Optional.empty(), e.getMessage())
-              : BrokerFailure.of(e.getMessage(), e.getCause(), context.shortOf(directory)));
+              : BrokerFailure.of(e.getMessage(), e.getCause(), context.currentShortage(directory)));
       throw e;
     } catch (IOException | RuntimeException | Error e) {
       fail("its directory could not be prepared", e);
@@ -247,126 +256,132 @@ public final class Broker {
     }
   }
 
-  private synchronized void refused(BrokerFailure judged) {
-    failure = judged;
-    state = judged.waitsFor().isPresent() ? BrokerState.WAITING : BrokerState.FAILED;
+  private synchronized void recordDirectoryFailure(BrokerFailure newFailure) {
+    failure = newFailure;
+    state = newFailure.shortage().isPresent() ? BrokerState.WAITING : BrokerState.FAILED;
   }
 
-  private ReplicatedState newState(
+  private ReplicatedState newStateMachine(
       int group,
       PartitionDirectories directories,
       OpenFileCache files,
-      Map<Integer, DataGroupStateMachine> stores) {
+      Map<Integer, DataGroupStateMachine> stateMachines) {
     if (group == 0) {
-      return context.newMetadata();
+      return context.newMetadataStateMachine();
     }
-    DataGroupStateMachine store = context.newStore(group, directories, files);
-    stores.put(group, store);
-    return store;
-  }
-
-  /** Hands over the broker's leaderships, writes a last checkpoint and closes the broker. */
-  public void stop() {
-    end(BrokerState.STOPPED, RaftBroker::stop);
-  }
-
-  /** Stops the broker as if its machine were lost. */
-  public void crash() {
-    end(BrokerState.STOPPED, RaftBroker::crash);
+    DataGroupStateMachine stateMachine = context.newDataStateMachine(group, directories, files);
+    stateMachines.put(group, stateMachine);
+    return stateMachine;
   }
 
   /**
-   * Writes a last checkpoint and closes the broker, without a handover, because the whole cluster
-   * ends. The broker cannot be started again.
+   * Shuts down gracefully: transfers leadership of all groups, writes a final checkpoint and closes
+   * the broker.
+   */
+  public void stop() {
+    shutDown(BrokerState.STOPPED, RaftBroker::stop);
+  }
+
+  /** Stops the broker abruptly, simulating the loss of its machine. */
+  public void crash() {
+    shutDown(BrokerState.STOPPED, RaftBroker::crash);
+  }
+
+  /**
+   * Writes a final checkpoint and closes the broker permanently. Does not transfer leadership,
+   * because the entire cluster is shutting down.
    */
   void close() {
     synchronized (this) {
       closed = true;
     }
-    end(BrokerState.STOPPED, RaftBroker::close);
+    shutDown(BrokerState.STOPPED, RaftBroker::close);
   }
 
   /** Closes the remaining resources of a failed broker. */
   public void closeFailed() {
-    end(state, RaftBroker::crash);
+    shutDown(state, RaftBroker::crash);
   }
 
   /**
-   * Stops the broker as {@link #stop} does, until its disk has space. Has no effect if the broker
-   * has already failed.
+   * Stops the broker like {@link #stop}, to be restarted once its disk has free space. Has no
+   * effect if the broker has already failed.
    */
-  void stepAside(String reason) {
+  void suspendForSpace(String reason) {
     synchronized (this) {
       if (failure != null) {
         return;
       }
       failure = BrokerFailure.waiting(Shortage.SPACE, reason);
     }
-    end(BrokerState.WAITING, RaftBroker::stop);
+    shutDown(BrokerState.WAITING, RaftBroker::stop);
   }
 
-  /** Starts the broker again, after closing what a failure left open. */
-  void startAgain() throws IOException {
+  /** Starts the broker, after closing any resources that a failure left open. */
+  void restart() throws IOException {
     if (failure != null) {
       closeFailed();
     }
     start();
   }
 
-  /** Starts the broker because a person wants it. Returns why it cannot start; empty if it runs. */
-  String startByHand() {
+  /**
+   * Starts the broker at an operator's request. Returns an error message, or an empty string on
+   * success.
+   */
+  String startManually() {
     try {
-      startAgain();
+      restart();
       return "";
     } catch (BrokerDirectoryException e) {
       return e.getMessage();
     } catch (IOException e) {
-      return "broker %d cannot start: %s; the server's log says more"
+      return "broker %d failed to start: %s; see the server log for details"
           .formatted(
-              id(), failure().map(BrokerFailure::wireReason).orElse("its cluster has ended"));
+              id(), failure().map(BrokerFailure::wireReason).orElse("its cluster is closed"));
     }
   }
 
-  private interface Ending {
-    void end(RaftBroker raft);
+  private interface ShutdownAction {
+    void apply(RaftBroker raft);
   }
 
-  private void end(BrokerState after, Ending ending) {
-    Running now;
+  private void shutDown(BrokerState newState, ShutdownAction action) {
+    Components current;
     synchronized (this) {
-      now = running;
-      state = after;
-      running = null;
-      if (after == BrokerState.STOPPED) {
+      current = components;
+      state = newState;
+      components = null;
+      if (newState == BrokerState.STOPPED) {
         failure = null;
       }
     }
-    if (now == null) {
+    if (current == null) {
       return;
     }
-    ending.end(now.raft());
-    now.catalog().close();
-    LOG.info("broker ended: broker={} state={}", id(), after);
+    action.apply(current.raft());
+    current.catalog().close();
+    LOG.info("broker stopped: broker={} state={}", id(), newState);
   }
 
-  private void failed(int brokerId, String reason, @Nullable Throwable cause) {
+  private void onReplicationFailure(int brokerId, String reason, @Nullable Throwable cause) {
     fail(reason, cause);
-    context.brokerFailed(brokerId);
+    context.onBrokerFailure(brokerId);
   }
 
   private void fail(String reason, @Nullable Throwable cause) {
-    BrokerFailure judged = BrokerFailure.of(reason, cause, context.shortOf(directory));
+    BrokerFailure newFailure = BrokerFailure.of(reason, cause, context.currentShortage(directory));
     synchronized (this) {
-      if (failure == null || judged.outranks(failure)) {
-        failure = judged;
-        state = judged.waitsFor().isPresent() ? BrokerState.WAITING : BrokerState.FAILED;
+      if (failure == null || newFailure.supersedes(failure)) {
+        failure = newFailure;
+        state = newFailure.shortage().isPresent() ? BrokerState.WAITING : BrokerState.FAILED;
       }
     }
     LOG.error(
-        "broker failed: broker={} state={} reason={}", id(), state, judged.wireReason(), cause);
+        "broker failed: broker={} state={} reason={}", id(), state, newFailure.wireReason(), cause);
   }
 
-  /** Returns the reason why the broker has failed or waits; empty while it runs or is stopped. */
+  /** Returns why the broker has failed or is waiting, or empty if it is running or stopped. */
   public Optional<BrokerFailure> failure() {
     return Optional.ofNullable(failure);
   }

@@ -12,100 +12,100 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The SQL view of one running broker. It is opened at the first write.
+ * The SQL catalog of one running broker, opened lazily on the first write.
  *
- * <p>The server itself never reads the view, so no failure here may stop the broker. Any failure,
- * even a library that cannot be loaded, is logged once. The write is tried again after pauses that
- * grow.
+ * <p>The server never reads the catalog, so a failure here must not stop the broker. Any failure,
+ * including a library that cannot be loaded, is logged once, and writes are retried with
+ * exponential backoff.
  *
  * <h2>Threads</h2>
  *
- * Thread-safe. The catalog writer calls {@link #project}, and the life cycle calls {@link #close}.
- * The lock guards all fields and is held during the view's I/O. Only a broker that ends waits for a
- * current projection.
+ * Thread-safe. The catalog writer calls {@link #update}, and the broker calls {@link #close} at
+ * shutdown. The lock guards all fields and is held during I/O, so only a broker shutdown can wait
+ * for a write in progress.
  */
 final class BrokerCatalog implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerCatalog.class);
-  private static final long FIRST_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final long LONGEST_PAUSE_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long INITIAL_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long MAX_BACKOFF_NANOS = Duration.ofMinutes(1).toNanos();
 
   private final Path file;
   private final CatalogOpener opener;
   private final LongSupplier nanoTime;
   private final ReentrantLock lock = new ReentrantLock();
   private @Nullable Catalog catalog;
-  private long pauseNanos;
+  private long backoffNanos;
   private long failedAtNanos;
   private boolean closed;
 
-  /** Opens the view; {@link Catalog#open} except in tests. */
+  /** Opens the catalog file. This is {@link Catalog#open} except in tests. */
   interface CatalogOpener {
     Catalog open(Path file) throws IOException;
   }
 
-  /** Creates a view that is not opened yet. */
   BrokerCatalog(Path file, CatalogOpener opener, LongSupplier nanoTime) {
     this.file = file;
     this.opener = opener;
     this.nanoTime = nanoTime;
   }
 
-  /** Writes the snapshot to the view, unless the view failed a short while ago or is closed. */
-  void project(CatalogSnapshot snapshot) {
+  /** Writes the snapshot, unless the catalog is closed or backing off after a failure. */
+  void update(CatalogSnapshot snapshot) {
     lock.lock();
     try {
-      if (closed || isPausing()) {
+      if (closed || isBackingOff()) {
         return;
       }
       if (catalog == null) {
         catalog = opener.open(file);
       }
       catalog.update(snapshot);
-      if (pauseNanos > 0) {
-        LOG.info("catalog is written again: file={}", file);
+      if (backoffNanos > 0) {
+        LOG.info("catalog writes resumed: file={}", file);
       }
-      pauseNanos = 0;
+      backoffNanos = 0;
     } catch (IOException | RuntimeException | Error e) {
-      failed(e);
+      handleFailure(e);
     } finally {
       lock.unlock();
     }
   }
 
-  private boolean isPausing() {
-    return pauseNanos > 0 && nanoTime.getAsLong() - failedAtNanos < pauseNanos;
+  private boolean isBackingOff() {
+    return backoffNanos > 0 && nanoTime.getAsLong() - failedAtNanos < backoffNanos;
   }
 
-  private void failed(Throwable failure) {
-    if (pauseNanos == 0) {
-      LOG.warn("catalog not written, the broker goes on without it: file={}", file, failure);
+  private void handleFailure(Throwable failure) {
+    if (backoffNanos == 0) {
+      LOG.warn(
+          "failed to write the catalog, the broker continues without it: file={}", file, failure);
     }
-    pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
+    backoffNanos = Math.clamp(2 * backoffNanos, INITIAL_BACKOFF_NANOS, MAX_BACKOFF_NANOS);
     failedAtNanos = nanoTime.getAsLong();
-    release();
+    closeCatalog();
   }
 
-  /** Closes the file; exceptions of the view's library are only logged. */
-  private void release() {
-    Catalog open = catalog;
+  /** Closes the file. Exceptions from the database library are only logged. */
+  private void closeCatalog() {
+    Catalog current = catalog;
     catalog = null;
-    if (open == null) {
+    if (current == null) {
       return;
     }
     try {
-      open.close();
+      current.close();
     } catch (RuntimeException | Error e) {
       LOG.warn("catalog did not close cleanly: file={}", file, e);
     }
   }
 
-  /** Closes the view for good. */
+  /** Closes the catalog permanently. */
   @Override
   public void close() {
     lock.lock();
     try {
       closed = true;
-      release();
+      closeCatalog();
     } finally {
       lock.unlock();
     }

@@ -9,62 +9,62 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reason why a broker does not run although it was not stopped. Immutable.
+ * The reason why a broker is down without having been stopped. Immutable.
  *
- * @param waitsFor the resource that the broker needs before it is started again automatically;
- *     empty if a person must help
- * @param reason a few words, without paths or names of classes
+ * @param shortage the resource that must become available for an automatic restart; empty if an
+ *     operator must intervene
+ * @param reason a short description, without paths or class names
  */
-public record BrokerFailure(Optional<Shortage> waitsFor, String reason) {
+public record BrokerFailure(Optional<Shortage> shortage, String reason) {
 
   /**
    * Classifies a failure.
    *
-   * @param cause null if it is unknown
-   * @param shortOf the resource that the machine lacks at this moment. It counts if the cause is
-   *     not conclusive, for example because its message is not in English
+   * @param cause null if unknown
+   * @param currentShortage the resource that is currently exhausted, if any. Used if the cause is
+   *     inconclusive, for example because its message is localized
    */
-  static BrokerFailure of(String reason, @Nullable Throwable cause, Optional<Shortage> shortOf) {
-    Optional<ResourceExhaustion> said =
+  static BrokerFailure of(
+      String reason, @Nullable Throwable cause, Optional<Shortage> currentShortage) {
+    Optional<ResourceExhaustion> exhaustion =
         cause == null ? Optional.empty() : ResourceExhaustion.of(cause);
-    if (said.isPresent()) {
+    if (exhaustion.isPresent()) {
       return waiting(
-          switch (said.get()) {
+          switch (exhaustion.get()) {
             case SPACE -> Shortage.SPACE;
             case DESCRIPTORS -> Shortage.DESCRIPTORS;
           },
           reason);
     }
     if (cause instanceof StalledElectionException) {
-      return waiting(shortOf.orElse(Shortage.SPACE), reason);
+      return waiting(currentShortage.orElse(Shortage.SPACE), reason);
     }
-    boolean mayBeShort =
-        cause == null || (isOfDisk(cause) && !ResourceExhaustion.isFsyncFailure(cause));
-    return new BrokerFailure(mayBeShort ? shortOf : Optional.empty(), reason);
+    boolean mayBeShortage =
+        cause == null || (isIoFailure(cause) && !ResourceExhaustion.isFsyncFailure(cause));
+    return new BrokerFailure(mayBeShortage ? currentShortage : Optional.empty(), reason);
   }
 
-  private static boolean isOfDisk(Throwable cause) {
+  private static boolean isIoFailure(Throwable cause) {
     return cause instanceof IOException || cause instanceof UncheckedIOException;
   }
 
-  static BrokerFailure waiting(Shortage want, String reason) {
-    return new BrokerFailure(Optional.of(want), reason);
+  static BrokerFailure waiting(Shortage shortage, String reason) {
+    return new BrokerFailure(Optional.of(shortage), reason);
   }
 
   /**
-   * Returns whether this failure replaces an earlier one. A broker that waits is started again
-   * automatically. This must not happen after, for example, a failed force while the broker was
-   * stepping aside.
+   * Returns whether this failure replaces an earlier one. A permanent failure replaces a shortage,
+   * to prevent an automatic restart after, for example, an fsync failure while the broker was being
+   * suspended.
    */
-  boolean outranks(BrokerFailure earlier) {
-    return waitsFor.isEmpty() && earlier.waitsFor.isPresent();
+  boolean supersedes(BrokerFailure earlier) {
+    return shortage.isEmpty() && earlier.shortage.isPresent();
   }
 
   /**
-   * Returns the reason as the HTTP contract writes it: the missing resource, or else the
-   * description.
+   * Returns the reason as shown in the HTTP API: the exhausted resource, or else the description.
    */
   public String wireReason() {
-    return waitsFor.map(Shortage::wireName).orElse(reason);
+    return shortage.map(Shortage::wireName).orElse(reason);
   }
 }

@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts, stops and crashes the brokers of a cluster that run in this process. A thread of its own
- * takes one step after the other. Thread-safe.
+ * Starts, stops and crashes the local brokers of a cluster. All operations are serialized on a
+ * dedicated lifecycle thread. Thread-safe.
  */
 final class BrokerLifeCycle implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerLifeCycle.class);
@@ -29,57 +29,58 @@ final class BrokerLifeCycle implements Executor {
   private final List<Broker> brokers = new CopyOnWriteArrayList<>();
   private final ClusterNetwork network;
   private final Runnable onChange;
-  private final ExecutorService thread;
+  private final ExecutorService executor;
 
   /**
-   * Creates a life cycle without brokers.
+   * Creates an instance without brokers.
    *
-   * @param onChange called after a failed broker was closed
+   * @param onChange called after a failed broker has been closed
    */
-  BrokerLifeCycle(String cluster, ClusterNetwork network, Runnable onChange) {
+  BrokerLifeCycle(String clusterName, ClusterNetwork network, Runnable onChange) {
 
     this.network = network;
     this.onChange = onChange;
-    this.thread =
+    this.executor =
         Executors.newSingleThreadExecutor(
-            Thread.ofPlatform().name("life-cycle-" + cluster).daemon().factory());
+            Thread.ofPlatform().name("life-cycle-" + clusterName).daemon().factory());
   }
 
-  /** Takes a step after all earlier ones. Does not wait for it. */
+  /** Queues a task on the lifecycle thread. Does not block. */
   @Override
-  public void execute(Runnable step) {
-    thread.execute(step);
+  public void execute(Runnable task) {
+    executor.execute(task);
   }
 
-  private void await(Runnable step) {
-    CompletableFuture.runAsync(step, thread).join();
+  private void runAndWait(Runnable task) {
+    CompletableFuture.runAsync(task, executor).join();
   }
 
   /**
-   * Starts those of these brokers that are new in this process, in parallel. Those that cannot
-   * start have failed or wait.
+   * Adds the brokers that are not local yet, starts them in parallel, and waits. A broker that
+   * cannot start is left in the state {@code FAILED} or {@code WAITING}.
    */
-  void admit(List<Broker> wanted) {
-    await(
+  void addAndStart(List<Broker> assigned) {
+    runAndWait(
         () -> {
-          List<Broker> come = wanted.stream().filter(broker -> !brokers.contains(broker)).toList();
-          network.expectStartups(come.stream().map(Broker::id).toList());
-          brokers.addAll(come);
-          forEach(come, "start-broker-", this::start);
+          List<Broker> added =
+              assigned.stream().filter(broker -> !brokers.contains(broker)).toList();
+          network.expectStartups(added.stream().map(Broker::id).toList());
+          brokers.addAll(added);
+          forEachInParallel(added, "start-broker-", this::start);
         });
   }
 
-  /** Stops the brokers that leave this process. Nothing but {@link #admit} starts them again. */
-  void dismiss(Predicate<Broker> leaves) {
-    await(
+  /** Stops and removes the matching brokers. Only {@link #addAndStart} can start them again. */
+  void stopAndRemove(Predicate<Broker> shouldRemove) {
+    runAndWait(
         () -> {
-          List<Broker> going = brokers.stream().filter(leaves).toList();
-          going.forEach(Broker::stop);
-          brokers.removeAll(going);
+          List<Broker> removed = brokers.stream().filter(shouldRemove).toList();
+          removed.forEach(Broker::stop);
+          brokers.removeAll(removed);
         });
   }
 
-  /** Returns the brokers of this process. The list changes as they come and go. */
+  /** Returns a live, unmodifiable view of the local brokers. */
   List<Broker> brokers() {
     return Collections.unmodifiableList(brokers);
   }
@@ -88,32 +89,35 @@ final class BrokerLifeCycle implements Executor {
     try {
       broker.start();
     } catch (BrokerDirectoryException e) {
-      LOG.error("broker is not started: broker={} reason={}", broker.id(), e.getMessage());
+      LOG.error("broker not started: broker={} reason={}", broker.id(), e.getMessage());
     } catch (IOException | RuntimeException | Error e) {
-      LOG.error("broker cannot start: broker={} directory={}", broker.id(), broker.directory(), e);
+      LOG.error(
+          "broker failed to start: broker={} directory={}", broker.id(), broker.directory(), e);
     } finally {
       network.onStartupFinished(broker.id());
     }
   }
 
-  /** Stops or starts a broker. Returns why that is not possible; empty if it is done. */
+  /** Stops or starts a broker. Returns an error message, or an empty string on success. */
   String control(Broker broker, BrokerAction action) {
-    AtomicReference<String> refusal = new AtomicReference<>("");
-    await(
+    AtomicReference<String> error = new AtomicReference<>("");
+    runAndWait(
         () -> {
           switch (action) {
             case STOP -> broker.stop();
             case CRASH -> broker.crash();
             case START ->
-                refusal.set(
-                    brokers.contains(broker) ? broker.startByHand() : "the broker is moving");
+                error.set(
+                    brokers.contains(broker)
+                        ? broker.startManually()
+                        : "the broker is being reassigned");
           }
         });
-    return refusal.get();
+    return error.get();
   }
 
-  /** Called when a broker has failed. Any thread of the broker may call. */
-  void failed(Broker broker) {
+  /** Schedules the cleanup of a failed broker. May be called from any thread. */
+  void onFailure(Broker broker) {
     try {
       execute(
           () -> {
@@ -123,48 +127,49 @@ final class BrokerLifeCycle implements Executor {
             }
           });
     } catch (RejectedExecutionException e) {
-      LOG.info("broker failed after its cluster had ended: broker={}", broker.id());
+      LOG.info("broker failed after its cluster was closed: broker={}", broker.id());
     }
   }
 
   /**
-   * Ends all brokers for good. They write a last checkpoint and close, in parallel. One that is
-   * just starting is closed afterwards.
+   * Closes all brokers permanently and in parallel, each with a final checkpoint. A start in
+   * progress completes first.
    *
-   * @param handsOver whether they first hand their leaderships to brokers on other nodes
+   * @param transferLeadership whether to first transfer leadership to brokers on other nodes
    */
-  void endAll(boolean handsOver) {
+  void closeAll(boolean transferLeadership) {
     try {
-      await(
+      runAndWait(
           () ->
-              forEach(
+              forEachInParallel(
                   brokers,
                   "stop-broker-",
                   broker -> {
-                    if (handsOver) {
+                    if (transferLeadership) {
                       broker.stop();
                     }
                     broker.close();
                   }));
     } finally {
-      thread.shutdown();
+      executor.shutdown();
     }
   }
 
-  boolean hasEnded() {
-    return thread.isShutdown();
+  boolean isClosed() {
+    return executor.isShutdown();
   }
 
-  /** Does something with these brokers in parallel, each on a thread of its own, and waits. */
-  private static void forEach(List<Broker> brokers, String threadName, Consumer<Broker> step) {
+  /** Runs the task for each broker on its own thread, and waits for all of them. */
+  private static void forEachInParallel(
+      List<Broker> brokers, String threadPrefix, Consumer<Broker> task) {
     List<Thread> threads = new ArrayList<>();
     for (Broker broker : brokers) {
       threads.add(
-          Thread.ofPlatform().name(threadName + broker.id()).start(() -> step.accept(broker)));
+          Thread.ofPlatform().name(threadPrefix + broker.id()).start(() -> task.accept(broker)));
     }
-    for (Thread each : threads) {
+    for (Thread thread : threads) {
       try {
-        each.join();
+        thread.join();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }

@@ -28,17 +28,18 @@ import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
 /**
- * Knows where each broker of a cluster runs, and asks it there. In a deployment of one node, all
- * brokers run in this process. Otherwise, those do whose home is this node. Thread-safe.
+ * Locates the brokers of a cluster, and gives uniform access to local and remote ones. In a
+ * single-node deployment all brokers are local; otherwise, only those assigned to this node are.
+ * Thread-safe.
  */
 public abstract class BrokerLocator implements KafkaEndpoints {
-  /** The longest wait for ports, which are opened within a tenth of a second. */
-  private static final Duration OPENING_LIMIT = Duration.ofSeconds(2);
+  /** Maximum time to wait for the Kafka ports, which are normally bound within 100 ms. */
+  private static final Duration PORT_BIND_TIMEOUT = Duration.ofSeconds(2);
 
   final ClusterMembers members;
   final BrokerLifeCycle lifeCycle;
-  final ServerAddress own;
-  private final List<Broker> here;
+  final ServerAddress localAddress;
+  private final List<Broker> localBrokers;
   private final ClusterNetwork network;
   private final IntFunction<ReplicationGroup> groups;
   private final KafkaPorts kafkaPorts;
@@ -47,75 +48,81 @@ public abstract class BrokerLocator implements KafkaEndpoints {
    * Creates a locator.
    *
    * @param groups returns a group by its number, wherever its leader is
-   * @param own the address at which clients reach this process
+   * @param localAddress the address at which clients reach this process
    */
   BrokerLocator(
-      ClusterComponents components, IntFunction<ReplicationGroup> groups, ServerAddress own) {
+      ClusterComponents components,
+      IntFunction<ReplicationGroup> groups,
+      ServerAddress localAddress) {
     this.members = components.members();
     this.lifeCycle = components.lifeCycle();
-    this.here = lifeCycle.brokers();
+    this.localBrokers = lifeCycle.brokers();
     this.network = components.network();
     this.groups = groups;
-    this.own = own;
-    this.kafkaPorts = new KafkaPorts(own.kafka(), components.directories().kafkaPort());
+    this.localAddress = localAddress;
+    this.kafkaPorts = new KafkaPorts(localAddress.kafka(), components.directories().kafkaPort());
   }
 
-  /** Returns the brokers that run in this process. */
-  public List<Broker> here() {
-    return here;
+  /** Returns a live view of the brokers that this process hosts. */
+  public List<Broker> localBrokers() {
+    return localBrokers;
   }
 
   /**
-   * Returns the brokers that should run in this process. One that is being handed over should not.
+   * Returns the brokers that should be running in this process. Excludes those that are stopped for
+   * the handover of a reassignment.
    */
-  public abstract List<Broker> expectedHere();
+  public abstract List<Broker> expectedLocalBrokers();
 
-  /** Returns which failures the cluster survives with its brokers in these places, for a person. */
+  /** Returns a human-readable description of the failures that the current placement tolerates. */
   public String durability() {
-    boolean maySpareOne = ClusterLayout.toleratedFailures(members.brokers().size()) > 0;
-    if (here.size() < members.brokers().size()) {
-      return maySpareOne
-          ? "survives the loss of one node with its disk"
-          : "survives a crash of a process, and stops while one node is away";
+    boolean toleratesFailure = ClusterLayout.toleratedFailures(members.brokers().size()) > 0;
+    if (localBrokers.size() < members.brokers().size()) {
+      return toleratesFailure
+          ? "survives the loss of one node and its disk"
+          : "survives a process crash, but is unavailable while one node is down";
     }
     long directories =
         members.brokers().stream().map(broker -> broker.directory().getParent()).distinct().count();
-    return maySpareOne && directories == members.brokers().size()
-        ? "survives a crash of the process or the loss of one data directory,"
-            + " not the loss of the machine"
-        : "survives a crash of the process, not the loss of the disk";
+    return toleratesFailure && directories == members.brokers().size()
+        ? "survives a process crash or the loss of one data directory, but not the loss of"
+            + " the machine"
+        : "survives a process crash, but not the loss of the disk";
   }
 
-  /** Returns whether a broker runs in this process. */
-  public abstract boolean isHere(Broker broker);
+  /** Returns whether a broker is assigned to this node. */
+  public abstract boolean isLocal(Broker broker);
 
-  /** Returns the node that is a broker's home; 1 in a process that is alone. */
+  /** Returns the node that a broker is assigned to; always 1 in a single-node deployment. */
   public abstract int nodeOf(int broker);
 
-  /** Returns whether a broker runs and has everything, wherever it is. */
-  public abstract boolean isWhole(Broker broker);
+  /** Returns whether a local or remote broker is running with all replicas in sync. */
+  public abstract boolean isInSync(Broker broker);
 
-  /** Returns the state of a broker, wherever it runs. */
+  /** Returns the state of a local or remote broker. */
   public abstract BrokerState stateOf(Broker broker);
 
   /**
-   * Returns the groups of which a broker does not have everything yet. Until it does, the loss of
-   * another broker may stop them.
+   * Returns the groups in which the broker's replica is not in sync. Until it is, the loss of
+   * another broker may make them unavailable.
    */
-  public List<Integer> catchingUp(Broker broker) {
+  public List<Integer> laggingGroups(Broker broker) {
     int id = broker.id();
     return network.groups().stream()
         .filter(group -> group.memberBrokerIds().contains(id))
         .map(GroupSpec::number)
-        .filter(group -> network.broker(id).filter(link -> isWhole(link.status(group))).isEmpty())
+        .filter(group -> network.broker(id).filter(link -> isInSync(link.status(group))).isEmpty())
         .toList();
   }
 
-  private static boolean isWhole(ReplicaStatus status) {
+  private static boolean isInSync(ReplicaStatus status) {
     return status.running() && status.upToDate();
   }
 
-  /** Returns the address at which clients reach a broker now. */
+  /**
+   * Returns a broker's current HTTP address. Falls back to its address at creation while its node
+   * is unreachable.
+   */
   public abstract NodeAddress addressOf(Broker broker);
 
   @Override
@@ -123,35 +130,35 @@ public abstract class BrokerLocator implements KafkaEndpoints {
     return kafkaPorts;
   }
 
-  /** Returns the ids of the brokers of other nodes that are known to run and to have everything. */
-  Set<Integer> wholeElsewhere() {
+  /** Returns the ids of the remote brokers that are known to be running and in sync. */
+  Set<Integer> inSyncRemoteBrokers() {
     return members.brokers().stream()
-        .filter(broker -> !isHere(broker) && catchingUp(broker).isEmpty())
+        .filter(broker -> !isLocal(broker) && laggingGroups(broker).isEmpty())
         .map(Broker::id)
         .collect(Collectors.toSet());
   }
 
-  /** Returns a broker as Kafka's clients find it. */
+  /** Returns the endpoint that is advertised to Kafka clients for a broker. */
   public abstract BrokerEndpoint endpointOf(Broker broker);
 
   /** Returns the endpoint of a local listener, given its index among those of this process. */
-  BrokerEndpoint endpointHere(int id, int index) {
-    AdvertisedAddress told = kafkaPorts.advertised(index);
-    OptionalInt open = kafkaPorts.portOf(id);
+  BrokerEndpoint localEndpoint(int id, int index) {
+    AdvertisedAddress advertised = kafkaPorts.advertised(index);
+    OptionalInt boundPort = kafkaPorts.portOf(id);
     return new BrokerEndpoint(
         id,
-        runningHere().contains(id),
-        told.host(),
-        open.isPresent() && told.port().isPresent() ? told.port() : open);
+        runningLocalBrokers().contains(id),
+        advertised.host(),
+        boundPort.isPresent() && advertised.port().isPresent() ? advertised.port() : boundPort);
   }
 
   /**
-   * Returns where Kafka's clients connect first, as {@code host:port}, or else a clause that says
-   * why they cannot. Empty if there are no ports for them.
+   * Returns the Kafka bootstrap address as {@code host:port}, or a message that explains why
+   * clients cannot connect. Empty if the cluster has no Kafka listener.
    */
   public Optional<String> kafkaAddress() {
     return kafkaPorts
-        .trouble()
+        .bindError()
         .or(
             () ->
                 endpoints().stream()
@@ -163,13 +170,13 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   @Override
   public OptionalInt knownLeader(int group) {
     return groups.apply(group).leadership().stream()
-        .mapToInt(leader -> shownAs(leader.brokerId()))
+        .mapToInt(leader -> advertisedId(leader.brokerId()))
         .findAny();
   }
 
-  /** Waits until Kafka's clients can connect to the brokers here, or until it is known why not. */
+  /** Blocks until the local Kafka listeners are bound or have failed, for at most two seconds. */
   public void awaitPorts() {
-    kafkaPorts.await(runningHere(), OPENING_LIMIT);
+    kafkaPorts.awaitListeners(runningLocalBrokers(), PORT_BIND_TIMEOUT);
   }
 
   /**
@@ -180,45 +187,50 @@ public abstract class BrokerLocator implements KafkaEndpoints {
   public abstract String control(Broker broker, BrokerAction action);
 
   final boolean isInSyncLocally(Broker broker) {
-    return broker.state() == BrokerState.RUNNING && catchingUp(broker).isEmpty();
+    return broker.state() == BrokerState.RUNNING && laggingGroups(broker).isEmpty();
   }
 
   /**
-   * Returns a broker's replica of a data group, wherever it is. Empty if the broker belongs to this
-   * process, and does not run or has no such replica.
+   * Returns a local or remote broker's replica of a data group. Empty if the broker is local and
+   * either is not running or has no such replica.
    */
   public abstract Optional<SegmentSource> replicaOf(Broker broker, int group);
 
-  /** Returns the other replicas of a data group, wherever they are. Used for repairs. */
-  List<SegmentSource> besides(int group, DataGroupStateMachine asking) {
-    return members.dataGroup(group).replicas().stream()
+  /**
+   * Returns all local and remote replicas of a data group except the requester, as sources for a
+   * repair.
+   */
+  List<SegmentSource> otherReplicas(int group, DataGroupStateMachine requester) {
+    return members.dataGroup(group).replicaCount().stream()
         .flatMap(broker -> replicaOf(broker, group).stream())
-        .filter(replica -> !replica.equals(asking.segmentSource()))
+        .filter(replica -> !replica.equals(requester.segmentSource()))
         .toList();
   }
 
-  /** Returns what the brokers of this process hold of a topic, or of all topics. */
-  List<ReplicaExtent> heldHere(Optional<UUID> topicId) {
-    List<ReplicaExtent> held = new ArrayList<>();
-    for (Broker broker : here) {
-      for (DataGroupStateMachine store : broker.stores()) {
-        for (PartitionId id : store.configs().keySet()) {
+  /** Returns the extents of the local replicas of a topic, or of all topics if the id is empty. */
+  List<ReplicaExtent> localExtents(Optional<UUID> topicId) {
+    List<ReplicaExtent> extents = new ArrayList<>();
+    for (Broker broker : localBrokers) {
+      for (DataGroupStateMachine stateMachine : broker.stateMachines()) {
+        for (PartitionId id : stateMachine.configs().keySet()) {
           if (topicId.isEmpty() || topicId.get().equals(id.topicId())) {
-            store
+            stateMachine
                 .reader()
                 .extent(id.topicId(), id.partition())
                 .ifPresent(
-                    extent -> held.add(ReplicaExtent.of(id.topicId(), id.partition(), extent)));
+                    extent -> extents.add(ReplicaExtent.of(id.topicId(), id.partition(), extent)));
           }
         }
       }
     }
-    return held;
+    return extents;
   }
 
   /**
-   * Returns what the brokers of other nodes hold of a topic, or of all topics, by node. Nodes that
-   * do not answer are left out.
+   * Fetches the extents of the remote replicas of a topic, or of all topics if the id is empty.
+   * Blocks while the nodes are queried in parallel.
+   *
+   * @return the extents by node number; an unreachable node maps to an empty list
    */
-  public abstract Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId);
+  public abstract Map<Integer, List<ReplicaExtent>> remoteExtents(Optional<UUID> topicId);
 }

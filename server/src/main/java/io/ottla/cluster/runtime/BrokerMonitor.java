@@ -17,114 +17,112 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the free space on the brokers' disks several times a second. If brokers wait or should
- * step aside, it queues a step in the cluster's life cycle. It has a thread of its own, so a disk
- * that hangs delays only this thread.
+ * Checks the free space on the brokers' disks several times per second, and queues the {@link
+ * BrokerRestarter} on the lifecycle thread when a broker may need to be restarted or suspended.
+ * Runs on its own thread, so that a hung disk blocks nothing else.
  */
 final class BrokerMonitor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerMonitor.class);
 
-  /**
-   * The pause between checks. It is short, as a fast disk can lose gigabytes of space in a second.
-   */
-  private static final Duration PAUSE = Duration.ofMillis(250);
+  /** Kept short, because a fast disk can fill by gigabytes per second. */
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
 
-  private final DiskSpaceMonitor space;
+  private final DiskSpaceMonitor spaceMonitor;
   private final List<Broker> brokers;
   private final Disk disk;
   private final Map<Broker, Ballast> ballasts = new HashMap<>();
-  private final BrokerRestarter revival;
+  private final BrokerRestarter restarter;
   private final Executor lifeCycle;
   private final Runnable onChange;
-  private final IdleTracker activity;
+  private final IdleTracker idleTracker;
   private final RecurringTask task;
 
-  /** True while a step is queued in the life cycle; one queued step is enough. */
-  private final AtomicBoolean queued = new AtomicBoolean();
+  /** Ensures that at most one run of the restarter is queued. */
+  private final AtomicBoolean isRestarterQueued = new AtomicBoolean();
 
   /**
-   * Creates a watch that is not started yet.
+   * Creates a monitor that is not started yet.
    *
-   * @param lifeCycle the thread that starts and stops brokers
-   * @param onChange called on that thread after a broker was started or stopped; must be quick
+   * @param lifeCycle the executor that starts and stops brokers
+   * @param onChange called on that executor after a broker was started or stopped; must not block
    */
   BrokerMonitor(
-      String cluster,
+      String clusterName,
       ClusterContext context,
-      DiskSpaceMonitor space,
+      DiskSpaceMonitor spaceMonitor,
       List<Broker> brokers,
-      BrokerRestarter revival,
+      BrokerRestarter restarter,
       Executor lifeCycle,
       Runnable onChange) {
-    this.space = space;
-    this.activity = context.activity();
+    this.spaceMonitor = spaceMonitor;
+    this.idleTracker = context.idleTracker();
     this.brokers = brokers;
     this.disk = context.disk();
-    this.revival = revival;
+    this.restarter = restarter;
     this.lifeCycle = lifeCycle;
     this.onChange = onChange;
-    this.task = new RecurringTask("broker-watch-" + cluster, PAUSE, activity, this::look);
+    this.task =
+        new RecurringTask("broker-watch-" + clusterName, CHECK_INTERVAL, idleTracker, this::check);
   }
 
   void start() {
     task.start(Thread.ofPlatform().daemon());
   }
 
-  private void look() {
-    space.look(id -> brokers.stream().anyMatch(broker -> broker.id() == id));
+  private void check() {
+    spaceMonitor.poll(id -> brokers.stream().anyMatch(broker -> broker.id() == id));
     ballasts.keySet().retainAll(brokers);
     for (Broker broker : brokers) {
-      boolean runs = broker.state() == BrokerState.RUNNING;
+      boolean isRunning = broker.state() == BrokerState.RUNNING;
       ballasts
           .computeIfAbsent(broker, _ -> new Ballast(disk, broker.directory()))
-          .tend(space.of(broker.id()), runs);
+          .update(spaceMonitor.reading(broker.id()), isRunning);
     }
-    if (isSomethingDue() && queued.compareAndSet(false, true)) {
-      activity.markActive();
+    if (shouldRunRestarter() && isRestarterQueued.compareAndSet(false, true)) {
+      idleTracker.markActive();
       try {
-        lifeCycle.execute(this::tend);
+        lifeCycle.execute(this::runRestarter);
       } catch (RejectedExecutionException e) {
-        LOG.debug("the cluster has ended", e);
+        LOG.debug("the cluster is closed", e);
       }
     }
   }
 
-  private boolean isSomethingDue() {
-    if (!space.isRoomy()) {
+  private boolean shouldRunRestarter() {
+    if (!spaceMonitor.hasFreeSpace()) {
       return true;
     }
     for (Broker broker : brokers) {
-      if (broker.state() == BrokerState.WAITING || broker.lacksHome()) {
+      if (broker.state() == BrokerState.WAITING || broker.isDirectoryMissing()) {
         return true;
       }
     }
     return false;
   }
 
-  private void tend() {
-    queued.set(false);
-    if (revival.look()) {
+  private void runRestarter() {
+    isRestarterQueued.set(false);
+    if (restarter.runOnce()) {
       onChange.run();
     }
   }
 
   /**
-   * Returns the reasons why brokers have failed, wait or lack replicas, in brackets; empty if there
-   * are none.
+   * Describes the brokers that have failed, are waiting or are rebuilding replicas. Returns a
+   * parenthesized message suffix, or an empty string if there are none.
    */
-  String whyBrokersAreAway() {
-    List<String> away = new ArrayList<>();
+  String describeUnavailableBrokers() {
+    List<String> reasons = new ArrayList<>();
     for (Broker broker : brokers) {
       broker
           .failure()
-          .filter(_ -> broker.refusal().isEmpty())
-          .ifPresent(failure -> away.add("broker " + broker.id() + ": " + failure.wireReason()));
+          .filter(_ -> broker.directoryError().isEmpty())
+          .ifPresent(failure -> reasons.add("broker " + broker.id() + ": " + failure.wireReason()));
       if (broker.raft().filter(raft -> raft.rebuildsInProgress() > 0).isPresent()) {
-        away.add(
-            "broker " + broker.id() + ": it has replicas that do not vote until they are rebuilt");
+        reasons.add("broker " + broker.id() + ": some replicas cannot vote until they are rebuilt");
       }
     }
-    return away.isEmpty() ? "" : " (" + String.join("; ", away) + ")";
+    return reasons.isEmpty() ? "" : " (" + String.join("; ", reasons) + ")";
   }
 
   @Override

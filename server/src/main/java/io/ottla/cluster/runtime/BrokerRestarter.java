@@ -18,145 +18,153 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts failed brokers again once the resource that they lacked is available. Also stops brokers
- * whose disk is full, if every group of theirs has a majority without them. Used only by the
- * cluster's life cycle.
+ * Restarts brokers once the resource shortage that stopped them is resolved. Also suspends a broker
+ * whose disk is full, if each of its groups has a quorum without it. Confined to the cluster's
+ * lifecycle thread.
  */
 final class BrokerRestarter {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerRestarter.class);
-  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(500).toNanos();
-  private static final long LONGEST_PAUSE_NANOS = Duration.ofSeconds(5).toNanos();
-  private static final long WELL_AFTER_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final long INITIAL_BACKOFF_NANOS = Duration.ofMillis(500).toNanos();
+  private static final long MAX_BACKOFF_NANOS = Duration.ofSeconds(5).toNanos();
+  private static final long BACKOFF_RESET_NANOS = Duration.ofMinutes(1).toNanos();
 
-  /** An upper bound for the file descriptors that a broker opens during its start. */
-  private static final int NEEDED_DESCRIPTORS = 32;
+  /** Upper bound on the file descriptors that a broker opens during startup. */
+  private static final int STARTUP_DESCRIPTORS = 32;
 
   private final List<Broker> brokers;
-  private final IntPredicate isSound;
+  private final IntPredicate isHealthy;
   private final Supplier<List<GroupSpec>> groups;
-  private final DiskSpaceMonitor space;
+  private final DiskSpaceMonitor spaceMonitor;
   private final IntSupplier freeDescriptors;
   private final LongSupplier nanoTime;
-  private final Map<Integer, LatestStart> attempts = new HashMap<>();
+  private final Map<Integer, RestartAttempt> attempts = new HashMap<>();
 
   /**
-   * The latest start of a broker.
+   * The latest attempt to restart a broker.
    *
-   * @param atNanos the time of the start
-   * @param pauseNanos the pause before the next start if the broker fails again
-   * @param onBallast whether the disk was full; such a start does not count once there is space
+   * @param atNanos the time of the attempt
+   * @param backoffNanos minimum time until the next attempt
+   * @param wasDiskFull whether the disk was full; if so, the backoff is reset once space is
+   *     available
    */
-  private record LatestStart(long atNanos, long pauseNanos, boolean onBallast) {}
+  private record RestartAttempt(long atNanos, long backoffNanos, boolean wasDiskFull) {}
 
   /**
-   * @param brokers the brokers that are started and stopped here
-   * @param isSound returns whether a broker of the cluster runs and has space, by its id
+   * Creates a restarter.
+   *
+   * @param brokers a live view of the local brokers
+   * @param isHealthy tests whether the broker with a given id is running and has free disk space
    */
   BrokerRestarter(
       List<Broker> brokers,
-      IntPredicate isSound,
+      IntPredicate isHealthy,
       Supplier<List<GroupSpec>> groups,
-      DiskSpaceMonitor space,
+      DiskSpaceMonitor spaceMonitor,
       IntSupplier freeDescriptors,
       LongSupplier nanoTime) {
     this.brokers = brokers;
-    this.isSound = isSound;
+    this.isHealthy = isHealthy;
     this.groups = groups;
-    this.space = space;
+    this.spaceMonitor = spaceMonitor;
     this.freeDescriptors = freeDescriptors;
     this.nanoTime = nanoTime;
   }
 
-  /** Starts and stops brokers as required; returns whether it did so for any broker. */
-  boolean look() {
+  /** Restarts and suspends brokers as needed. Returns whether it acted on any broker. */
+  boolean runOnce() {
     boolean changed = false;
     for (Broker broker : brokers) {
-      if ((broker.state() == BrokerState.WAITING || broker.lacksHome()) && isDue(broker)) {
-        revive(broker);
+      if ((broker.state() == BrokerState.WAITING || broker.isDirectoryMissing())
+          && isRestartDue(broker)) {
+        restart(broker);
         changed = true;
       } else if (broker.state() == BrokerState.RUNNING
-          && level(broker) == Level.BELOW_FLOOR
-          && isDispensable(broker)) {
-        LOG.warn("broker steps aside, its disk is full: broker={}", broker.id());
-        broker.stepAside("its disk is full");
+          && spaceLevel(broker) == Level.BELOW_FLOOR
+          && hasQuorumWithout(broker)) {
+        LOG.warn("suspending broker, its disk is full: broker={}", broker.id());
+        broker.suspendForSpace("its disk is full");
         changed = true;
       }
     }
     return changed;
   }
 
-  private boolean isDue(Broker broker) {
-    LatestStart last = lastThatCounts(broker);
-    return isCauseGone(broker)
-        && (last == null || nanoTime.getAsLong() - last.atNanos() >= last.pauseNanos());
+  private boolean isRestartDue(Broker broker) {
+    RestartAttempt last = lastAttempt(broker);
+    return isCauseResolved(broker)
+        && (last == null || nanoTime.getAsLong() - last.atNanos() >= last.backoffNanos());
   }
 
-  /** Returns the latest start that counts; null if there is none. */
-  private @Nullable LatestStart lastThatCounts(Broker broker) {
-    LatestStart last = attempts.get(broker.id());
-    boolean hasRoomNow = level(broker) != Level.BELOW_FLOOR;
-    return last != null && last.onBallast() && hasRoomNow ? null : last;
+  /**
+   * Returns the last attempt, or null if there is none or the disk was full then and no longer is.
+   */
+  private @Nullable RestartAttempt lastAttempt(Broker broker) {
+    RestartAttempt last = attempts.get(broker.id());
+    boolean hasFreeSpace = spaceLevel(broker) != Level.BELOW_FLOOR;
+    return last != null && last.wasDiskFull() && hasFreeSpace ? null : last;
   }
 
-  private boolean isCauseGone(Broker broker) {
-    if (broker.lacksHome()) {
-      // A node learns only after its start that the other nodes' brokers have their directories.
-      return brokers.size() < groups.get().size() - 1 && isDispensable(broker);
+  private boolean isCauseResolved(Broker broker) {
+    if (broker.isDirectoryMissing()) {
+      // Retry, because the remote brokers to rebuild from are discovered only after startup.
+      return brokers.size() < groups.get().size() - 1 && hasQuorumWithout(broker);
     }
     return broker
         .failure()
-        .flatMap(BrokerFailure::waitsFor)
+        .flatMap(BrokerFailure::shortage)
         .map(
-            want ->
-                switch (want) {
-                  case SPACE -> level(broker) != Level.BELOW_FLOOR || canRunOnBallast(broker);
-                  case DESCRIPTORS -> freeDescriptors.getAsInt() >= NEEDED_DESCRIPTORS;
+            shortage ->
+                switch (shortage) {
+                  case SPACE -> spaceLevel(broker) != Level.BELOW_FLOOR || canRunOnBallast(broker);
+                  case DESCRIPTORS -> freeDescriptors.getAsInt() >= STARTUP_DESCRIPTORS;
                 })
         .orElse(false);
   }
 
   /**
-   * Returns whether the broker's groups need it and the space freed by its ballast is enough for a
-   * start.
+   * Returns whether the broker is needed for a quorum, and the space freed by its ballast is enough
+   * to start it.
    */
   private boolean canRunOnBallast(Broker broker) {
-    DiskSpaceMonitor.MeasuredSpace reading = space.of(broker.id());
-    long ballastBytes = Ballast.bytesFor(reading.reserveBytes());
-    return ballastBytes > 0 && reading.usableBytes() >= ballastBytes / 2 && !isDispensable(broker);
+    DiskSpaceMonitor.MeasuredSpace space = spaceMonitor.reading(broker.id());
+    long ballastBytes = Ballast.bytesFor(space.reserveBytes());
+    return ballastBytes > 0 && space.usableBytes() >= ballastBytes / 2 && !hasQuorumWithout(broker);
   }
 
-  private void revive(Broker broker) {
+  private void restart(Broker broker) {
     long nowNanos = nanoTime.getAsLong();
-    LatestStart last = lastThatCounts(broker);
-    long pauseNanos =
-        last == null || nowNanos - last.atNanos() > WELL_AFTER_NANOS
-            ? FIRST_PAUSE_NANOS
-            : Math.min(2 * last.pauseNanos(), LONGEST_PAUSE_NANOS);
+    RestartAttempt last = lastAttempt(broker);
+    long backoffNanos =
+        last == null || nowNanos - last.atNanos() > BACKOFF_RESET_NANOS
+            ? INITIAL_BACKOFF_NANOS
+            : Math.min(2 * last.backoffNanos(), MAX_BACKOFF_NANOS);
     attempts.put(
-        broker.id(), new LatestStart(nowNanos, pauseNanos, level(broker) == Level.BELOW_FLOOR));
-    LOG.info("broker is started again, what it waited for is there: broker={}", broker.id());
+        broker.id(),
+        new RestartAttempt(nowNanos, backoffNanos, spaceLevel(broker) == Level.BELOW_FLOOR));
+    LOG.info("restarting broker, the cause of its failure is resolved: broker={}", broker.id());
     try {
-      broker.startAgain();
+      broker.restart();
     } catch (IOException | RuntimeException | Error e) {
-      LOG.warn("broker cannot start again yet: broker={}", broker.id(), e);
+      LOG.warn("broker restart failed: broker={}", broker.id(), e);
     }
   }
 
-  private boolean isDispensable(Broker broker) {
+  private boolean hasQuorumWithout(Broker broker) {
     for (GroupSpec group : groups.get()) {
       List<Integer> members = group.memberBrokerIds();
       if (!members.contains(broker.id())) {
         continue;
       }
-      long others = members.stream().filter(id -> id != broker.id() && isSound.test(id)).count();
-      if (others <= members.size() / 2) {
+      long healthyPeers =
+          members.stream().filter(id -> id != broker.id() && isHealthy.test(id)).count();
+      if (healthyPeers <= members.size() / 2) {
         return false;
       }
     }
     return true;
   }
 
-  private Level level(Broker broker) {
-    return space.of(broker.id()).level();
+  private Level spaceLevel(Broker broker) {
+    return spaceMonitor.reading(broker.id()).level();
   }
 }

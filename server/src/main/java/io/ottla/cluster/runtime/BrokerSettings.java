@@ -6,24 +6,22 @@ import io.ottla.state.metadata.Topic;
 import java.time.Duration;
 
 /**
- * The settings of a deployment. Immutable; checked at construction.
+ * The broker settings of a deployment. Immutable; validated at construction.
  *
- * @param replication the settings of the replication engine
- * @param maxGroupReplicas the number of group replicas that all clusters together may run. Each one
- *     costs threads, file descriptors and a write buffer
- * @param maxOpenFilesPerBroker the number of segment files that a broker keeps open
- * @param retentionInterval the interval at which leaders look for expired records
- * @param catalogInterval the least time between two writes of the SQL view, by which the view may
- *     lag
- * @param compactionInterval the interval at which leaders look for superseded records of compacted
- *     topics
- * @param tombstoneRetention the least time for which compaction keeps a tombstone, so that
- *     infrequent readers still see it
- * @param scrubBytesPerSecond the rate at which the scrubbers of all clusters together read, at
- *     least 1. They read all replicas repeatedly at this rate
- * @param memory the bounds for the memory that clients can make the process use
- * @param mostTopicPartitions the largest number of partitions that a topic can be given, at most
- *     {@link Topic#MAX_PARTITIONS}
+ * @param replication the Raft replication settings
+ * @param maxGroupReplicas maximum number of Raft group replicas across all clusters. Each one uses
+ *     threads, file descriptors and a write buffer
+ * @param maxOpenFilesPerBroker maximum number of segment files that a broker keeps open
+ * @param retentionInterval how often leaders check for expired records
+ * @param catalogInterval minimum time between writes of the SQL catalog, which may lag by this much
+ * @param compactionInterval how often leaders check compacted topics for superseded records
+ * @param tombstoneRetention minimum time that compaction retains a tombstone, so that slow
+ *     consumers still see it
+ * @param scrubBytesPerSecond combined read rate of the scrubbers of all clusters, which cycle
+ *     through all replicas; at least 1
+ * @param memory limits on the memory that is used on behalf of clients
+ * @param maxTopicPartitions maximum number of partitions per topic; at most {@link
+ *     Topic#MAX_PARTITIONS}
  */
 public record BrokerSettings(
     ReplicationSettings replication,
@@ -35,35 +33,30 @@ public record BrokerSettings(
     Duration tombstoneRetention,
     long scrubBytesPerSecond,
     MemoryBudget memory,
-    int mostTopicPartitions) {
+    int maxTopicPartitions) {
   private static final Duration DEFAULT_COMPACTION_INTERVAL = Duration.ofSeconds(15);
   private static final Duration DEFAULT_TOMBSTONE_RETENTION = Duration.ofHours(24);
 
-  /**
-   * The default rate of the scrubbers: far below the speed of a disk, and a hundredth of what a
-   * core can verify.
-   */
+  /** Far below disk throughput, and about 1% of what one core can verify. */
   private static final long DEFAULT_SCRUB_BYTES_PER_SECOND = 4L << 20;
 
-  private static final int USUAL_OPEN_FILES = 1_000;
-  private static final int MOST_REPLICAS_PER_BROKER = 4;
+  private static final int DEFAULT_OPEN_FILES = 1_000;
+  private static final int MAX_REPLICAS_PER_BROKER = 4;
 
   public BrokerSettings {
     if (maxGroupReplicas < 1
         || maxOpenFilesPerBroker < 1
         || scrubBytesPerSecond < 1
-        || mostTopicPartitions < 1) {
+        || maxTopicPartitions < 1) {
       throw new IllegalArgumentException("limits must be at least 1");
     }
-    if (mostTopicPartitions > Topic.MAX_PARTITIONS) {
-      throw new IllegalArgumentException("no topic has " + mostTopicPartitions + " partitions");
+    if (maxTopicPartitions > Topic.MAX_PARTITIONS) {
+      throw new IllegalArgumentException(
+          "the limit of partitions per topic is too high: " + maxTopicPartitions);
     }
   }
 
-  /**
-   * Creates settings with the production rate of the scrubbers, and with memory bounds for the heap
-   * of this process.
-   */
+  /** Creates settings with the default scrub rate, and memory limits derived from the heap size. */
   public BrokerSettings(
       ReplicationSettings replication,
       int maxGroupReplicas,
@@ -85,7 +78,7 @@ public record BrokerSettings(
         Topic.MAX_PARTITIONS);
   }
 
-  /** Creates settings with the production values for compaction and scrubbing. */
+  /** Creates settings with the defaults for compaction and scrubbing. */
   public BrokerSettings(
       ReplicationSettings replication,
       int maxGroupReplicas,
@@ -102,29 +95,29 @@ public record BrokerSettings(
         DEFAULT_TOMBSTONE_RETENTION);
   }
 
-  /** Returns the production settings, with memory bounds for the heap of this process. */
+  /** Returns the production settings, with memory limits derived from the heap size. */
   public static BrokerSettings production() {
-    return production(MemoryBudget.ofThisProcess(), Integer.MAX_VALUE, USUAL_OPEN_FILES);
+    return production(MemoryBudget.ofThisProcess(), Integer.MAX_VALUE, DEFAULT_OPEN_FILES);
   }
 
   /**
-   * Returns the production settings for this memory and the available file descriptors.
+   * Returns the production settings for the given memory and file descriptor limits.
    *
-   * @param mostGroupReplicas the number of group replicas for which there are file descriptors
+   * @param maxGroupReplicas the number of group replicas that the file descriptor limit allows
    */
   public static BrokerSettings production(
-      MemoryBudget memory, int mostGroupReplicas, int maxOpenFilesPerBroker) {
+      MemoryBudget memory, int maxGroupReplicas, int maxOpenFilesPerBroker) {
     return new BrokerSettings(
             ReplicationSettings.production(),
-            Math.min(MOST_REPLICAS_PER_BROKER * memory.brokers(), mostGroupReplicas),
+            Math.min(MAX_REPLICAS_PER_BROKER * memory.brokers(), maxGroupReplicas),
             maxOpenFilesPerBroker,
             Duration.ofSeconds(5),
             Duration.ofMillis(300))
-        .with(memory);
+        .withMemory(memory);
   }
 
-  /** Returns these settings with other bounds for memory. */
-  public BrokerSettings with(MemoryBudget other) {
+  /** Returns a copy with the given memory limits. */
+  public BrokerSettings withMemory(MemoryBudget newMemory) {
     return new BrokerSettings(
         replication,
         maxGroupReplicas,
@@ -134,11 +127,11 @@ public record BrokerSettings(
         compactionInterval,
         tombstoneRetention,
         scrubBytesPerSecond,
-        other,
-        mostTopicPartitions);
+        newMemory,
+        maxTopicPartitions);
   }
 
-  /** Returns these settings with another rate of the scrubbers. */
+  /** Returns a copy with the given scrub rate. */
   public BrokerSettings withScrubRate(long bytesPerSecond) {
     return new BrokerSettings(
         replication,
@@ -150,11 +143,11 @@ public record BrokerSettings(
         tombstoneRetention,
         bytesPerSecond,
         memory,
-        mostTopicPartitions);
+        maxTopicPartitions);
   }
 
-  /** Returns these settings with another bound for the partitions of a topic. */
-  public BrokerSettings withMostTopicPartitions(int most) {
+  /** Returns a copy with the given maximum number of partitions per topic. */
+  public BrokerSettings withMaxTopicPartitions(int maxPartitions) {
     return new BrokerSettings(
         replication,
         maxGroupReplicas,
@@ -165,6 +158,6 @@ public record BrokerSettings(
         tombstoneRetention,
         scrubBytesPerSecond,
         memory,
-        most);
+        maxPartitions);
   }
 }

@@ -4,10 +4,10 @@ package io.ottla.cluster.runtime;
 public enum BrokerState {
   RUNNING,
   STOPPED,
-  /** The broker has failed. Only a person, or the next start of the process, starts it again. */
+  /** The broker has failed, and stays down until an operator starts it or the process restarts. */
   FAILED,
-  /** The broker lacks a resource and is started again once the resource is available. */
+  /** The broker ran out of a resource, and is restarted automatically once it is available. */
   WAITING,
-  /** The broker's node does not answer. */
+  /** The broker's node is not responding. */
   UNREACHABLE
 }

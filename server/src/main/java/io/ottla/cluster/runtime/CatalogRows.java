@@ -47,48 +47,58 @@ final class CatalogRows {
     List<TopicRow> topics = new ArrayList<>();
     List<PartitionRow> partitions = new ArrayList<>();
     for (Topic topic : view.topics()) {
-      topics.add(topic(clusterId, topic));
+      topics.add(topicRow(clusterId, topic));
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        partitions.add(partition(members, topic, partition));
+        partitions.add(partitionRow(members, topic, partition));
       }
     }
     List<ConsumerGroupRow> groupRows = new ArrayList<>();
     List<OffsetCommitmentRow> commits = new ArrayList<>();
     for (ClusterDataGroup dataGroup : members.dataGroups()) {
       Optional<GroupView> groups =
-          dataGroup.ledHere().<GroupView>map(LeaderReplica::groups).or(() -> anyGroups(dataGroup));
+          dataGroup
+              .localLeader()
+              .<GroupView>map(LeaderReplica::groups)
+              .or(() -> groupsFromAnyReplica(dataGroup));
       for (Group group : groups.map(GroupView::groups).orElse(List.of())) {
-        addGroup(
+        addGroupRows(
             view,
-            new LeaderOffsets(cluster, one -> one.ledHere().map(LeaderReplica::reader)),
+            new LeaderOffsets(
+                cluster, leaderGroup -> leaderGroup.localLeader().map(LeaderReplica::reader)),
             group,
             groupRows,
             commits);
       }
     }
     return new CatalogSnapshot(
-        List.of(cluster(members.identity())),
-        members.brokers().stream().map(broker -> broker(members, locator, broker)).toList(),
+        List.of(clusterRow(members.identity())),
+        members.brokers().stream().map(broker -> brokerRow(members, locator, broker)).toList(),
         topics,
         partitions,
         view.producers().stream()
-            .map(p -> new ProducerRow(p.id(), clusterId, p.name(), p.createdAtMs()))
+            .map(
+                producer ->
+                    new ProducerRow(
+                        producer.id(), clusterId, producer.name(), producer.createdAtMs()))
             .toList(),
         view.consumers().stream()
-            .map(c -> new ConsumerRow(c.id(), clusterId, c.group(), c.createdAtMs()))
+            .map(
+                consumer ->
+                    new ConsumerRow(
+                        consumer.id(), clusterId, consumer.group(), consumer.createdAtMs()))
             .toList(),
         groupRows,
         commits);
   }
 
-  private static Optional<GroupView> anyGroups(ClusterDataGroup group) {
-    return group.replicas().stream()
-        .flatMap(broker -> broker.store(group.number()).stream())
+  private static Optional<GroupView> groupsFromAnyReplica(ClusterDataGroup group) {
+    return group.replicaCount().stream()
+        .flatMap(broker -> broker.stateMachine(group.number()).stream())
         .<GroupView>map(DataGroupStateMachine::groups)
         .findFirst();
   }
 
-  private static ClusterRow cluster(ClusterIdentity identity) {
+  private static ClusterRow clusterRow(ClusterIdentity identity) {
     return new ClusterRow(
         identity.clusterId(),
         identity.name(),
@@ -100,7 +110,7 @@ final class CatalogRows {
         identity.createdAtMs());
   }
 
-  private static BrokerRow broker(ClusterMembers members, BrokerLocator locator, Broker broker) {
+  private static BrokerRow brokerRow(ClusterMembers members, BrokerLocator locator, Broker broker) {
     NodeAddress address = locator.addressOf(broker);
     return new BrokerRow(
         broker.id(),
@@ -112,7 +122,7 @@ final class CatalogRows {
         broker.identity().createdAtMs());
   }
 
-  private static TopicRow topic(UUID clusterId, Topic topic) {
+  private static TopicRow topicRow(UUID clusterId, Topic topic) {
     TopicConfig config = topic.config();
     return new TopicRow(
         topic.id(),
@@ -129,18 +139,18 @@ final class CatalogRows {
         topic.createdAtMs());
   }
 
-  private static PartitionRow partition(ClusterMembers members, Topic topic, int partition) {
+  private static PartitionRow partitionRow(ClusterMembers members, Topic topic, int partition) {
     ClusterDataGroup group = members.dataGroup(topic.groupOfPartition().get(partition));
     var leadership = group.leader();
     return new PartitionRow(
         topic.id(),
         partition,
         leadership.isPresent() ? OptionalInt.of(leadership.get().brokerId()) : OptionalInt.empty(),
-        group.replicas().stream().map(Broker::id).toList(),
+        group.replicaCount().stream().map(Broker::id).toList(),
         topic.createdAtMs());
   }
 
-  private static void addGroup(
+  private static void addGroupRows(
       ClusterView view,
       LogBounds bounds,
       Group group,
@@ -151,9 +161,9 @@ final class CatalogRows {
       member.owned().keySet().forEach(partition -> owners.put(partition, member.id()));
     }
     long createdAtMs = group.header().map(GroupHeader::createdAtMs).orElse(0L);
-    var known = new TreeSet<>(owners.keySet());
-    known.addAll(group.offsets().keySet());
-    for (TopicPartition partition : known) {
+    var partitions = new TreeSet<>(owners.keySet());
+    partitions.addAll(group.offsets().keySet());
+    for (TopicPartition partition : partitions) {
       if (view.topic(partition.topicId()).isEmpty()) {
         continue;
       }

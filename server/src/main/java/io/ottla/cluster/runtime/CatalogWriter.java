@@ -11,13 +11,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Writes the SQL view of a cluster into the catalog of each running broker, with a short delay. It
- * has a thread of its own, which sleeps until something has changed and writes at most once per
- * interval. It also writes from time to time without a change, so that a catalog that another
- * program had locked catches up.
+ * Asynchronously writes a cluster's state to the SQL catalog of each running local broker. Its
+ * thread wakes up on changes and writes at most once per interval. It also writes periodically
+ * without a change, so that a catalog catches up after another program has locked it.
  */
 final class CatalogWriter implements AutoCloseable {
-  private static final Duration IDLE = Duration.ofSeconds(1);
+  private static final Duration IDLE_INTERVAL = Duration.ofSeconds(1);
 
   private final String clusterName;
   private final List<Broker> localBrokers;
@@ -26,7 +25,7 @@ final class CatalogWriter implements AutoCloseable {
   private final Supplier<Optional<CatalogSnapshot>> snapshots;
 
   private final Duration interval;
-  private final WakeupSignal nudge;
+  private final WakeupSignal wakeupSignal;
   private volatile boolean closed;
 
   CatalogWriter(
@@ -34,8 +33,8 @@ final class CatalogWriter implements AutoCloseable {
       List<Broker> localBrokers,
       Supplier<Optional<CatalogSnapshot>> snapshots,
       Duration interval,
-      IdleTracker activity) {
-    this.nudge = new WakeupSignal(activity);
+      IdleTracker idleTracker) {
+    this.wakeupSignal = new WakeupSignal(idleTracker);
     this.clusterName = clusterName;
     this.localBrokers = localBrokers;
     this.snapshots = snapshots;
@@ -43,16 +42,16 @@ final class CatalogWriter implements AutoCloseable {
   }
 
   void start() {
-    Loop.create(Thread.ofPlatform().daemon(), "catalog-" + clusterName, this::turn).start();
+    Loop.create(Thread.ofPlatform().daemon(), "catalog-" + clusterName, this::runOnce).start();
   }
 
-  /** Reports a change of the data that the catalog shows. Never blocks. */
-  void nudge() {
-    nudge.signal();
+  /** Signals that data shown in the catalog has changed. Does not block. */
+  void wakeUp() {
+    wakeupSignal.signal();
   }
 
-  private boolean turn() throws InterruptedException {
-    nudge.await(IDLE);
+  private boolean runOnce() throws InterruptedException {
+    wakeupSignal.await(IDLE_INTERVAL);
     if (!closed) {
       snapshots.get().ifPresent(this::write);
     }
@@ -62,13 +61,13 @@ final class CatalogWriter implements AutoCloseable {
 
   private void write(CatalogSnapshot snapshot) {
     for (Broker broker : localBrokers) {
-      broker.catalog().ifPresent(catalog -> catalog.project(snapshot));
+      broker.catalog().ifPresent(catalog -> catalog.update(snapshot));
     }
   }
 
   @Override
   public void close() {
     closed = true;
-    nudge();
+    wakeUp();
   }
 }

@@ -19,64 +19,65 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 
 /**
- * The memory that clients make all clusters of this process use, with its bounds. Thread-safe.
+ * Tracks and limits the memory that the clusters of this process use on behalf of clients.
+ * Thread-safe.
  *
- * <p>A registration is checked against the current views before it is submitted. So concurrent
- * registrations may together exceed the bound. Partitions of topics that are being created or
- * altered are counted.
+ * <p>A registration is checked against the current metadata before it is submitted, so concurrent
+ * registrations may together exceed the limit. Partitions of in-flight topic creations and
+ * alterations are accounted for.
  */
 final class ClientMemory implements GroupMemoryLimit {
   private static final int RETRY_AFTER_SECONDS = 60;
 
-  /** The usual replication factor, which is assumed where the cluster is not known. */
-  private static final int MOST_REPLICAS = 3;
+  /** The default replication factor, used where the cluster is not known. */
+  private static final int ASSUMED_REPLICATION_FACTOR = 3;
 
   private final MemoryBudget budget;
   private final ProducerMemory producerMemory;
   private final Set<ServingCluster> clusters = ConcurrentHashMap.newKeySet();
 
-  /** The number of replicas of partitions whose topics are being created or altered. */
-  private final AtomicLong replicasUnderWay = new AtomicLong();
+  /** The partition replicas that in-flight topic creations and alterations will add. */
+  private final AtomicLong pendingReplicas = new AtomicLong();
 
-  /** The bytes that decided changes add to the groups on each replica once they are applied. */
-  private final AtomicLong decidedGroupBytes = new AtomicLong();
+  /** Bytes per replica of consumer group changes that are accepted but not yet applied. */
+  private final AtomicLong pendingGroupBytes = new AtomicLong();
 
   ClientMemory(MemoryBudget budget) {
     this.budget = budget;
-    this.producerMemory = new ProducerMemory(() -> budget.producerBytesFor(brokers()));
+    this.producerMemory = new ProducerMemory(() -> budget.producerBytesFor(brokerCount()));
   }
 
-  /** Returns the memory of the producer state of all partitions. */
+  /** Returns the memory accounting for the producer state of all partitions. */
   ProducerMemory producerMemory() {
     return producerMemory;
   }
 
-  /** Adds a cluster, whose contents count from now on. */
+  /** Includes a cluster in the accounting. */
   void add(ServingCluster cluster) {
     clusters.add(cluster);
   }
 
-  /** Removes a cluster, whose contents no longer count. */
+  /** Excludes a cluster from the accounting. */
   void remove(ServingCluster cluster) {
     clusters.remove(cluster);
   }
 
-  /** Returns a refusal if this number of further brokers cannot be created now. */
-  Optional<ServiceError> refusalOfBrokers(int more) {
-    int all = brokers() + more;
-    if (all > budget.brokers()) {
+  /** Returns an error if there is not enough memory for this many additional brokers. */
+  Optional<ServiceError> checkBrokerCapacity(int additional) {
+    int total = brokerCount() + additional;
+    if (total > budget.brokers()) {
       return Optional.of(
           ServiceError.of(
               ErrorCode.TOO_MANY_CLUSTERS,
               "this process has memory for %d brokers; with this cluster there would be %d"
-                  .formatted(budget.brokers(), all)));
+                  .formatted(budget.brokers(), total)));
     }
-    return producerMemory.isFullWith(budget.producerBytesFor(all))
+    return producerMemory.isFullWith(budget.producerBytesFor(total))
         ? Optional.of(
             ServiceError.of(
                 ErrorCode.TOO_MANY_CLUSTERS,
-                "what partitions remember of their producers leaves no memory for %d more brokers"
-                    .formatted(more)))
+                "the producer state of existing partitions leaves no memory for %d more brokers"
+                    .formatted(additional)))
         : Optional.empty();
   }
 
@@ -85,15 +86,15 @@ final class ClientMemory implements GroupMemoryLimit {
       ServingCluster cluster,
       MetadataCommand command,
       Supplier<ServiceResult<MetadataResult>> submit) {
-    AddedPartitions growth = AddedPartitions.of(cluster, command);
-    long replicas = replicasOf(cluster, growth.partitions());
-    long underWay = replicasUnderWay.addAndGet(replicas);
+    AddedPartitions added = AddedPartitions.of(cluster, command);
+    long replicas = replicasOf(cluster, added.partitions());
+    long pending = pendingReplicas.addAndGet(replicas);
     try {
-      Optional<ServiceError> refusal =
-          replicas > 0 ? refusal(cluster, growth, underWay) : refusal(command);
-      return refusal.isPresent() ? ServiceResult.rejected(refusal.get()) : submit.get();
+      Optional<ServiceError> error =
+          replicas > 0 ? checkAddedPartitions(cluster, added, pending) : checkRegistration(command);
+      return error.isPresent() ? ServiceResult.rejected(error.get()) : submit.get();
     } finally {
-      replicasUnderWay.addAndGet(-replicas);
+      pendingReplicas.addAndGet(-replicas);
     }
   }
 
@@ -117,42 +118,45 @@ final class ClientMemory implements GroupMemoryLimit {
     }
   }
 
-  /** Returns a refusal if the cluster cannot get this number of further partitions now. */
-  Optional<ServiceError> refusalOfPartitions(ServingCluster cluster, int more) {
-    return refusalOfReplicas(replicasUnderWay.get() + replicasOf(cluster, more));
+  /** Returns an error if there is not enough memory for this many additional partitions. */
+  Optional<ServiceError> checkPartitionCapacity(ServingCluster cluster, int additional) {
+    return checkReplicaCapacity(pendingReplicas.get() + replicasOf(cluster, additional));
   }
 
-  private Optional<ServiceError> refusalOfReplicas(long more) {
-    return replicas() + more > budget.partitionReplicas()
+  private Optional<ServiceError> checkReplicaCapacity(long additional) {
+    return replicaCount() + additional > budget.partitionReplicas()
         ? Optional.of(
-            refusal(
+            capacityError(
                 ErrorCode.TOO_MANY_PARTITIONS,
-                "this process has memory for %d replicas of partitions; deleting a topic makes room"
+                ("this process has memory for %d partition replicas; delete a topic to free"
+                        + " capacity")
                     .formatted(budget.partitionReplicas())))
         : Optional.empty();
   }
 
-  private Optional<ServiceError> refusal(
-      ServingCluster cluster, AddedPartitions growth, long underWay) {
-    Optional<ServiceError> tooMany = refusalOfReplicas(underWay);
-    if (tooMany.isPresent()) {
-      return tooMany;
+  private Optional<ServiceError> checkAddedPartitions(
+      ServingCluster cluster, AddedPartitions added, long pending) {
+    Optional<ServiceError> error = checkReplicaCapacity(pending);
+    if (error.isPresent()) {
+      return error;
     }
-    long readers = groupsThatRead(cluster, growth.topic());
-    return readers == 0
-            || hasCapacityFor(readers * growth.partitions() * GroupMemoryLimit.PARTITION_BYTES)
+    long subscribedGroups = countSubscribedGroups(cluster, added.topic());
+    return subscribedGroups == 0
+            || hasCapacityFor(
+                subscribedGroups * added.partitions() * GroupMemoryLimit.PARTITION_BYTES)
         ? Optional.empty()
         : Optional.of(
-            refusal(
+            capacityError(
                 ErrorCode.TOO_MANY_PARTITIONS,
-                "there is no memory for so many partitions in the %d groups that read topic %s"
-                    .formatted(readers, growth.topic())));
+                ("not enough memory for this many partitions in the %d groups subscribed to topic"
+                        + " %s")
+                    .formatted(subscribedGroups, added.topic())));
   }
 
-  private static long groupsThatRead(ServingCluster cluster, String topic) {
+  private static long countSubscribedGroups(ServingCluster cluster, String topic) {
     return cluster.dataGroups().stream()
-        .flatMap(group -> group.ledHere().stream())
-        .flatMap(led -> led.groups().groups().stream())
+        .flatMap(group -> group.localLeader().stream())
+        .flatMap(leader -> leader.groups().groups().stream())
         .filter(
             group ->
                 group.members().values().stream()
@@ -160,19 +164,19 @@ final class ClientMemory implements GroupMemoryLimit {
         .count();
   }
 
-  private Optional<ServiceError> refusal(MetadataCommand command) {
+  private Optional<ServiceError> checkRegistration(MetadataCommand command) {
     return switch (command) {
-      case MetadataCommand.RegisterProducer _ when producers() >= budget.producers() ->
+      case MetadataCommand.RegisterProducer _ when producerCount() >= budget.producers() ->
           Optional.of(
-              refusal(
+              capacityError(
                       ErrorCode.TOO_MANY_PRODUCERS,
                       "this process has memory for %d producers".formatted(budget.producers()))
                   .notAppended());
-      case MetadataCommand.RegisterConsumer _ when consumers() >= budget.consumers() ->
+      case MetadataCommand.RegisterConsumer _ when consumerCount() >= budget.consumers() ->
           Optional.of(
-              refusal(
+              capacityError(
                   ErrorCode.TOO_MANY_CONSUMERS,
-                  "this process has memory for %d consumers; deleting one makes room"
+                  "this process has memory for %d consumers; delete one to free capacity"
                       .formatted(budget.consumers())));
       default -> Optional.empty();
     };
@@ -180,30 +184,32 @@ final class ClientMemory implements GroupMemoryLimit {
 
   @Override
   public boolean hasCapacityFor(long bytes) {
-    return groupBytes() + MOST_REPLICAS * (decidedGroupBytes.get() + bytes) <= budget.groupBytes();
+    return groupBytes() + ASSUMED_REPLICATION_FACTOR * (pendingGroupBytes.get() + bytes)
+        <= budget.groupBytes();
   }
 
   @Override
   public void addPendingBytes(long bytes) {
-    decidedGroupBytes.addAndGet(bytes);
+    pendingGroupBytes.addAndGet(bytes);
   }
 
   /**
-   * Returns the memory of all groups on all replicas; each replica is assumed to use as much as the
+   * Returns the memory used by all consumer groups, assuming that each replica uses as much as its
    * leader.
    */
   private long groupBytes() {
-    long held = 0;
+    long totalBytes = 0;
     for (ServingCluster cluster : clusters) {
       for (DataGroup group : cluster.dataGroups()) {
-        long each = group.ledHere().map(led -> led.groups().heapBytes()).orElse(0L);
-        held += each * replicationFactor(cluster);
+        long bytesPerReplica =
+            group.localLeader().map(leader -> leader.groups().heapBytes()).orElse(0L);
+        totalBytes += bytesPerReplica * replicationFactor(cluster);
       }
     }
-    return held;
+    return totalBytes;
   }
 
-  private static ServiceError refusal(ErrorCode code, String detail) {
+  private static ServiceError capacityError(ErrorCode code, String detail) {
     return ServiceError.of(code, detail).retryAfterSeconds(RETRY_AFTER_SECONDS);
   }
 
@@ -211,32 +217,32 @@ final class ClientMemory implements GroupMemoryLimit {
    * Returns whether more than half of the allowed producers are registered. Unused ones should then
    * expire early.
    */
-  boolean hasManyProducers() {
-    return producers() > budget.producers() / 2;
+  boolean isProducerUsageHigh() {
+    return producerCount() > budget.producers() / 2;
   }
 
   @Override
   public boolean isUnderPressure() {
-    return consumers() > budget.consumers() / 2 || groupBytes() > budget.groupBytes() / 2;
+    return consumerCount() > budget.consumers() / 2 || groupBytes() > budget.groupBytes() / 2;
   }
 
   /**
    * Returns the number of brokers. It equals the number of data groups, since each broker is the
    * preferred leader of one.
    */
-  private int brokers() {
-    return clusters.stream().mapToInt(ServingCluster::dataGroupsHere).sum();
+  private int brokerCount() {
+    return clusters.stream().mapToInt(ServingCluster::localDataGroupCount).sum();
   }
 
-  private int producers() {
+  private int producerCount() {
     return clusters.stream().mapToInt(cluster -> cluster.view().producers().size()).sum();
   }
 
-  private int consumers() {
+  private int consumerCount() {
     return clusters.stream().mapToInt(cluster -> cluster.view().consumers().size()).sum();
   }
 
-  private long replicas() {
+  private long replicaCount() {
     long replicas = 0;
     for (ServingCluster cluster : clusters) {
       long partitions = 0;
@@ -252,13 +258,14 @@ final class ClientMemory implements GroupMemoryLimit {
   }
 
   /**
-   * On several nodes, a node has the partitions of only some data groups. One without brokers
-   * counts as one with a cell.
+   * Estimates the replica count to account for this many partitions. In a multi-node deployment, a
+   * node hosts only some data groups. A node without brokers is treated as hosting those of one
+   * cell.
    */
   private static long replicasOf(ServingCluster cluster, long partitions) {
     int replicas = replicationFactor(cluster);
     return Math.ceilDiv(
-        partitions * replicas * Math.max(replicas, cluster.dataGroupsHere()),
+        partitions * replicas * Math.max(replicas, cluster.localDataGroupCount()),
         cluster.dataGroups().size());
   }
 

@@ -45,22 +45,22 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * A cluster of this process, with its brokers and groups. Its threads keep them in the state that
- * the metadata describes. Thread-safe.
+ * The runtime of one cluster in this process: its brokers, its Raft groups, and the background
+ * tasks that reconcile them with the metadata. Thread-safe.
  *
  * <h2>Threads</h2>
  *
- * The life-cycle thread starts, stops and crashes brokers, one step after the other. The catalog
- * writer has a thread, and each task of the {@link MaintenanceTasks} has one.
+ * The lifecycle thread starts, stops and crashes brokers, one operation at a time. The catalog
+ * writer and each of the {@link MaintenanceTasks} have their own threads.
  */
 public final class Cluster implements ServingCluster {
-  private static final Duration INITIALIZING_LIMIT = Duration.ofSeconds(5);
+  private static final Duration INTERNAL_COMMAND_TIMEOUT = Duration.ofSeconds(5);
 
   private final BrokerSettings settings;
   private final ClusterContext context;
-  private final BrokerDirectories homes;
+  private final BrokerDirectories brokerDirectories;
 
-  private final BrokerLocator places;
+  private final BrokerLocator locator;
 
   private final MetadataGroup metadata;
   private final MetadataRecovery recovery;
@@ -68,95 +68,108 @@ public final class Cluster implements ServingCluster {
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final PartitionHolds holds = new PartitionHolds();
   private final ClusterClock clock;
-  private final MaintenanceTasks upkeep;
+  private final MaintenanceTasks maintenance;
   private final CatalogWriter catalogWriter;
   private final BrokerLifeCycle lifeCycle;
-  private final DiskSpaceMonitor space;
-  private final BrokerMonitor brokerWatch;
-  private final RecurringTask leaderLog;
+  private final DiskSpaceMonitor spaceMonitor;
+  private final BrokerMonitor brokerMonitor;
+  private final RecurringTask leaderLogTask;
 
   private final ClusterMembers members;
   private final ClusterMode mode;
-  private volatile boolean restoredHere;
+  private volatile boolean isRestoreRunning;
 
   private Cluster(
       ClusterIdentity identity,
       ClusterContext context,
-      ScrubThrottler scrubPace,
-      BrokerDirectories homes,
+      ScrubThrottler scrubThrottler,
+      BrokerDirectories brokerDirectories,
       ClusterNetwork network) {
     this.members = new ClusterMembers(identity);
-    this.homes = homes;
+    this.brokerDirectories = brokerDirectories;
     this.settings = context.settings();
     this.context = context;
     this.clock = context.clock();
     this.network = network;
-    this.upkeep = newUpkeep(scrubPace);
+    this.maintenance = newMaintenance(scrubThrottler);
     members.addBrokers(identity.brokers().stream().map(this::newBroker).toList());
-    this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::changed);
-    this.space = new DiskSpaceMonitor(context.disk(), context.reserve(), members.directories());
+    this.lifeCycle = new BrokerLifeCycle(identity.name(), network, this::notifyChange);
+    this.spaceMonitor =
+        new DiskSpaceMonitor(context.disk(), context.reserve(), members.directories());
     var components =
         new ClusterComponents(
-            members, network, homes, lifeCycle, space, this::newBroker, this::changed);
+            members,
+            network,
+            brokerDirectories,
+            lifeCycle,
+            spaceMonitor,
+            this::newBroker,
+            this::notifyChange);
     this.mode = context.newMode().apply(this, components);
-    this.places = mode.locator();
+    this.locator = mode.locator();
     this.metadata = mode.metadata();
-    this.recovery = new MetadataRecovery(members, metadata, homes, clock.clock(), this::changed);
-    List<Broker> here = lifeCycle.brokers();
-    this.brokerWatch =
+    this.recovery =
+        new MetadataRecovery(
+            members, metadata, brokerDirectories, clock.clock(), this::notifyChange);
+    List<Broker> localBrokers = lifeCycle.brokers();
+    this.brokerMonitor =
         new BrokerMonitor(
             identity.name(),
             context,
-            space,
-            here,
+            spaceMonitor,
+            localBrokers,
             new BrokerRestarter(
-                here, this::isSound, network::groups, space, Descriptors::free, System::nanoTime),
+                localBrokers,
+                this::isHealthy,
+                network::groups,
+                spaceMonitor,
+                Descriptors::free,
+                System::nanoTime),
             lifeCycle,
-            this::changed);
+            this::notifyChange);
     this.catalogWriter =
         new CatalogWriter(
             identity.name(),
-            here,
+            localBrokers,
             this::catalogSnapshot,
             settings.catalogInterval(),
-            context.activity());
+            context.idleTracker());
     network.groups().stream().skip(1).map(mode::newDataGroup).forEach(members::addDataGroup);
-    this.leaderLog = newLeaderLog();
+    this.leaderLogTask = newLeaderLogTask();
   }
 
   /**
-   * Opens a cluster whose brokers are not started yet. Its accumulators already work.
+   * Opens a cluster and starts its accumulators, but not its brokers.
    *
-   * @param scrubPace the pace that the scrubbers of all clusters share
-   * @param homes knows the directories of the brokers
+   * @param scrubThrottler the throttler shared by the scrubbers of all clusters
    */
   static Cluster open(
       ClusterIdentity identity,
       ClusterContext context,
-      ScrubThrottler scrubPace,
-      BrokerDirectories homes) {
+      ScrubThrottler scrubThrottler,
+      BrokerDirectories brokerDirectories) {
     ClusterNetwork network =
         new ClusterNetwork(
-            identity.clusterId(), ClusterLayout.groups(identity), context.activity());
+            identity.clusterId(), ClusterLayout.groups(identity), context.idleTracker());
 
-    Cluster cluster = new Cluster(identity, context, scrubPace, homes, network);
-    network.groups().forEach(cluster.mode::watchLeader);
+    Cluster cluster = new Cluster(identity, context, scrubThrottler, brokerDirectories, network);
+    network.groups().forEach(cluster.mode::addLeadershipListeners);
     return cluster;
   }
 
   @Override
-  public boolean allowsTransactions() {
-    return mode.allowsTransactions();
+  public boolean transactionsEnabled() {
+    return mode.transactionsEnabled();
   }
 
   @Override
-  public Optional<ServiceError> allowTransactions() {
-    return mode.allowTransactions();
+  public Optional<ServiceError> enableTransactions() {
+    return mode.enableTransactions();
   }
 
   @Override
-  public boolean hasFinishedSplit(int size) {
-    return mode.hasFinishedSplit(size);
+  public boolean hasFinishedSplit(int brokerCount) {
+    return mode.hasFinishedSplit(brokerCount);
   }
 
   ClusterMode mode() {
@@ -164,122 +177,129 @@ public final class Cluster implements ServingCluster {
   }
 
   private Optional<CatalogSnapshot> catalogSnapshot() {
-    return mode.hasView() ? Optional.of(CatalogRows.of(this, members, places)) : Optional.empty();
+    return mode.hasView() ? Optional.of(CatalogRows.of(this, members, locator)) : Optional.empty();
   }
 
-  private RecurringTask newLeaderLog() {
-    LeaderChangeLogger log =
+  private RecurringTask newLeaderLogTask() {
+    LeaderChangeLogger logger =
         new LeaderChangeLogger(
             name(),
             network,
             number ->
                 number > dataGroups().size() ? Optional.empty() : mode.group(number).leadership());
     return new RecurringTask(
-        "leader-log-" + name(), LeaderChangeLogger.PAUSE, context.activity(), log::check);
+        "leader-log-" + name(),
+        LeaderChangeLogger.CHECK_INTERVAL,
+        context.idleTracker(),
+        logger::check);
   }
 
-  private MaintenanceTasks newUpkeep(ScrubThrottler scrubPace) {
+  private MaintenanceTasks newMaintenance(ScrubThrottler scrubThrottler) {
     return new MaintenanceTasks(
         this,
         clock.clock(),
-        new MaintenanceTasks.UpkeepPace(
+        new MaintenanceTasks.MaintenanceConfig(
             settings.retentionInterval(),
             settings.compactionInterval(),
             settings.tombstoneRetention(),
-            scrubPace),
-        new MaintenanceTasks.Producers(
-            context.clientMemory().producerMemory(), context.clientMemory()::hasManyProducers),
+            scrubThrottler),
+        new MaintenanceTasks.ProducerLimits(
+            context.clientMemory().producerMemory(), context.clientMemory()::isProducerUsageHigh),
         holds,
-        context.activity(),
-        this::stores);
+        context.idleTracker(),
+        this::localStateMachines);
   }
 
   private Broker newBroker(BrokerIdentity broker) {
     return new Broker(
         broker,
-        homes.directory(broker.id()),
-        new ContextOfBrokers(),
+        brokerDirectories.directory(broker.id()),
+        new ClusterBrokerContext(),
         settings.maxOpenFilesPerBroker());
   }
 
   /**
-   * Starts all brokers in parallel, and then the cluster's own threads. Brokers that cannot start
-   * have failed or wait; the others continue.
+   * Starts the local brokers in parallel, then the background tasks. A broker that cannot start is
+   * left failed or waiting, and does not affect the others.
    */
   void start() {
     clock.start();
-    space.look();
+    spaceMonitor.poll();
     mode.start();
     context.clientMemory().add(this);
     recovery.start();
-    upkeep.start();
+    maintenance.start();
     catalogWriter.start();
-    brokerWatch.start();
-    leaderLog.start(Thread.ofVirtual());
+    brokerMonitor.start();
+    leaderLogTask.start(Thread.ofVirtual());
   }
 
   /**
-   * Gives a new cluster its identity, if its metadata is led here, and all its groups have leaders.
-   * A cluster that has partitions is not new: metadata without topics would have them all dropped.
+   * Writes the identity of a new cluster to its metadata, once the metadata leader is local and all
+   * groups have leaders. A cluster that has partitions is never initialized, because empty metadata
+   * would cause them all to be dropped.
    */
   void initializeIfNew() {
     if (view().identity().isEmpty()
         && network.group(0).leadership().isPresent()
         && dataGroups().stream()
-            .allMatch(group -> !group.ask(new LeaderQuery.HasPartitions()).orElse(true))) {
-      var _ = submit(new MetadataCommand.InitializeCluster(identity()), INITIALIZING_LIMIT);
+            .allMatch(group -> !group.queryLeader(new LeaderQuery.HasPartitions()).orElse(true))) {
+      var _ = submit(new MetadataCommand.InitializeCluster(identity()), INTERNAL_COMMAND_TIMEOUT);
     }
   }
 
   @Override
-  public boolean isSpread() {
+  public boolean isMultiNode() {
     return mode.isMultiNode();
   }
 
-  /** Returns whether a broker runs and has space, as far as that is known here. */
-  private boolean isSound(int brokerId) {
-    return places.stateOf(brokers().get(brokerId - 1)) == BrokerState.RUNNING
-        && space.of(brokerId).level() != Level.BELOW_FLOOR;
+  /** Returns whether a broker is running and has free disk space, based on local information. */
+  private boolean isHealthy(int brokerId) {
+    return locator.stateOf(brokers().get(brokerId - 1)) == BrokerState.RUNNING
+        && spaceMonitor.reading(brokerId).level() != Level.BELOW_FLOOR;
   }
 
-  private void changed() {
-    context.activity().markActive();
-    upkeep.reconciler().nudge();
-    catalogWriter.nudge();
+  private void notifyChange() {
+    context.idleTracker().markActive();
+    maintenance.reconciler().wakeUp();
+    catalogWriter.wakeUp();
     waiters.wakeAll();
-    mode.changed();
+    mode.notifyChange();
   }
 
   public ClusterIdentity identity() {
     return members.identity();
   }
 
+  /** Returns all brokers, local and remote. Broker k is at index k - 1. */
   public List<Broker> brokers() {
     return members.brokers();
   }
 
-  /** Returns where the brokers run. */
-  public BrokerLocator places() {
-    return places;
+  /** Returns the locator for this cluster's local and remote brokers. */
+  public BrokerLocator locator() {
+    return locator;
   }
 
   /** Returns the assignment of directories to brokers. */
-  public BrokerDirectories homes() {
-    return homes;
+  public BrokerDirectories brokerDirectories() {
+    return brokerDirectories;
   }
 
   /** Returns the monitor of the free space on the brokers' disks. */
   public DiskSpaceMonitor space() {
-    return space;
+    return spaceMonitor;
   }
 
   /** Returns the background tasks of the cluster. */
-  public MaintenanceTasks upkeep() {
-    return upkeep;
+  public MaintenanceTasks maintenance() {
+    return maintenance;
   }
 
-  private List<DataGroupStateMachine> stores() {
-    return places.here().stream().flatMap(broker -> broker.stores().stream()).toList();
+  private List<DataGroupStateMachine> localStateMachines() {
+    return locator.localBrokers().stream()
+        .flatMap(broker -> broker.stateMachines().stream())
+        .toList();
   }
 
   @Override
@@ -292,13 +312,13 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public double queueMemoryUsed(int moreRuns) {
+  public double queueMemoryUsed(int additionalRanges) {
     long replicas = mode.localReplicasPerGroup();
-    return producerMemory().queueUtilization(replicas * moreRuns * QueueTable.RANGE_BYTES);
+    return producerMemory().queueUtilization(replicas * additionalRanges * QueueTable.RANGE_BYTES);
   }
 
   @Override
-  public int mostIds() {
+  public int maxDedupIds() {
     return producerMemory().maxIds();
   }
 
@@ -318,27 +338,27 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public boolean viewIsCurrent() {
+  public boolean isViewCurrent() {
     return !recovery.isPending() && mode.isViewCurrent();
   }
 
   @Override
-  public boolean knows(Predicate<ClusterView> has) {
-    return (mode.trustsCachedView() && has.test(view())) || provesView();
+  public boolean canResolve(Predicate<ClusterView> isPresent) {
+    return (mode.trustsCachedView() && isPresent.test(view())) || awaitCurrentView();
   }
 
   @Override
-  public boolean provesView() {
+  public boolean awaitCurrentView() {
     return mode.confirmView();
   }
 
   @Override
-  public boolean provesLeaders(Duration age) throws InterruptedException {
-    return mode.confirmLeaders(age);
+  public boolean confirmLeaders(Duration maxAge) throws InterruptedException {
+    return mode.confirmLeaders(maxAge);
   }
 
   @Override
-  public boolean isAdministeredHere() {
+  public boolean isController() {
     return mode.isController();
   }
 
@@ -348,8 +368,9 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public int dataGroupsHere() {
-    return Math.min(dataGroups().size(), ClusterLayout.CELL_BROKERS * places.here().size());
+  public int localDataGroupCount() {
+    return Math.min(
+        dataGroups().size(), ClusterLayout.CELL_BROKERS * locator.localBrokers().size());
   }
 
   @Override
@@ -359,15 +380,18 @@ public final class Cluster implements ServingCluster {
 
   @Override
   public ClusterDataGroup dataGroup(Topic topic, int partition) {
-    Topic now =
+    Topic current =
         identity().parentCount() == 0
             ? topic
-            : view().topic(topic.id()).filter(known -> known.hasPartition(partition)).orElse(topic);
-    return dataGroup(now.groupOfPartition().get(partition));
+            : view()
+                .topic(topic.id())
+                .filter(latest -> latest.hasPartition(partition))
+                .orElse(topic);
+    return dataGroup(current.groupOfPartition().get(partition));
   }
 
   @Override
-  public int coordinators() {
+  public int coordinatorCount() {
     return identity().coordinatorCount();
   }
 
@@ -377,40 +401,43 @@ public final class Cluster implements ServingCluster {
   }
 
   @Override
-  public Optional<KafkaEndpoints> entrances() {
-    return Optional.of(places);
+  public Optional<KafkaEndpoints> kafkaEndpoints() {
+    return Optional.of(locator);
   }
 
   @Override
-  public boolean isRestoredHere() {
-    return restoredHere;
+  public boolean hasLocalRestore() {
+    return isRestoreRunning;
   }
 
-  /** Notes that a restore begins or ends in this process, which runs one at a time. */
-  public void restoredHere(boolean runs) {
-    restoredHere = runs;
-    upkeep.reconciler().nudge();
+  /**
+   * Records whether this process is restoring a backup into the cluster. It runs one restore at a
+   * time.
+   */
+  public void setRestoreRunning(boolean isRunning) {
+    isRestoreRunning = isRunning;
+    maintenance.reconciler().wakeUp();
   }
 
-  /** Returns the partitions whose records must stay for a backup. */
+  /** Returns the holds that protect records from deletion during a backup. */
   public PartitionHolds holds() {
     return holds;
   }
 
-  /** Holds on all other nodes what is held here, for a minute. */
-  public void shareHolds() {
+  /** Sends the local partition holds to all other nodes, as a one-minute lease. */
+  public void broadcastHolds() {
     mode.propagateHolds(holds);
   }
 
-  /** Returns a refusal if there is no memory for so many more partitions. */
-  public Optional<ServiceError> refusalOfPartitions(int more) {
-    return context.clientMemory().refusalOfPartitions(this, more);
+  /** Returns an error if there is not enough memory for this many additional partitions. */
+  public Optional<ServiceError> checkPartitionCapacity(int additional) {
+    return context.clientMemory().checkPartitionCapacity(this, additional);
   }
 
   @Override
   public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
     if (recovery.isPending()) {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, recovering());
+      return ServiceResult.rejected(ErrorCode.NOT_READY, recoveryPendingMessage());
     }
     return context
         .clientMemory()
@@ -418,13 +445,14 @@ public final class Cluster implements ServingCluster {
         .then(result -> mode.awaitVisible(command, result));
   }
 
-  private String recovering() {
-    return "cluster %s was recovered by hand, and is served once all its groups fit together"
+  private String recoveryPendingMessage() {
+    return ("cluster %s was recovered manually, and is unavailable until its metadata is"
+            + " reconciled with its data groups")
         .formatted(name());
   }
 
   @Override
-  public GroupMemoryLimit groupRoom() {
+  public GroupMemoryLimit groupMemoryLimit() {
     return context.clientMemory();
   }
 
@@ -434,58 +462,63 @@ public final class Cluster implements ServingCluster {
   }
 
   /**
-   * Returns the reasons why the cluster is not ready: groups to which nothing can be appended. An
-   * empty list means ready.
+   * Returns the reasons why groups of this cluster cannot accept appends, or an empty list if the
+   * cluster is ready.
    */
   public List<String> reasonsNotReady() {
     List<String> reasons = new ArrayList<>();
-    String why = brokerWatch.whyBrokersAreAway();
+    String details = brokerMonitor.describeUnavailableBrokers();
     if (metadata.leadership().isEmpty()) {
-      reasons.add("cluster " + name() + ": the metadata group has no leader" + why);
+      reasons.add("cluster " + name() + ": the metadata group has no leader" + details);
     } else if (view().identity().isEmpty()) {
       reasons.add(
-          recovery.isPending() ? recovering() : "cluster " + name() + " is still being created");
+          recovery.isPending()
+              ? recoveryPendingMessage()
+              : "cluster " + name() + " is still being created");
     }
     for (ClusterDataGroup group : dataGroups()) {
-      group.reasonNotReady().ifPresent(r -> reasons.add("cluster " + name() + ": " + r + why));
+      group
+          .reasonNotReady()
+          .ifPresent(reason -> reasons.add("cluster " + name() + ": " + reason + details));
     }
     if (!reasons.isEmpty()) {
-      brokers().forEach(broker -> broker.refusal().ifPresent(reasons::add));
+      brokers().forEach(broker -> broker.directoryError().ifPresent(reasons::add));
     }
     return reasons;
   }
 
   /**
-   * Returns the reason if some group refuses large writes now because the disks of its brokers are
+   * Returns the reason if any group currently rejects large writes because its brokers' disks are
    * full.
    */
   public Optional<String> shortage() {
-    return dataGroups().stream().flatMap(group -> group.shortage().stream()).findFirst();
+    return dataGroups().stream().flatMap(group -> group.diskFullReason().stream()).findFirst();
   }
 
   /**
-   * Waits until each group is led by its preferred broker and every replica has entries, for at
-   * most {@code limit}. The cluster works before that.
+   * Blocks for at most {@code timeout} until each group has its preferred leader and every replica
+   * has entries. The cluster is already usable before that.
    */
-  public void awaitSpreadLeaders(Duration limit) throws InterruptedException {
-    new PreferredLeaderBarrier(network, members, mode).await(limit);
+  public void awaitPreferredLeaders(Duration timeout) throws InterruptedException {
+    new PreferredLeaderBarrier(network, members, mode).await(timeout);
   }
 
   /**
-   * Ends the cluster for good. All brokers write a last checkpoint and close, in parallel. A broker
-   * that is just starting is closed afterwards, as this step waits its turn in the life cycle.
+   * Shuts the cluster down permanently. All brokers write a final checkpoint and close in parallel.
+   * A broker start in progress completes first, because the shutdown is queued on the lifecycle
+   * thread.
    */
   void close() {
-    if (lifeCycle.hasEnded()) {
+    if (lifeCycle.isClosed()) {
       return;
     }
     mode.beginClose();
     recovery.close();
-    brokerWatch.close();
-    leaderLog.close();
+    brokerMonitor.close();
+    leaderLogTask.close();
     catalogWriter.close();
     context.clientMemory().remove(this);
-    upkeep.close();
+    maintenance.close();
     dataGroups().forEach(group -> group.accumulator().close());
     try {
       mode.closeBrokers();
@@ -494,24 +527,24 @@ public final class Cluster implements ServingCluster {
     }
   }
 
-  private final class ContextOfBrokers implements Broker.BrokerContext {
+  private final class ClusterBrokerContext implements Broker.BrokerContext {
     @Override
     public Disk disk() {
       return context.disk();
     }
 
     @Override
-    public boolean prepareHome(int brokerId) throws IOException {
-      return homes.prepare(brokerId, places.wholeElsewhere());
+    public boolean prepareDirectory(int brokerId) throws IOException {
+      return brokerDirectories.prepare(brokerId, locator.inSyncRemoteBrokers());
     }
 
     @Override
-    public void setAside(int brokerId, List<Path> parts) throws IOException {
-      homes.setAside(brokerId, parts);
+    public void quarantine(int brokerId, List<Path> paths) throws IOException {
+      brokerDirectories.quarantineParts(brokerId, paths);
     }
 
     @Override
-    public RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean known) {
+    public RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean wasMember) {
       return new RaftBrokerConfig(
           brokerId,
           directory,
@@ -519,16 +552,16 @@ public final class Cluster implements ServingCluster {
           context.disk(),
           clock.clock(),
           settings.replication(),
-          known);
+          wasMember);
     }
 
     @Override
-    public MetadataStateMachine newMetadata() {
+    public MetadataStateMachine newMetadataStateMachine() {
       return mode.newMetadataReplica();
     }
 
     @Override
-    public DataGroupStateMachine newStore(
+    public DataGroupStateMachine newDataStateMachine(
         int group, PartitionDirectories directories, OpenFileCache files) {
       return new DataGroupStateMachine(
           group,
@@ -538,17 +571,17 @@ public final class Cluster implements ServingCluster {
           mode.partitionListener(
               group, new StoreListener(waiters, identity().offsetsTopicId(), catalogWriter)),
           context.clientMemory().producerMemory(),
-          asking -> places.besides(group, asking));
+          requester -> locator.otherReplicas(group, requester));
     }
 
     @Override
-    public Optional<Shortage> shortOf(Path directory) {
-      return space.shortOf(directory);
+    public Optional<Shortage> currentShortage(Path directory) {
+      return spaceMonitor.detectShortage(directory);
     }
 
     @Override
-    public void brokerFailed(int brokerId) {
-      lifeCycle.failed(brokers().get(brokerId - 1));
+    public void onBrokerFailure(int brokerId) {
+      lifeCycle.onFailure(brokers().get(brokerId - 1));
     }
   }
 

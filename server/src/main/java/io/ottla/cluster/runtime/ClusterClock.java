@@ -13,34 +13,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The guarded clock of a cluster and its file {@code clock} in the cluster's directory, from which
- * the clock continues after a restart. A thread of its own saves the clock's state every minute.
- * Thread-safe.
+ * Owns a cluster's {@link GuardedClock}. A background thread persists its state every minute to the
+ * file {@code clock} in the cluster directory, from which it resumes after a restart. Thread-safe.
  */
 final class ClusterClock implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
-  private static final Duration KEEP_EVERY = Duration.ofMinutes(1);
-  private static final Duration COMPLAIN_EVERY = Duration.ofHours(1);
-  private static final Duration MUCH = Duration.ofMinutes(10);
+  private static final Duration PERSIST_INTERVAL = Duration.ofMinutes(1);
+  private static final Duration WARNING_INTERVAL = Duration.ofHours(1);
+  private static final Duration SKEW_WARNING_THRESHOLD = Duration.ofMinutes(10);
 
-  private final String cluster;
+  private final String clusterName;
   private final ClockFile file;
   private final GuardedClock clock;
-  private final RecurringTask keeping;
+  private final RecurringTask persistTask;
   private final Object lock = new Object();
-  private long complainedNanos = System.nanoTime() - COMPLAIN_EVERY.toNanos(); // guarded by lock
+  private long lastWarningNanos = System.nanoTime() - WARNING_INTERVAL.toNanos(); // guarded by lock
 
-  private ClusterClock(String cluster, ClockFile file, GuardedClock clock) {
-    this.cluster = cluster;
+  private ClusterClock(String clusterName, ClockFile file, GuardedClock clock) {
+    this.clusterName = clusterName;
     this.file = file;
     this.clock = clock;
-    this.keeping = new RecurringTask("clock-" + cluster, KEEP_EVERY, this::keep);
+    this.persistTask = new RecurringTask("clock-" + clusterName, PERSIST_INTERVAL, this::persist);
   }
 
-  /** Opens the clock of the cluster in this directory; it continues from its saved state. */
-  static ClusterClock open(String cluster, Disk disk, Path directory, InstantSource wall) {
+  /** Opens the clock in a cluster directory, resuming from its persisted state. */
+  static ClusterClock open(String clusterName, Disk disk, Path directory, InstantSource wallClock) {
     ClockFile file = new ClockFile(disk, directory.resolve("clock"));
-    return new ClusterClock(cluster, file, GuardedClock.start(TimeSource.of(wall), file.read()));
+    return new ClusterClock(
+        clusterName, file, GuardedClock.start(TimeSource.of(wallClock), file.read()));
   }
 
   /** Returns the clock that measures the age of data. */
@@ -48,43 +48,46 @@ final class ClusterClock implements AutoCloseable {
     return clock;
   }
 
-  /** Saves the state now and then every minute. */
+  /** Persists the state immediately, and every minute from then on. */
   void start() {
-    keep();
-    keeping.start(Thread.ofVirtual());
+    persist();
+    persistTask.start(Thread.ofVirtual());
   }
 
-  /** Saves the state. A failure does no harm: after a restart, old data is only deleted later. */
-  private void keep() {
+  /** Persists the state. A failure is harmless: it only delays retention after a restart. */
+  private void persist() {
     synchronized (lock) {
       try {
         file.write(clock.history());
       } catch (IOException e) {
-        LOG.warn("clock not kept: cluster={} file={}", cluster, file.path(), e);
+        LOG.warn("failed to persist the clock: cluster={} file={}", clusterName, file.path(), e);
       }
-      complain();
+      warnIfSkewed();
     }
   }
 
-  private void complain() {
+  private void warnIfSkewed() {
     long nowNanos = System.nanoTime();
-    Duration ahead = clock.wallClockSkew();
-    Duration notBelieved = clock.untrustedTime();
-    boolean isFar = ahead.abs().compareTo(MUCH) > 0 || notBelieved.compareTo(MUCH) > 0;
-    if (isFar && nowNanos - complainedNanos >= COMPLAIN_EVERY.toNanos()) {
-      complainedNanos = nowNanos;
+    Duration skew = clock.wallClockSkew();
+    Duration untrustedGaps = clock.untrustedTime();
+    boolean isSkewed =
+        skew.abs().compareTo(SKEW_WARNING_THRESHOLD) > 0
+            || untrustedGaps.compareTo(SKEW_WARNING_THRESHOLD) > 0;
+    if (isSkewed && nowNanos - lastWarningNanos >= WARNING_INTERVAL.toNanos()) {
+      lastWarningNanos = nowNanos;
       LOG.warn(
-          "the wall clock is not followed: cluster={} wallIsAheadBy={} notBelieved={}; nothing is"
-              + " deleted for it, what was appended while the server ran goes in its time",
-          cluster,
-          ahead,
-          notBelieved);
+          "retention clock diverges from the wall clock: cluster={} wallIsAheadBy={}"
+              + " untrustedGaps={}; no data is deleted early, and data appended while the server"
+              + " was running expires on schedule",
+          clusterName,
+          skew,
+          untrustedGaps);
     }
   }
 
   @Override
   public void close() {
-    keeping.close();
-    keep();
+    persistTask.close();
+    persist();
   }
 }

@@ -17,6 +17,6 @@ record ClusterComponents(
     ClusterNetwork network,
     BrokerDirectories directories,
     BrokerLifeCycle lifeCycle,
-    DiskSpaceMonitor space,
+    DiskSpaceMonitor spaceMonitor,
     Function<BrokerIdentity, Broker> newBroker,
     Runnable onChange) {}

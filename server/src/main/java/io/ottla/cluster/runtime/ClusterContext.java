@@ -19,5 +19,5 @@ record ClusterContext(
     ClientMemory clientMemory,
     DiskReserve reserve,
     ServerAddress address,
-    IdleTracker activity,
+    IdleTracker idleTracker,
     BiFunction<ServingCluster, ClusterComponents, ClusterMode> newMode) {}

@@ -24,28 +24,28 @@ import java.util.Optional;
  */
 public abstract class ClusterDataGroup implements DataGroup {
   /**
-   * The longest normal duration of a round, which usually takes milliseconds. Beyond it, a disk or
-   * the replication hangs.
+   * A proposal normally commits within milliseconds. One that takes longer than this indicates a
+   * hung disk or stalled replication.
    */
-  private static final Duration LONGEST_ROUND = Duration.ofSeconds(10);
+  private static final Duration PROPOSAL_STALL_THRESHOLD = Duration.ofSeconds(10);
 
   private final int number;
   private final ReplicationGroup replication;
   private final Accumulator accumulator;
   private final List<Broker> replicas;
-  private final DiskSpaceMonitor space;
+  private final DiskSpaceMonitor spaceMonitor;
 
   ClusterDataGroup(
       int number,
       ReplicationGroup replication,
       Accumulator accumulator,
       List<Broker> replicas,
-      DiskSpaceMonitor space) {
+      DiskSpaceMonitor spaceMonitor) {
     this.number = number;
     this.replication = replication;
     this.accumulator = accumulator;
     this.replicas = replicas;
-    this.space = space;
+    this.spaceMonitor = spaceMonitor;
   }
 
   @Override
@@ -64,7 +64,7 @@ public abstract class ClusterDataGroup implements DataGroup {
   }
 
   /** Returns the brokers that have a replica, in this process or on other nodes. */
-  public final List<Broker> replicas() {
+  public final List<Broker> replicaCount() {
     return replicas;
   }
 
@@ -74,63 +74,64 @@ public abstract class ClusterDataGroup implements DataGroup {
    */
   abstract boolean blocksWrites(int withSpace, int full);
 
-  /** Returns the reason why nothing can be appended now, as a clause; empty if appends work. */
+  /** Returns the reason why the group cannot accept appends, or empty if it can. */
   Optional<String> reasonNotReady() {
-    return whyNotReady().map(why -> "data group " + number + why);
+    return notReadySuffix().map(suffix -> "data group " + number + suffix);
   }
 
-  private Optional<String> whyNotReady() {
+  private Optional<String> notReadySuffix() {
     if (!accumulator.isAlive()) {
-      return Optional.of(" appends nothing any more: its writer has ended");
+      return Optional.of(" no longer accepts appends: its writer thread has terminated");
     }
     if (leader().isEmpty()) {
       return Optional.of(" has no leader");
     }
-    Optional<String> stalled = leaderStalled();
-    if (stalled.isPresent()) {
-      return stalled;
+    Optional<String> stallReason = leaderStallSuffix();
+    if (stallReason.isPresent()) {
+      return stallReason;
     }
-    Duration age = accumulator.roundAge();
-    return age.compareTo(LONGEST_ROUND) > 0
-        ? Optional.of(" stands still: a round has been under way for " + age.toSeconds() + " s")
+    Duration age = accumulator.proposalAge();
+    return age.compareTo(PROPOSAL_STALL_THRESHOLD) > 0
+        ? Optional.of(" is stalled: a proposal has been in flight for " + age.toSeconds() + " s")
         : Optional.empty();
   }
 
-  private Optional<String> leaderStalled() {
+  private Optional<String> leaderStallSuffix() {
     return replication
         .leadership()
         .flatMap(leader -> broker(leader.brokerId()))
         .flatMap(Broker::raft)
         .map(raft -> raft.status(number).stalled())
-        .filter(stalled -> !stalled.isEmpty())
-        .map(stalled -> " stands still: " + stalled);
+        .filter(stallReason -> !stallReason.isEmpty())
+        .map(stallReason -> " is stalled: " + stallReason);
   }
 
   /**
    * Runs a query on the local leader, after confirming its leadership if the query requires that.
    */
   final <T> Optional<T> queryLocally(LeaderQuery<T> query) {
-    LeaderReplica leader = !query.needsProof() || provesLead() ? ledHere().orElse(null) : null;
+    LeaderReplica leader =
+        !query.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return leader == null ? Optional.empty() : Optional.of(query.of(leader));
+      return leader == null ? Optional.empty() : Optional.of(query.execute(leader));
     } catch (IOException e) {
       return Optional.empty();
     }
   }
 
-  /** Returns the most advanced replica in this process that is sure of its state. */
-  Optional<PartitionReader> readerHere() {
+  /** Returns a reader for the up-to-date local replica with the highest applied index, if any. */
+  Optional<PartitionReader> localReader() {
     DataGroupStateMachine best = null;
     long bestIndex = -1;
     for (Broker broker : replicas) {
       Optional<RaftBroker> raft = broker.raft();
-      Optional<DataGroupStateMachine> store = broker.store(number);
-      if (raft.isEmpty() || store.isEmpty()) {
+      Optional<DataGroupStateMachine> stateMachine = broker.stateMachine(number);
+      if (raft.isEmpty() || stateMachine.isEmpty()) {
         continue;
       }
       ReplicaStatus status = raft.get().status(number);
       if (status.upToDate() && status.appliedIndex() > bestIndex) {
-        best = store.get();
+        best = stateMachine.get();
         bestIndex = status.appliedIndex();
       }
     }
@@ -139,52 +140,53 @@ public abstract class ClusterDataGroup implements DataGroup {
 
   /** Describes the fullest local disk, if full disks block large writes. */
   final Optional<String> localShortage() {
-    if (space.isRoomy()) {
+    if (spaceMonitor.hasFreeSpace()) {
       return Optional.empty();
     }
-    int roomy = 0;
-    Broker tightest = null;
-    int tight = 0;
+    int withSpace = 0;
+    Broker fullest = null;
+    int lowOnSpace = 0;
     for (Broker broker : replicas) {
-      boolean hasRoom = reading(broker).level() == Level.ROOM;
-      if (hasRoom && broker.state() == BrokerState.RUNNING) {
-        roomy++;
-      } else if (!hasRoom && (broker.state() == BrokerState.RUNNING || waitsForSpace(broker))) {
-        tight++;
-        tightest =
-            tightest == null || reading(broker).usableBytes() < reading(tightest).usableBytes()
+      boolean hasFreeSpace = spaceOf(broker).level() == Level.NORMAL;
+      if (hasFreeSpace && broker.state() == BrokerState.RUNNING) {
+        withSpace++;
+      } else if (!hasFreeSpace
+          && (broker.state() == BrokerState.RUNNING || isWaitingForSpace(broker))) {
+        lowOnSpace++;
+        fullest =
+            fullest == null || spaceOf(broker).usableBytes() < spaceOf(fullest).usableBytes()
                 ? broker
-                : tightest;
+                : fullest;
       }
     }
-    return tightest != null && blocksWrites(roomy, tight)
-        ? Optional.of(describe(tightest))
+    return fullest != null && blocksWrites(withSpace, lowOnSpace)
+        ? Optional.of(diskFullMessage(fullest))
         : Optional.empty();
   }
 
-  private DiskSpaceMonitor.MeasuredSpace reading(Broker broker) {
-    return space.of(broker.id());
+  private DiskSpaceMonitor.MeasuredSpace spaceOf(Broker broker) {
+    return spaceMonitor.reading(broker.id());
   }
 
-  private static boolean waitsForSpace(Broker broker) {
+  private static boolean isWaitingForSpace(Broker broker) {
     return broker
         .failure()
-        .flatMap(BrokerFailure::waitsFor)
-        .filter(want -> want == Shortage.SPACE)
+        .flatMap(BrokerFailure::shortage)
+        .filter(shortage -> shortage == Shortage.SPACE)
         .isPresent();
   }
 
-  private String describe(Broker broker) {
-    return "the disk of broker %d (%s) is full: %d bytes are free, %d are kept in reserve"
+  private String diskFullMessage(Broker broker) {
+    return "the disk of broker %d (%s) is full: %d bytes are free, %d are reserved"
         .formatted(
             broker.id(),
             broker.directory().getFileName(),
-            reading(broker).usableBytes(),
-            reading(broker).reserveBytes());
+            spaceOf(broker).usableBytes(),
+            spaceOf(broker).reserveBytes());
   }
 
   final Optional<LeaderReplica> replicaOf(Leadership leader) {
-    return broker(leader.brokerId()).flatMap(broker -> broker.store(number));
+    return broker(leader.brokerId()).flatMap(broker -> broker.stateMachine(number));
   }
 
   private Optional<Broker> broker(int id) {

@@ -2,9 +2,9 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.listener.KafkaAddress;
-import io.ottla.cluster.listener.PortChoice;
-import io.ottla.cluster.listener.PortChoice.Taken;
-import io.ottla.cluster.runtime.Deployment.FoundTopic;
+import io.ottla.cluster.listener.PortAllocator;
+import io.ottla.cluster.listener.PortAllocator.ClusterPorts;
+import io.ottla.cluster.runtime.Deployment.ResolvedTopic;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
@@ -18,72 +18,72 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The clusters of this process at one moment, which clients find by name. Immutable.
+ * Snapshot of the clusters in this process, used to resolve the cluster and topic names in
+ * requests. Immutable.
  *
- * @param clusters the clusters that are served, in the order of their numbers
- * @param notServed the clusters that lie in the data directories and are not served
+ * @param clusters the online clusters, ordered by cluster number
+ * @param offlineClusters the clusters that exist in the data directories but are offline
  */
-record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
-  /** Returns the served cluster of this name. */
+record ClusterList(List<Cluster> clusters, List<OfflineCluster> offlineClusters) {
+  /** Returns the online cluster with this name. */
   Optional<Cluster> find(String name) {
     return clusters.stream().filter(cluster -> cluster.name().equals(name)).findFirst();
   }
 
-  /**
-   * Returns the cluster of this name that should be served but is not. Unlisted copies are ignored.
-   */
-  Optional<OfflineCluster> findNotServed(String name) {
-    return notServed.stream()
+  /** Returns the offline cluster with this name, ignoring unlisted copies. */
+  Optional<OfflineCluster> findOffline(String name) {
+    return offlineClusters.stream()
         .filter(
-            other ->
-                other.state() != OfflineCluster.NotServedState.UNLISTED && other.isCalled(name))
+            other -> other.state() != OfflineCluster.OfflineState.UNLISTED && other.hasName(name))
         .findFirst();
   }
 
   /**
-   * Returns the choice of ports for a cluster, which may be a new one.
+   * Returns a {@link PortAllocator} for selecting or validating the Kafka ports of a new or
+   * existing cluster.
    *
-   * @param node the number of this node; empty if all brokers run in this process
+   * @param node the number of this node; empty in a single-node deployment
    */
-  PortChoice portChoice(String name, int brokers, KafkaAddress address, Optional<Integer> node) {
-    return new PortChoice(
+  PortAllocator portChoice(
+      String name, int brokerCount, KafkaAddress address, Optional<Integer> node) {
+    return new PortAllocator(
         address,
-        brokers,
-        node.map(List::of).orElseGet(() -> IntStream.rangeClosed(1, brokers).boxed().toList()),
-        find(name).map(cluster -> cluster.places().ports().open()).orElse(List.of()),
+        brokerCount,
+        node.map(List::of).orElseGet(() -> IntStream.rangeClosed(1, brokerCount).boxed().toList()),
+        find(name).map(cluster -> cluster.locator().ports().boundPorts()).orElse(List.of()),
         clusters.stream()
             .filter(other -> !other.name().equals(name))
             .map(
                 other ->
-                    new Taken(
+                    new ClusterPorts(
                         other.name(),
-                        node.isPresent() ? brokers : other.brokers().size(),
-                        other.places().ports()))
+                        node.isPresent() ? brokerCount : other.brokers().size(),
+                        other.locator().ports()))
             .toList());
   }
 
-  /** Returns a refusal if a cluster has this log directory, or one that overlaps it. */
-  Optional<ServiceError> directoryInUse(String wanted) {
-    for (OfflineCluster other : notServed) {
-      if (LogDirectories.overlap(other.logDirectory(), wanted)) {
+  /** Returns an error if the log directory equals or overlaps that of an existing cluster. */
+  Optional<ServiceError> checkDirectoryUnused(String logDirectory) {
+    for (OfflineCluster other : offlineClusters) {
+      if (LogDirectories.overlap(other.logDirectory(), logDirectory)) {
         return Optional.of(
             ServiceError.of(
                     ErrorCode.LOG_DIRECTORY_IN_USE,
                     "log_directory "
-                        + ServiceError.abbreviate(wanted)
-                        + " is or overlaps that of a cluster that is not served: "
+                        + ServiceError.abbreviate(logDirectory)
+                        + " overlaps the directory of an offline cluster: "
                         + other.reason())
                 .inField("log_directory"));
       }
     }
     for (Cluster cluster : clusters) {
-      if (LogDirectories.overlap(cluster.identity().logDirectory(), wanted)) {
+      if (LogDirectories.overlap(cluster.identity().logDirectory(), logDirectory)) {
         return Optional.of(
             ServiceError.of(
                     ErrorCode.LOG_DIRECTORY_IN_USE,
                     "log_directory "
-                        + ServiceError.abbreviate(wanted)
-                        + " is or overlaps that of cluster "
+                        + ServiceError.abbreviate(logDirectory)
+                        + " overlaps the directory of cluster "
                         + cluster.name())
                 .inField("log_directory"));
       }
@@ -91,53 +91,54 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
     return Optional.empty();
   }
 
-  static ServiceError notServedRefusal(OfflineCluster cluster) {
+  static ServiceError offlineError(OfflineCluster cluster) {
     return ServiceError.of(
             ErrorCode.CLUSTER_DAMAGED,
-            "cluster " + cluster.displayName() + " is not served: " + cluster.reason())
+            "cluster " + cluster.displayName() + " is offline: " + cluster.reason())
         .inField("cluster");
   }
 
   static <T> ServiceResult<T> notFound(String name) {
     return ServiceResult.rejected(
         ServiceError.of(
-                ErrorCode.CLUSTER_NOT_FOUND, "there is no cluster " + ServiceError.abbreviate(name))
+                ErrorCode.CLUSTER_NOT_FOUND,
+                "cluster " + ServiceError.abbreviate(name) + " does not exist")
             .inField("cluster"));
   }
 
-  /** Returns the named cluster, or the only one. */
-  ServiceResult<Cluster> readyCluster(Optional<String> name) {
+  /** Returns the cluster with this name or, if the name is empty, the only cluster. */
+  ServiceResult<Cluster> resolveCluster(Optional<String> name) {
     if (name.isPresent()) {
-      return find(name.get()).map(ServiceResult::ok).orElseGet(() -> whyNot(name.get()));
+      return find(name.get()).map(ServiceResult::ok).orElseGet(() -> offlineOrNotFound(name.get()));
     }
     List<OfflineCluster> damaged = damaged();
     if (clusters.isEmpty() && damaged.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.CLUSTER_NOT_FOUND,
-          "there is no cluster yet: POST /topic or POST /cluster creates one");
+          "no cluster exists yet: create one with POST /topic or POST /cluster");
     }
     if (clusters.size() + damaged.size() > 1) {
       Stream<String> names =
           Stream.concat(
               clusters.stream().map(Cluster::name),
               damaged.stream().map(OfflineCluster::displayName));
-      return clusterRequired(names.toList(), "there are several clusters: name one");
+      return clusterRequired(names.toList(), "there are several clusters: specify one");
     }
     return damaged.isEmpty()
         ? ServiceResult.ok(clusters.getFirst())
-        : ServiceResult.rejected(notServedRefusal(damaged.getFirst()));
+        : ServiceResult.rejected(offlineError(damaged.getFirst()));
   }
 
-  /** Returns the damaged clusters. A client that names no cluster may mean one of them. */
+  /** Returns the damaged clusters. A request without a cluster name may refer to one of them. */
   private List<OfflineCluster> damaged() {
-    return notServed.stream()
-        .filter(other -> other.state() == OfflineCluster.NotServedState.DAMAGED)
+    return offlineClusters.stream()
+        .filter(other -> other.state() == OfflineCluster.OfflineState.DAMAGED)
         .toList();
   }
 
-  private <T> ServiceResult<T> whyNot(String name) {
-    return findNotServed(name)
-        .map(cluster -> ServiceResult.<T>rejected(notServedRefusal(cluster)))
+  private <T> ServiceResult<T> offlineOrNotFound(String name) {
+    return findOffline(name)
+        .map(cluster -> ServiceResult.<T>rejected(offlineError(cluster)))
         .orElseGet(() -> notFound(name));
   }
 
@@ -148,75 +149,76 @@ record ClusterList(List<Cluster> clusters, List<OfflineCluster> notServed) {
             .with(new ErrorDetail.Candidates(candidates)));
   }
 
-  /** Returns the topic, from the named cluster or from the only one that has it. */
-  ServiceResult<FoundTopic> readyTopic(Optional<String> cluster, String topic) {
+  /** Finds a topic in the given cluster or, if none is given, in the only cluster that has it. */
+  ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
     if (cluster.isPresent()) {
-      return readyCluster(cluster).then(one -> topicIn(List.of(one), List.of(), topic));
+      return resolveCluster(cluster).then(resolved -> topicIn(List.of(resolved), List.of(), topic));
     }
     return topicIn(clusters, damaged(), topic);
   }
 
-  private static ServiceResult<FoundTopic> topicIn(
+  private static ServiceResult<ResolvedTopic> topicIn(
       List<Cluster> candidates, List<OfflineCluster> damaged, String name) {
-    List<Cluster> having = new ArrayList<>();
-    List<Cluster> unsure = new ArrayList<>();
-    // Between nodes, a proof is dear. A topic that is known needs none of the other clusters.
-    boolean isKnown = false;
+    List<Cluster> matches = new ArrayList<>();
+    List<Cluster> unconfirmed = new ArrayList<>();
+    // A read barrier across nodes is expensive. If one cluster has the topic in its cached view,
+    // skip the barrier for the others.
+    boolean isCached = false;
     for (Cluster cluster : candidates) {
-      isKnown |= cluster.isSpread() && cluster.view().topic(name).isPresent();
+      isCached |= cluster.isMultiNode() && cluster.view().topic(name).isPresent();
     }
-    Predicate<ClusterView> has =
-        isKnown ? view -> view.identity().isPresent() : view -> view.topic(name).isPresent();
+    Predicate<ClusterView> isPresent =
+        isCached ? view -> view.identity().isPresent() : view -> view.topic(name).isPresent();
     for (Cluster cluster : candidates) {
-      if (!cluster.knows(has)) {
-        unsure.add(cluster);
+      if (!cluster.canResolve(isPresent)) {
+        unconfirmed.add(cluster);
       } else if (cluster.view().topic(name).isPresent()) {
-        having.add(cluster);
+        matches.add(cluster);
       }
     }
-    if (having.size() == 1 && !unsure.isEmpty()) {
+    if (matches.size() == 1 && !unconfirmed.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.NOT_READY,
           "cluster "
-              + unsure.getFirst().name()
-              + " is starting and may have a topic "
+              + unconfirmed.getFirst().name()
+              + " is starting and may also have a topic "
               + name
-              + " too: name the cluster that is meant, or ask again");
+              + ": specify the cluster, or retry");
     }
-    if (having.size() == 1) {
-      Cluster cluster = having.getFirst();
+    if (matches.size() == 1) {
+      Cluster cluster = matches.getFirst();
       return cluster
           .view()
           .topic(name)
-          .map(topic -> ServiceResult.ok(new FoundTopic(cluster, topic)))
-          .orElseGet(() -> noTopic(name));
+          .map(topic -> ServiceResult.ok(new ResolvedTopic(cluster, topic)))
+          .orElseGet(() -> topicNotFound(name));
     }
-    if (having.size() > 1) {
+    if (matches.size() > 1) {
       return clusterRequired(
-          having.stream().map(Cluster::name).toList(),
-          "several clusters have a topic " + name + ": name one");
+          matches.stream().map(Cluster::name).toList(),
+          "topic " + name + " exists in several clusters: specify one");
     }
-    if (!unsure.isEmpty()) {
+    if (!unconfirmed.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.NOT_READY,
           "cluster "
-              + unsure.getFirst().name()
-              + " is starting and cannot say yet which topics it has");
+              + unconfirmed.getFirst().name()
+              + " is starting, and its topic metadata is not available yet");
     }
-    // A 404 would invite the client to create the topic in another cluster than the one that has
-    // it.
+    // A damaged cluster may have the topic. A 404 would prompt the client to create it in another
+    // cluster.
     return damaged.isEmpty()
-        ? noTopic(name)
-        : ServiceResult.rejected(notServedRefusal(damaged.getFirst()));
+        ? topicNotFound(name)
+        : ServiceResult.rejected(offlineError(damaged.getFirst()));
   }
 
-  private static <T> ServiceResult<T> noTopic(String name) {
+  private static <T> ServiceResult<T> topicNotFound(String name) {
     return ServiceResult.rejected(
         ServiceError.of(
                 ErrorCode.TOPIC_NOT_FOUND,
-                "there is no topic "
+                "topic "
                     + ServiceError.abbreviate(name)
-                    + "; topics are created with POST /topic")
+                    + " does not exist; create it with POST /topic")
             .inField("topic"));
   }
 }

@@ -52,7 +52,7 @@ final class ClusterMembers {
   }
 
   /** Publishes the identity after a split. Its brokers and data groups must have been added. */
-  void publish(ClusterIdentity larger) {
-    identity = larger;
+  void publish(ClusterIdentity newIdentity) {
+    identity = newIdentity;
   }
 }

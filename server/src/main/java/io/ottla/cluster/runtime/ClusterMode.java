@@ -37,13 +37,13 @@ interface ClusterMode {
   PartitionListener partitionListener(int group, PartitionListener local);
 
   /** Subscribes the cluster, and any other nodes, to the leadership changes of a group. */
-  void watchLeader(GroupSpec spec);
+  void addLeadershipListeners(GroupSpec spec);
 
   /** Starts the brokers that belong in this process. */
   void start();
 
   /** Called after each change of the metadata or of a leader. Does not block. */
-  void changed();
+  void notifyChange();
 
   /** Returns the maximum number of replicas of one group in this process. */
   int localReplicasPerGroup();
@@ -51,7 +51,7 @@ interface ClusterMode {
   /** Returns whether there is metadata to display. It may lag behind a remote leader. */
   boolean hasView();
 
-  /** Implements {@link ServingCluster#viewIsCurrent} while no recovery is pending. */
+  /** Implements {@link ServingCluster#isViewCurrent} while no recovery is pending. */
   boolean isViewCurrent();
 
   /**
@@ -60,11 +60,11 @@ interface ClusterMode {
    */
   boolean trustsCachedView();
 
-  /** Implements {@link ServingCluster#provesView}. */
+  /** Implements {@link ServingCluster#awaitCurrentView}. */
   boolean confirmView();
 
-  /** Implements {@link ServingCluster#provesLeaders}. */
-  boolean confirmLeaders(Duration age) throws InterruptedException;
+  /** Implements {@link ServingCluster#confirmLeaders}. */
+  boolean confirmLeaders(Duration maxAge) throws InterruptedException;
 
   /**
    * Waits until the local view shows a committed command. Other nodes are notified only of
@@ -72,17 +72,17 @@ interface ClusterMode {
    */
   ServiceResult<MetadataResult> awaitVisible(MetadataCommand command, MetadataResult result);
 
-  /** Implements {@link ServingCluster#isAdministeredHere}. */
+  /** Implements {@link ServingCluster#isController}. */
   boolean isController();
 
-  /** Implements {@link ServingCluster#allowsTransactions}. */
-  boolean allowsTransactions();
+  /** Implements {@link ServingCluster#transactionsEnabled}. */
+  boolean transactionsEnabled();
 
-  /** Implements {@link ServingCluster#allowTransactions}. */
-  Optional<ServiceError> allowTransactions();
+  /** Implements {@link ServingCluster#enableTransactions}. */
+  Optional<ServiceError> enableTransactions();
 
   /** Implements {@link ServingCluster#hasFinishedSplit}. */
-  boolean hasFinishedSplit(int size);
+  boolean hasFinishedSplit(int brokerCount);
 
   /** Applies the local backup holds on all other nodes, for one minute. */
   void propagateHolds(PartitionHolds holds);

@@ -4,7 +4,7 @@ import io.ottla.cluster.directory.identity.BrokerDirectories;
 import io.ottla.cluster.directory.identity.BrokerDirectoryException;
 import io.ottla.cluster.directory.identity.ClusterFile;
 import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.ClusterFiles.ClusterCopies;
+import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.identity.DeploymentFiles;
 import io.ottla.cluster.directory.identity.NewerFormatException;
 import io.ottla.cluster.directory.layout.ClusterLayout;
@@ -40,196 +40,200 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Creates and removes the directories of clusters. After a crash at any point, the next start finds
- * a whole cluster or removes the rest. Used only by {@link Deployment}, under its formation lock.
+ * Creates and removes cluster directories. After a crash at any point, the next startup either
+ * finds a complete cluster or removes its remains. Used only under the provisioning lock of {@link
+ * Deployment}.
  *
- * <p>A creation first takes a cluster number, which is never used again. Then {@code cluster.json}
- * gets the state {@code creating}, and the deployment lists the cluster. The brokers start and
- * agree on the identity, and {@code cluster.json} gets the state {@code ready}. A deletion first
- * sets the state {@code deleting}. Then the brokers end, and their files are removed. The
- * deployment removes the cluster from its list, and the cluster's own files are removed last. After
- * a crash, the next start removes a cluster in the state {@code creating} or {@code deleting}.
+ * <p>Creation allocates a cluster number, which is never reused, writes {@code cluster.json} in the
+ * state {@code creating}, and adds the cluster to the deployment's list. Once the brokers have
+ * started and committed the cluster identity, the state becomes {@code ready}.
+ *
+ * <p>Deletion sets the state {@code deleting}, stops the brokers, removes their files, removes the
+ * cluster from the deployment's list, and finally removes the cluster-level files.
+ *
+ * <p>Startup removes any cluster in the state {@code creating} or {@code deleting}.
  */
 final class ClusterProvisioner {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterProvisioner.class);
-  private static final Duration FORMING_TIMEOUT = Duration.ofSeconds(60);
-  private static final Duration SPREADING_TIMEOUT = Duration.ofSeconds(3);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration PREFERRED_LEADER_TIMEOUT = Duration.ofSeconds(3);
 
-  /** The most numbers that a restored cluster may skip, since no number is ever used again. */
-  private static final int MOST_SKIPPED_NUMBERS = 1000;
+  /**
+   * Limits how many cluster numbers a restore may skip, because skipped numbers can never be used.
+   */
+  private static final int MAX_SKIPPED_NUMBERS = 1000;
 
   private final Disk disk;
   private final InstantSource clock;
   private final LogDirectories directories;
   private final ClusterFiles files;
-  private final DeploymentFiles deployment;
+  private final DeploymentFiles deploymentFiles;
   private final Deployment.Config config;
   private final ClientMemory clientMemory;
-  private final ScrubThrottler scrubPace;
-  private final IdleTracker activity;
+  private final ScrubThrottler scrubThrottler;
+  private final IdleTracker idleTracker;
   private final DeploymentMode mode;
 
   private ClusterProvisioner(
       Deployment.Config config,
       LogDirectories directories,
       ClusterFiles files,
-      DeploymentFiles deployment,
+      DeploymentFiles deploymentFiles,
       DeploymentMode mode) {
     this.mode = mode;
     this.disk = config.disk();
     this.clock = mode.clock();
     this.config = config;
-    this.activity = mode.newIdleTracker();
-    this.scrubPace = new ScrubThrottler(config.settings().scrubBytesPerSecond());
+    this.idleTracker = mode.newIdleTracker();
+    this.scrubThrottler = new ScrubThrottler(config.settings().scrubBytesPerSecond());
     this.clientMemory = new ClientMemory(config.settings().memory());
     this.directories = directories;
     this.files = files;
-    this.deployment = deployment;
+    this.deploymentFiles = deploymentFiles;
   }
 
   static ClusterProvisioner open(
       Deployment.Config config, LogDirectories directories, DeploymentMode mode)
       throws IOException {
     ClusterFiles files = new ClusterFiles(config.disk(), directories.dataDirectories());
-    DeploymentFiles deployment =
+    DeploymentFiles deploymentFiles =
         DeploymentFiles.open(config.disk(), directories.dataDirectories(), files);
-    return new ClusterProvisioner(config, directories, files, deployment, mode);
+    return new ClusterProvisioner(config, directories, files, deploymentFiles, mode);
   }
 
-  /** The activity that all clusters share. */
-  IdleTracker activity() {
-    return activity;
+  /** Returns the idle tracker shared by all clusters. */
+  IdleTracker idleTracker() {
+    return idleTracker;
   }
 
-  /** Returns the memory that clients make all clusters use. */
+  /** Returns the client memory accounting shared by all clusters. */
   ClientMemory clientMemory() {
     return clientMemory;
   }
 
   /**
-   * The contents of the data directories: clusters whose brokers are not started, and clusters that
-   * are not served.
+   * The clusters found in the data directories: those that are opened but not started, and those
+   * that are offline.
    */
-  record Existing(List<Cluster> clusters, List<OfflineCluster> notServed) {}
+  record ExistingClusters(List<Cluster> clusters, List<OfflineCluster> offlineClusters) {}
 
   /**
-   * Opens the clusters on disk, after it has removed half-created and half-deleted ones. A damaged
-   * cluster does not prevent others from being served.
+   * Opens the clusters on disk, and removes partially created or deleted ones. A damaged cluster is
+   * reported as offline and does not affect the others.
    *
-   * @throws IOException when a newer build wrote a cluster, or a broker's data directory is not
-   *     among those given
+   * @throws IOException if a cluster was written by a newer version, or a broker's data directory
+   *     is not configured
    */
-  Existing existing() throws IOException {
-    Map<ClusterFile, Base> opened = new LinkedHashMap<>();
-    List<OfflineCluster> notServed = new ArrayList<>();
-    Map<UUID, String> seen = new HashMap<>();
-    for (String logDirectory : deployment.logDirectories()) {
+  ExistingClusters openExisting() throws IOException {
+    Map<ClusterFile, ClusterStorage> opened = new LinkedHashMap<>();
+    List<OfflineCluster> offlineClusters = new ArrayList<>();
+    Map<UUID, String> directoryById = new HashMap<>();
+    for (String logDirectory : deploymentFiles.logDirectories()) {
       switch (files.read(logDirectory)) {
-        case ClusterCopies.Damaged(String reason) ->
-            notServed.add(damaged(logDirectory, Optional.empty(), reason));
-        case ClusterCopies.Whole(ClusterFile file) -> {
-          String other = seen.putIfAbsent(file.identity().clusterId(), logDirectory);
-          if (other != null) {
-            notServed.add(
+        case ReadResult.Damaged(String reason) ->
+            offlineClusters.add(damaged(logDirectory, Optional.empty(), reason));
+        case ReadResult.Intact(ClusterFile file) -> {
+          String firstDirectory =
+              directoryById.putIfAbsent(file.identity().clusterId(), logDirectory);
+          if (firstDirectory != null) {
+            offlineClusters.add(
                 damaged(
                     logDirectory,
                     Optional.of(file.identity().name()),
-                    "it is the same cluster as in log_directory " + other));
+                    "it has the same cluster id as the one in log_directory " + firstDirectory));
           } else {
-            open(file, opened, notServed);
+            open(file, opened, offlineClusters);
           }
         }
       }
     }
-    notServed.addAll(unlisted());
-    notServed.forEach(
-        each ->
+    offlineClusters.addAll(scanUnlisted());
+    offlineClusters.forEach(
+        offline ->
             LOG.warn(
-                "cluster is not served, and nothing of it is touched: logDirectory={} state={}"
+                "cluster is offline, its files are left untouched: logDirectory={} state={}"
                     + " reason={}",
-                each.logDirectory(),
-                each.state(),
-                each.reason()));
+                offline.logDirectory(),
+                offline.state(),
+                offline.reason()));
     List<Cluster> clusters = new ArrayList<>();
-    opened.forEach((file, base) -> clusters.add(build(file.identity(), base)));
-    return new Existing(clusters, List.copyOf(notServed));
+    opened.forEach((file, clusterStorage) -> clusters.add(build(file.identity(), clusterStorage)));
+    return new ExistingClusters(clusters, List.copyOf(offlineClusters));
   }
 
   private static OfflineCluster damaged(String logDirectory, Optional<String> name, String reason) {
-    return new OfflineCluster(logDirectory, name, OfflineCluster.NotServedState.DAMAGED, reason);
+    return new OfflineCluster(logDirectory, name, OfflineCluster.OfflineState.DAMAGED, reason);
   }
 
-  private void open(ClusterFile file, Map<ClusterFile, Base> opened, List<OfflineCluster> notServed)
+  private void open(
+      ClusterFile file,
+      Map<ClusterFile, ClusterStorage> opened,
+      List<OfflineCluster> offlineClusters)
       throws IOException {
     ClusterIdentity identity = file.identity();
     if (file.state() != ClusterFile.ClusterStage.READY) {
-      finishRemoval(file).ifPresent(notServed::add);
+      finishRemoval(file).ifPresent(offlineClusters::add);
       return;
     }
-    Base base = base(file);
+    ClusterStorage clusterStorage = openStorage(file);
     try {
-      base.homes().open();
-      opened.put(file, base);
+      clusterStorage.brokerDirectories().open();
+      opened.put(file, clusterStorage);
     } catch (BrokerDirectoryException | NewerFormatException e) {
       throw e;
     } catch (IOException e) {
-      notServed.add(damaged(identity.logDirectory(), Optional.of(identity.name()), e.toString()));
+      offlineClusters.add(
+          damaged(identity.logDirectory(), Optional.of(identity.name()), e.toString()));
     }
   }
 
   /**
-   * Continues a removal that a crash or an error interrupted. Returns the cluster if it still
-   * cannot be removed.
+   * Resumes a removal that a crash or an error interrupted. Returns the cluster as offline if the
+   * removal fails again.
    */
   private Optional<OfflineCluster> finishRemoval(ClusterFile file) {
     ClusterIdentity identity = file.identity();
-    LOG.warn(
-        "removing a cluster that was not whole: cluster={} state={}",
-        identity.name(),
-        file.state());
+    LOG.warn("removing an incomplete cluster: cluster={} state={}", identity.name(), file.state());
     try {
       remove(identity.logDirectory());
       return Optional.empty();
     } catch (IOException e) {
-      return Optional.of(halfRemoved(identity, e));
+      return Optional.of(partiallyDeleted(identity, e));
     }
   }
 
-  static OfflineCluster halfRemoved(ClusterIdentity identity, IOException failure) {
+  static OfflineCluster partiallyDeleted(ClusterIdentity identity, IOException failure) {
     return new OfflineCluster(
         identity.logDirectory(),
         Optional.of(identity.name()),
-        OfflineCluster.NotServedState.DELETING,
-        "it could not be removed whole, delete it again: " + failure);
+        OfflineCluster.OfflineState.DELETING,
+        "it could not be removed completely, retry the deletion: " + failure);
   }
 
   /**
-   * Returns the clusters on disk that the deployment does not list. Whole ones are left alone but
-   * reported; half-created and half-deleted ones are removed.
+   * Returns the clusters on disk that the deployment does not list. Complete ones are only
+   * reported; partially created or deleted ones are removed.
    */
-  private List<OfflineCluster> unlisted() throws IOException {
+  private List<OfflineCluster> scanUnlisted() throws IOException {
     List<OfflineCluster> found = new ArrayList<>();
-    for (String logDirectory : files.searchIfPossible()) {
-      if (deployment.logDirectories().contains(logDirectory)) {
+    for (String logDirectory : files.searchBestEffort()) {
+      if (deploymentFiles.logDirectories().contains(logDirectory)) {
         continue;
       }
       switch (files.read(logDirectory)) {
-        case ClusterCopies.Damaged(String reason) ->
+        case ReadResult.Damaged(String reason) ->
             found.add(
                 new OfflineCluster(
-                    logDirectory,
-                    Optional.empty(),
-                    OfflineCluster.NotServedState.UNLISTED,
-                    reason));
-        case ClusterCopies.Whole(ClusterFile file) -> {
+                    logDirectory, Optional.empty(), OfflineCluster.OfflineState.UNLISTED, reason));
+        case ReadResult.Intact(ClusterFile file) -> {
           if (file.state() == ClusterFile.ClusterStage.READY) {
             found.add(
                 new OfflineCluster(
                     logDirectory,
                     Optional.of(file.identity().name()),
-                    OfflineCluster.NotServedState.UNLISTED,
-                    "deployment.json does not list it; without deployment.json and"
-                        + " deployment.copy the next start lists all clusters anew"));
+                    OfflineCluster.OfflineState.UNLISTED,
+                    "it is not listed in deployment.json; to rebuild the list at the next"
+                        + " startup, remove deployment.json and deployment.copy"));
           } else {
             finishRemoval(file).ifPresent(found::add);
           }
@@ -239,85 +243,88 @@ final class ClusterProvisioner {
     return found;
   }
 
-  /** The directories of a cluster's brokers and the cluster's only clock. */
-  private record Base(BrokerDirectories homes, ClusterClock clock) {}
+  /** A cluster's broker directories, and its single clock instance. */
+  private record ClusterStorage(BrokerDirectories brokerDirectories, ClusterClock clock) {}
 
-  private Base base(ClusterFile file) {
-    List<Path> given = directories.dataDirectories();
+  private ClusterStorage openStorage(ClusterFile file) {
+    List<Path> dataDirectories = directories.dataDirectories();
     ClusterClock clusterClock =
-        ClusterClock.open(file.identity().name(), disk, file.mainDirectory(given), clock);
+        ClusterClock.open(file.identity().name(), disk, file.mainDirectory(dataDirectories), clock);
     BrokerDirectories.Storage storage =
-        new BrokerDirectories.Storage(disk, clusterClock.clock(), given, mode.nodes().isPresent());
-    return new Base(
+        new BrokerDirectories.Storage(
+            disk, clusterClock.clock(), dataDirectories, mode.nodes().isPresent());
+    return new ClusterStorage(
         new BrokerDirectories(storage, file, ClusterLayout.groups(file.identity())), clusterClock);
   }
 
-  /** Creates the cluster with this identity; its brokers are not started. */
-  private Cluster build(ClusterIdentity identity, Base base) {
+  /** Creates the runtime of a cluster, without starting its brokers. */
+  private Cluster build(ClusterIdentity identity, ClusterStorage clusterStorage) {
     return Cluster.open(
         identity,
         new ClusterContext(
             disk,
-            base.clock(),
+            clusterStorage.clock(),
             config.settings(),
             clientMemory,
             config.reserve(),
             config.address(),
-            activity,
+            idleTracker,
             mode::newClusterMode),
-        scrubPace,
-        base.homes());
+        scrubThrottler,
+        clusterStorage.brokerDirectories());
   }
 
   /**
-   * Makes this node's part of a cluster that is spread over several nodes. Its brokers are not
-   * started. The next start removes it, unless {@link BrokerDirectories#ready} is called first.
+   * Creates the local directories of a multi-node cluster, without starting its brokers. The next
+   * startup removes them unless {@link BrokerDirectories#markReady} has been called.
    *
-   * @param beginsHere the brokers whose first home this node is
-   * @param isLost whether they were here before, so that all their data comes from the others
-   * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
+   * @param isInitiallyLocal tests whether a broker's initial assignment is to this node
+   * @param isDataLost whether those brokers existed here before, so that they must be rebuilt from
+   *     other replicas
+   * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
    */
-  Cluster adopt(ClusterIdentity identity, IntPredicate beginsHere, boolean isLost, int kafkaPort)
+  Cluster provisionLocal(
+      ClusterIdentity identity, IntPredicate isInitiallyLocal, boolean isDataLost, int kafkaPort)
       throws IOException {
-    Optional<ServiceError> refusal = refusalOfDirectory(identity.logDirectory());
-    if (refusal.isPresent()) {
-      throw new IOException(refusal.get().detail());
+    Optional<ServiceError> error = validateDirectory(identity.logDirectory());
+    if (error.isPresent()) {
+      throw new IOException(error.get().detail());
     }
     for (Path directory : directories.clusterDirectories(identity.logDirectory())) {
       disk.deleteTree(directory);
     }
-    if (identity.number() >= deployment.nextClusterNumber()) {
-      deployment.takeNumber(identity.number());
+    if (identity.number() >= deploymentFiles.nextClusterNumber()) {
+      deploymentFiles.reserveClusterNumber(identity.number());
     }
-    Cluster cluster = build(identity, base(ClusterFile.creating(identity, kafkaPort)));
-    cluster.homes().announce();
-    deployment.add(identity.logDirectory());
-    cluster.homes().create(beginsHere, isLost);
+    Cluster cluster = build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
+    cluster.brokerDirectories().markCreating();
+    deploymentFiles.add(identity.logDirectory());
+    cluster.brokerDirectories().create(isInitiallyLocal, isDataLost);
     return cluster;
   }
 
   /**
-   * Forms a cluster and waits until its first topic can be created.
+   * Creates and starts a single-node cluster, and blocks until topics can be created in it.
    *
-   * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
+   * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
    */
-  ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException {
-    Optional<ServiceError> refusal = refusalOfDirectory(wanted.logDirectory());
-    if (refusal.isPresent()) {
-      return ServiceResult.rejected(refusal.get());
+  ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort) throws IOException {
+    Optional<ServiceError> error = validateDirectory(spec.logDirectory());
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
-    for (Path directory : directories.clusterDirectories(wanted.logDirectory())) {
+    for (Path directory : directories.clusterDirectories(spec.logDirectory())) {
       disk.deleteTree(directory);
     }
-    ClusterIdentity identity = identity(wanted, Collections.nCopies(wanted.brokers(), 1));
-    deployment.takeNumber(identity.number());
-    Cluster cluster = build(identity, base(ClusterFile.creating(identity, kafkaPort)));
+    ClusterIdentity identity = newIdentity(spec, Collections.nCopies(spec.brokers(), 1));
+    deploymentFiles.reserveClusterNumber(identity.number());
+    Cluster cluster = build(identity, openStorage(ClusterFile.creating(identity, kafkaPort)));
     try {
-      Optional<ServiceError> notFormed = form(cluster);
-      if (notFormed.isPresent()) {
+      Optional<ServiceError> startError = initializeAndStart(cluster);
+      if (startError.isPresent()) {
         cluster.close();
         remove(identity.logDirectory());
-        return ServiceResult.rejected(notFormed.get());
+        return ServiceResult.rejected(startError.get());
       }
     } catch (IOException e) {
       cluster.close();
@@ -326,19 +333,19 @@ final class ClusterProvisioner {
     LOG.info(
         "cluster created: cluster={} brokers={} directory={}",
         identity.name(),
-        wanted.brokers(),
+        spec.brokers(),
         identity.logDirectory());
     return ServiceResult.ok(cluster);
   }
 
-  /** Returns a refusal if a new cluster cannot have this log directory in this process. */
-  Optional<ServiceError> refusalOfDirectory(String logDirectory) throws IOException {
-    Optional<ServiceError> refusal = directories.refusalOf(logDirectory);
-    if (refusal.isPresent()) {
-      return refusal;
+  /** Returns an error if a new cluster cannot use this log directory on this node. */
+  Optional<ServiceError> validateDirectory(String logDirectory) throws IOException {
+    Optional<ServiceError> error = directories.validate(logDirectory);
+    if (error.isPresent()) {
+      return error;
     }
     for (Path directory : directories.clusterDirectories(logDirectory)) {
-      if (!disk.list(directory).isEmpty() && !isLeftOver(logDirectory)) {
+      if (!disk.list(directory).isEmpty() && !hasIncompleteCluster(logDirectory)) {
         return Optional.of(
             ServiceError.of(
                     ErrorCode.LOG_DIRECTORY_IN_USE,
@@ -349,35 +356,36 @@ final class ClusterProvisioner {
     return Optional.empty();
   }
 
-  private Optional<ServiceError> form(Cluster cluster) throws IOException {
-    cluster.homes().announce();
-    deployment.add(cluster.identity().logDirectory());
-    cluster.homes().create(_ -> true, false);
+  private Optional<ServiceError> initializeAndStart(Cluster cluster) throws IOException {
+    cluster.brokerDirectories().markCreating();
+    deploymentFiles.add(cluster.identity().logDirectory());
+    cluster.brokerDirectories().create(_ -> true, false);
     cluster.start();
-    if (awaitFormed(cluster, () -> true)) {
-      cluster.homes().ready();
+    if (awaitReady(cluster, () -> true)) {
+      cluster.brokerDirectories().markReady();
       return Optional.empty();
     }
     return Optional.of(
         ServiceError.of(
             ErrorCode.NOT_READY,
-            "the cluster did not form in time: " + String.join("; ", cluster.reasonsNotReady())));
+            "the cluster did not become ready in time: "
+                + String.join("; ", cluster.reasonsNotReady())));
   }
 
   /**
-   * Returns whether the directory holds a half-created or half-deleted cluster. A crash can leave
-   * one that the deployment does not list.
+   * Returns whether the directory contains a partially created or deleted cluster. A crash can
+   * leave one that the deployment does not list.
    */
-  private boolean isLeftOver(String logDirectory) throws IOException {
-    return files.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file)
+  private boolean hasIncompleteCluster(String logDirectory) throws IOException {
+    return files.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file)
         && file.state() != ClusterFile.ClusterStage.READY;
   }
 
   /**
-   * Returns what this node offers to brokers. Each broker of a cell has the journals of three data
+   * Measures this node's capacity for brokers. Each broker of a cell has the journals of three data
    * groups.
    */
-  NodeCapacity room(String zone) {
+  NodeCapacity measureCapacity(String zone) {
     DiskSpace fullest = DiskSpace.UNBOUNDED;
     for (Path directory : directories.dataDirectories()) {
       try {
@@ -387,37 +395,39 @@ final class ClusterProvisioner {
         return NodeCapacity.UNKNOWN;
       }
     }
-    int cell = ClusterLayout.CELL_BROKERS;
+    int cellSize = ClusterLayout.CELL_BROKERS;
     return new NodeCapacity(
         zone,
         fullest.capacityBytes(),
         fullest.usableBytes(),
         Math.min(
-            config.settings().memory().brokers() / cell,
-            config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cell)));
+            config.settings().memory().brokers() / cellSize,
+            config.settings().maxGroupReplicas() / ClusterLayout.replicaCount(cellSize)));
   }
 
   /**
-   * @param homes the node of each broker
+   * Creates the identity of a new cluster.
+   *
+   * @param assignedNodes the assigned node of each broker
    */
-  ClusterIdentity identity(Deployment.WantedCluster wanted, List<Integer> homes) {
+  ClusterIdentity newIdentity(Deployment.ClusterSpec spec, List<Integer> assignedNodes) {
     long nowMs = clock.millis();
     List<BrokerIdentity> brokers = new ArrayList<>();
-    for (int id = 1; id <= wanted.brokers(); id++) {
-      NodeAddress address = addressOf(homes.get(id - 1));
+    for (int id = 1; id <= spec.brokers(); id++) {
+      NodeAddress address = addressOf(assignedNodes.get(id - 1));
       brokers.add(new BrokerIdentity(id, address.host(), address.port(), nowMs));
     }
     return new ClusterIdentity(
         UUID.randomUUID(),
-        number(wanted),
-        wanted.name(),
-        wanted.logDirectory(),
-        wanted.partitions(),
-        wanted.retentionHours(),
+        chooseNumber(spec),
+        spec.name(),
+        spec.logDirectory(),
+        spec.partitions(),
+        spec.retentionHours(),
         UUID.randomUUID(),
         brokers,
         nowMs,
-        mode.nodes().isPresent() && wanted.brokers() > ClusterLayout.CELL_BROKERS,
+        mode.nodes().isPresent() && spec.brokers() > ClusterLayout.CELL_BROKERS,
         List.of());
   }
 
@@ -427,35 +437,37 @@ final class ClusterProvisioner {
   }
 
   /**
-   * Returns the number that the cluster had before it was restored, unless another cluster may have
-   * had this number since. Otherwise returns the next number.
+   * Returns a restored cluster's original number if no other cluster can have used it and not too
+   * many numbers are skipped. Otherwise returns the next free number.
    */
-  private int number(Deployment.WantedCluster wanted) {
-    int next = deployment.nextClusterNumber();
-    int former = wanted.formerNumber().orElse(next);
-    return former >= next && former - next <= MOST_SKIPPED_NUMBERS ? former : next;
+  private int chooseNumber(Deployment.ClusterSpec spec) {
+    int next = deploymentFiles.nextClusterNumber();
+    int former = spec.originalNumber().orElse(next);
+    return former >= next && former - next <= MAX_SKIPPED_NUMBERS ? former : next;
   }
 
   /**
-   * Waits until the first topic of a cluster can be created, and returns whether it can.
+   * Blocks until topics can be created in a new cluster.
    *
-   * @param leadsHere whether this process may still hope to lead the cluster
+   * @param keepWaiting returns false to abort, for example when this node is no longer the
+   *     controller
+   * @return false if the wait timed out, or was aborted or interrupted
    */
-  static boolean awaitFormed(Cluster cluster, BooleanSupplier leadsHere) {
-    Reconciler reconciler = cluster.upkeep().reconciler();
-    long deadlineNanos = System.nanoTime() + FORMING_TIMEOUT.toNanos();
+  static boolean awaitReady(Cluster cluster, BooleanSupplier keepWaiting) {
+    Reconciler reconciler = cluster.maintenance().reconciler();
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
     try {
-      while (System.nanoTime() < deadlineNanos && leadsHere.getAsBoolean()) {
-        long seen = reconciler.passes();
+      while (System.nanoTime() < deadlineNanos && keepWaiting.getAsBoolean()) {
+        long passCount = reconciler.completedPasses();
         cluster.initializeIfNew();
         if (cluster.reasonsNotReady().isEmpty()
-            && cluster.viewIsCurrent()
+            && cluster.isViewCurrent()
             && cluster.view().topics().stream().allMatch(reconciler::isServed)) {
-          cluster.awaitSpreadLeaders(SPREADING_TIMEOUT);
+          cluster.awaitPreferredLeaders(PREFERRED_LEADER_TIMEOUT);
           return true;
         }
-        // A pass follows each change of a leader or the view, and there is one each second.
-        reconciler.awaitPassAfter(seen, deadlineNanos);
+        // The reconciler runs after each leader or metadata change, and once per second.
+        reconciler.awaitPassAfter(passCount, deadlineNanos);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -464,17 +476,17 @@ final class ClusterProvisioner {
   }
 
   /**
-   * Ends a cluster and removes its files.
+   * Closes a cluster and removes its files.
    *
-   * @throws IOException when the cluster is not removed. It still runs if its homes are {@link
-   *     BrokerDirectories#isReady ready}; otherwise it has ended, and {@link #remove} may be called
-   *     again
+   * @throws IOException if the removal fails. The cluster is still running if its directories are
+   *     {@link BrokerDirectories#isReady ready}; otherwise it is closed, and {@link #remove} may be
+   *     retried
    */
   void delete(Cluster cluster) throws IOException {
     try {
-      cluster.homes().deleting();
+      cluster.brokerDirectories().markDeleting();
     } catch (IOException e) {
-      if (!cluster.homes().isReady()) {
+      if (!cluster.brokerDirectories().isReady()) {
         cluster.close();
       }
       throw e;
@@ -485,8 +497,8 @@ final class ClusterProvisioner {
   }
 
   /**
-   * Removes a cluster's files. The brokers' directories go first and the cluster's own files last,
-   * so that after a crash they still tell the next start to finish.
+   * Removes a cluster's files. The cluster-level files are removed last, so that after a crash the
+   * next startup finds them and completes the removal.
    */
   void remove(String logDirectory) throws IOException {
     for (Path directory : directories.clusterDirectories(logDirectory)) {
@@ -496,7 +508,7 @@ final class ClusterProvisioner {
         }
       }
     }
-    deployment.remove(logDirectory);
+    deploymentFiles.remove(logDirectory);
     for (Path directory : directories.clusterDirectories(logDirectory)) {
       disk.deleteTree(directory);
     }

@@ -1,14 +1,14 @@
 package io.ottla.cluster.runtime;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries.NodeOrder;
-import io.ottla.cluster.api.PeerQueries.Obeyed;
+import io.ottla.cluster.api.PeerQueries.EmptyResponse;
+import io.ottla.cluster.api.PeerQueries.NodeCommand;
 import io.ottla.cluster.listener.KafkaPorts;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.CommandRefusedException;
+import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
-import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.placement.BrokerAssignment;
 import io.ottla.cluster.placement.BrokerName;
@@ -41,53 +41,54 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes this node's part of a deployment's clusters match what the nodes have agreed on. A virtual
- * thread does so after each change, and several times a second. Thread-safe: all changes are made
- * under the deployment's formation lock.
+ * Creates and removes local clusters to match the state committed by the controller quorum. A
+ * virtual thread reconciles after each change, and several times per second. Thread-safe: all
+ * changes happen under the deployment's provisioning lock.
  *
- * <p>Always true: a broker takes part only after the nodes have noted that it was made. If its
- * directory is gone later, it is lost. It does not vote before it is rebuilt from the others. A
- * cluster is removed only because it was deleted, and never because it is missing from the list.
+ * <p>Invariant: a broker takes part in Raft only after the quorum has recorded that its directory
+ * was created. If the directory is missing later, the broker has lost its data and does not vote
+ * until it is rebuilt. A cluster is removed only if it is recorded as deleted, never because it is
+ * missing from the cluster list.
  */
 final class ClusterReconciler implements ClusterRegistry {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterReconciler.class);
-  private static final Duration IDLE = Duration.ofMillis(250);
+  private static final Duration RECONCILE_INTERVAL = Duration.ofMillis(250);
 
   private final Nodes nodes;
-  private final ClusterProvisioner formation;
+  private final ClusterProvisioner provisioner;
   private final Deployment deployment;
-  private final WakeupSignal nudge = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
+  private final WakeupSignal wakeupSignal = new WakeupSignal(IdleTracker.ALWAYS_ACTIVE);
   private volatile boolean closed;
-  private volatile NodeCapacity room = NodeCapacity.UNKNOWN;
-  private final RecurringTask measuring =
-      new RecurringTask("node-room", Duration.ofSeconds(1), this::measure);
-  private final RecurringTask holding =
+  private volatile NodeCapacity capacity = NodeCapacity.UNKNOWN;
+  private final RecurringTask capacityTask =
+      new RecurringTask("node-capacity", Duration.ofSeconds(1), this::measureCapacity);
+  private final RecurringTask holdRenewalTask =
       new RecurringTask("backup-holds", Duration.ofSeconds(5), this::renewHolds);
 
   /** The clusters that had holds at the last renewal. */
-  private Set<Cluster> held = Set.of();
+  private Set<Cluster> clustersWithHolds = Set.of();
 
-  /** The clusters whose directories are made, and whose broker does not take part yet. */
-  private final Map<UUID, Cluster> made = new HashMap<>();
+  /** Clusters whose directories have been created, but whose brokers are not started yet. */
+  private final Map<UUID, Cluster> provisioned = new HashMap<>();
 
-  /** Why each cluster could not be followed last time. */
-  private final Map<UUID, String> complaints = new HashMap<>();
+  /** The last reconciliation error of each cluster, to suppress repeated log messages. */
+  private final Map<UUID, String> lastErrors = new HashMap<>();
 
-  /** Has a node join and remove clusters at once. */
+  /** Requests that a node reconcile its clusters immediately. */
   @JsonTypeName("reconcile_clusters")
-  record FollowClusters() implements NodeOrder {}
+  record ReconcileClusters() implements NodeCommand {}
 
-  /** Has a node bring its view of a cluster up to date. */
+  /** Requests that a node bring its metadata view of a cluster up to date. */
   @JsonTypeName("refresh_metadata")
-  record ProveView(UUID cluster) implements NodeOrder {}
+  record RefreshView(UUID cluster) implements NodeCommand {}
 
-  /** Has a node keep the records of these partitions for a minute, for a backup. */
+  /** Requests that a node retain the records of these partitions for one minute, for a backup. */
   @JsonTypeName("hold_partitions")
-  record HoldPartitions(UUID cluster, Set<PartitionId> partitions) implements NodeOrder {}
+  record HoldPartitions(UUID cluster, Set<PartitionId> partitions) implements NodeCommand {}
 
-  ClusterReconciler(Nodes nodes, ClusterProvisioner formation, Deployment deployment) {
+  ClusterReconciler(Nodes nodes, ClusterProvisioner provisioner, Deployment deployment) {
     this.nodes = nodes;
-    this.formation = formation;
+    this.provisioner = provisioner;
     this.deployment = deployment;
   }
 
@@ -97,213 +98,228 @@ final class ClusterReconciler implements ClusterRegistry {
         .quorum()
         .onChange(
             () -> {
-              nudge.signal();
-              deployment.all().forEach(cluster -> modeOf(cluster).brokers().moves().nudge());
+              wakeupSignal.signal();
+              deployment
+                  .onlineClusters()
+                  .forEach(cluster -> modeOf(cluster).brokers().reassignmentRunner().wakeUp());
             });
-    measure();
-    measuring.start(Thread.ofPlatform().daemon());
-    holding.start(Thread.ofVirtual());
-    answerOthers();
-    nodes.tellOf(this::word, this::hear);
-    nodes.tell();
+    measureCapacity();
+    capacityTask.start(Thread.ofPlatform().daemon());
+    holdRenewalTask.start(Thread.ofVirtual());
+    registerHandlers();
+    nodes.registerBrokersStatus(this::localStatus, this::onStatusReceived);
+    nodes.announceStatusChange();
     nodes
         .brokers()
-        .serve(
+        .registerHandlers(
             this::control,
             (clusterId, topicId) ->
-                withId(clusterId)
-                    .map(cluster -> cluster.places().heldHere(topicId))
+                findCluster(clusterId)
+                    .map(cluster -> cluster.locator().localExtents(topicId))
                     .orElse(List.of()),
             this::replica);
-    Loop.create(Thread.ofVirtual(), "spread-clusters", this::turn).start();
+    Loop.create(Thread.ofVirtual(), "cluster-reconciler", this::runOnce).start();
   }
 
-  private boolean turn() throws InterruptedException {
-    nudge.await(IDLE);
+  private boolean runOnce() throws InterruptedException {
+    wakeupSignal.await(RECONCILE_INTERVAL);
     if (!closed) {
-      deployment.inFormation(this::follow);
+      deployment.withProvisioningLock(this::reconcile);
     }
     return !closed;
   }
 
-  /** Lets the node that has changed something wait until this one knows it. */
-  private void answerOthers() {
+  /**
+   * Registers the requests through which a peer waits for its change to take effect on this node.
+   */
+  private void registerHandlers() {
     nodes
-        .others()
-        .answer(
-            FollowClusters.class,
+        .peers()
+        .registerHandler(
+            ReconcileClusters.class,
             _ -> {
-              var _ = nodes.quorum().provesView();
-              deployment.inFormation(this::follow);
-              return new Obeyed();
+              var _ = nodes.quorum().awaitCurrentView();
+              deployment.withProvisioningLock(this::reconcile);
+              return new EmptyResponse();
             });
     nodes
-        .others()
-        .answer(
-            ProveView.class,
-            asked -> {
-              withId(asked.cluster()).ifPresent(Cluster::provesView);
-              return new Obeyed();
+        .peers()
+        .registerHandler(
+            RefreshView.class,
+            request -> {
+              findCluster(request.cluster()).ifPresent(Cluster::awaitCurrentView);
+              return new EmptyResponse();
             });
     nodes
-        .others()
-        .answer(
+        .peers()
+        .registerHandler(
             HoldPartitions.class,
-            asked -> {
-              withId(asked.cluster())
+            request -> {
+              findCluster(request.cluster())
                   .orElseThrow(() -> new IOException("no such cluster"))
                   .holds()
-                  .lease(asked.partitions(), Duration.ofMinutes(1));
-              return new Obeyed();
+                  .lease(request.partitions(), Duration.ofMinutes(1));
+              return new EmptyResponse();
             });
   }
 
   private void renewHolds() {
-    Set<Cluster> before = held;
-    held =
-        deployment.all().stream()
-            .filter(cluster -> !cluster.holds().held().isEmpty())
+    Set<Cluster> previous = clustersWithHolds;
+    clustersWithHolds =
+        deployment.onlineClusters().stream()
+            .filter(cluster -> !cluster.holds().heldPartitions().isEmpty())
             .collect(Collectors.toSet());
-    Stream.concat(before.stream(), held.stream()).distinct().forEach(Cluster::shareHolds);
+    Stream.concat(previous.stream(), clustersWithHolds.stream())
+        .distinct()
+        .forEach(Cluster::broadcastHolds);
   }
 
-  private void measure() {
-    room = formation.room(nodes.zone());
+  private void measureCapacity() {
+    capacity = provisioner.measureCapacity(nodes.zone());
   }
 
-  private BrokersStatus word() {
+  private BrokersStatus localStatus() {
     return new BrokersStatus(
-        room,
-        deployment.all().stream()
-            .collect(Collectors.toMap(Cluster::id, cluster -> modeOf(cluster).brokers().word())));
-  }
-
-  /** One thread at a time, so that older words never follow newer ones. */
-  private synchronized void hear() {
-    Map<Integer, BrokersStatus> words = nodes.members().brokersWords();
-    deployment.all().forEach(cluster -> modeOf(cluster).leaders().hear(words));
+        capacity,
+        deployment.onlineClusters().stream()
+            .collect(
+                Collectors.toMap(Cluster::id, cluster -> modeOf(cluster).brokers().localStatus())));
   }
 
   /**
-   * Returns whether it is proven that this node has the named cluster if there is one, or else all
-   * clusters.
+   * Passes the latest statuses to all clusters. Synchronized so that they are never applied out of
+   * order.
+   */
+  private synchronized void onStatusReceived() {
+    Map<Integer, BrokersStatus> statuses = nodes.members().brokerStatuses();
+    deployment.onlineClusters().forEach(cluster -> modeOf(cluster).leaders().onStatuses(statuses));
+  }
+
+  /**
+   * Blocks on a read barrier, then checks that this node has opened the named cluster if it exists,
+   * or all clusters if no name is given. Returns false if either step fails.
    */
   @Override
-  public boolean provesClusters(Optional<String> name) {
-    return nodes.quorum().provesView()
+  public boolean confirmClusters(Optional<String> name) {
+    return nodes.quorum().awaitCurrentView()
         && nodes.quorum().view().clusters().stream()
-            .map(Listed::identity)
-            .filter(listed -> name.orElse(listed.name()).equals(listed.name()))
-            .allMatch(listed -> withId(listed.clusterId()).isPresent());
+            .map(ClusterEntry::identity)
+            .filter(identity -> name.orElse(identity.name()).equals(identity.name()))
+            .allMatch(identity -> findCluster(identity.clusterId()).isPresent());
   }
 
   /**
-   * Creates a cluster on the nodes that have the most room. Called under the formation lock. Once
-   * the nodes have listed it, it is theirs: if this node cannot finish it, whoever leads next does.
+   * Creates a cluster on the least loaded nodes. Requires the provisioning lock. Once the creation
+   * is committed, it completes even if this node fails, under the next leader.
    *
-   * @param kafkaPort the choice of its ports, as {@link KafkaPorts} has it
+   * @param kafkaPort the Kafka port setting, as defined by {@link KafkaPorts}
    */
   @Override
-  public ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort)
+  public ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort)
       throws IOException {
-    Optional<ServiceError> taken = formation.refusalOfDirectory(wanted.logDirectory());
-    if (taken.isPresent()) {
-      return ServiceResult.rejected(taken.get());
+    Optional<ServiceError> error = provisioner.validateDirectory(spec.logDirectory());
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
-    Optional<List<Integer>> homes = nodes.controller().place(wanted.brokers());
-    if (homes.isEmpty()) {
+    Optional<List<Integer>> assignedNodes = nodes.controller().place(spec.brokers());
+    if (assignedNodes.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.TOO_MANY_CLUSTERS,
-          "the nodes have no memory for %d more brokers: add nodes, or give them more with --memory"
-              .formatted(wanted.brokers()));
+          ("the nodes do not have enough memory for %d more brokers: add nodes, or increase"
+                  + " --memory")
+              .formatted(spec.brokers()));
     }
-    ClusterIdentity identity = formation.identity(wanted, homes.get());
-    return agree(() -> nodes.controller().create(identity, kafkaPort, homes.get()))
-        .then(_ -> awaitFormed(identity));
+    ClusterIdentity identity = provisioner.newIdentity(spec, assignedNodes.get());
+    return commit(() -> nodes.controller().create(identity, kafkaPort, assignedNodes.get()))
+        .then(_ -> awaitReady(identity));
   }
 
-  private ServiceResult<Cluster> awaitFormed(ClusterIdentity identity) {
-    follow();
-    Optional<Cluster> here = withId(identity.clusterId());
-    if (here.isPresent() && ClusterProvisioner.awaitFormed(here.get(), nodes.quorum()::isLeading)) {
-      nodes.others().askAll(new FollowClusters());
-      return ServiceResult.ok(here.get());
+  private ServiceResult<Cluster> awaitReady(ClusterIdentity identity) {
+    reconcile();
+    Optional<Cluster> cluster = findCluster(identity.clusterId());
+    if (cluster.isPresent()
+        && ClusterProvisioner.awaitReady(cluster.get(), nodes.quorum()::isLeading)) {
+      nodes.peers().queryAll(new ReconcileClusters());
+      return ServiceResult.ok(cluster.get());
     }
     return ServiceResult.rejected(
         ErrorCode.NOT_READY,
-        "cluster %s is created, but not ready yet: GET /health/ready says what it waits for"
+        "cluster %s was created, but is not ready yet: see GET /health/ready for the reason"
             .formatted(identity.name()));
   }
 
   /**
-   * Has the nodes agree that a cluster is deleted, whether or not this one could join it. Returns
-   * empty if there is no such cluster, or if it is here but damaged.
+   * Commits the deletion of a cluster, whether or not this node has joined it. Returns empty if the
+   * cluster does not exist or is offline on this node.
    */
   @Override
   public Optional<ServiceResult<Done>> delete(String name) {
-    if (deployment.notServed().stream().anyMatch(other -> other.isCalled(name))
+    if (deployment.offlineClusters().stream().anyMatch(other -> other.hasName(name))
         && deployment.find(name).isEmpty()) {
       return Optional.empty();
     }
     return Stream.concat(
-            deployment.all().stream().map(Cluster::identity),
-            nodes.quorum().view().clusters().stream().map(Listed::identity))
+            deployment.onlineClusters().stream().map(Cluster::identity),
+            nodes.quorum().view().clusters().stream().map(ClusterEntry::identity))
         .filter(identity -> identity.name().equals(name))
         .findFirst()
         .map(
             identity ->
-                agree(
+                commit(
                     () -> {
                       nodes.controller().delete(identity.clusterId());
-                      nodes.others().askAll(new FollowClusters());
+                      nodes.peers().queryAll(new ReconcileClusters());
                     }));
   }
 
-  /** Has all nodes take another choice of ports for Kafka's clients. */
+  /** Changes a cluster's Kafka port setting on all nodes. */
   @Override
   public ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort) {
-    return agree(() -> nodes.controller().listenOn(cluster.id(), kafkaPort));
+    return commit(() -> nodes.controller().setKafkaPort(cluster.id(), kafkaPort));
   }
 
-  /** A step that waits for the other nodes or for the disk. */
+  /** An operation that blocks on the network or the disk. */
   private interface BlockingStep {
     void run() throws IOException, InterruptedException;
   }
 
-  private static ServiceResult<Done> agree(BlockingStep submission) {
+  private static ServiceResult<Done> commit(BlockingStep submission) {
     try {
       submission.run();
       return ServiceResult.ok(Done.DONE);
-    } catch (CommandRefusedException e) { // only a creation is ever refused
+    } catch (CommandRejectedException e) { // Only a creation can be rejected.
       return ServiceResult.rejected(
           ServiceError.of(ErrorCode.CLUSTER_EXISTS, e.getMessage()).inField("name"));
     } catch (IOException e) {
       return ServiceResult.rejected(
-          ErrorCode.NOT_COMMITTED, "the change may or may not have been made: " + e.getMessage());
+          ErrorCode.NOT_COMMITTED,
+          "the change may or may not have been applied: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 
-  /** Stops or starts the broker here. Returns why that is not possible; empty if it is done. */
+  /** Stops or starts a local broker. Returns an error message, or an empty string on success. */
   private String control(UUID clusterId, int id, BrokerAction action) {
-    return withId(clusterId)
+    return findCluster(clusterId)
         .flatMap(
             cluster ->
                 cluster
                     .broker(id)
-                    .filter(cluster.places()::isHere)
-                    .map(broker -> cluster.places().control(broker, action)))
-        .orElse("the node does not have the broker yet");
+                    .filter(cluster.locator()::isLocal)
+                    .map(broker -> cluster.locator().control(broker, action)))
+        .orElse("the node does not host the broker yet");
   }
 
   private Optional<SegmentSource> replica(UUID clusterId, int group) {
-    return withId(clusterId)
-        .map(Cluster::places)
+    return findCluster(clusterId)
+        .map(Cluster::locator)
         .flatMap(
-            places ->
-                places.here().stream().flatMap(broker -> broker.store(group).stream()).findAny())
+            locator ->
+                locator.localBrokers().stream()
+                    .flatMap(broker -> broker.stateMachine(group).stream())
+                    .findAny())
         .map(DataGroupStateMachine::segmentSource);
   }
 
@@ -317,96 +333,102 @@ final class ClusterReconciler implements ClusterRegistry {
     return (MultiNodeCluster) cluster.mode();
   }
 
-  private Optional<Cluster> withId(UUID id) {
-    return deployment.all().stream().filter(cluster -> cluster.id().equals(id)).findFirst();
+  private Optional<Cluster> findCluster(UUID id) {
+    return deployment.onlineClusters().stream()
+        .filter(cluster -> cluster.id().equals(id))
+        .findFirst();
   }
 
   /**
-   * Removes deleted clusters, and then joins new ones, which may need their directories. A view
-   * that lags, as after a start, may show a cluster and not yet that its broker was made here. A
-   * broker that is lost would then look new, and vote. So nothing is joined before the view is
-   * whole.
+   * Removes deleted clusters, then joins new ones, which may reuse their directories.
+   *
+   * <p>No cluster is joined until the view is in sync. A lagging view, for example after a restart,
+   * may contain a cluster but not the record that this node has provisioned it. A broker that has
+   * lost its data would then be treated as new, and vote.
    */
-  private void follow() {
+  private void reconcile() {
     if (closed) {
       return;
     }
-    boolean isWhole = nodes.quorum().isWhole(); // before the view is read
+    boolean isInSync = nodes.quorum().isInSync(); // must be read before the view
     DeploymentView view = nodes.quorum().view();
-    for (Cluster cluster : deployment.all()) {
-      if (view.deleted().contains(cluster.id())) {
-        tryOrComplain(cluster.identity(), () -> deployment.deleteShown(cluster));
+    for (Cluster cluster : deployment.onlineClusters()) {
+      if (view.deletedClusterIds().contains(cluster.id())) {
+        runAndLogFailure(cluster.identity(), () -> deployment.deleteLocal(cluster));
       }
     }
-    if (isWhole) {
-      view.clusters().forEach(listed -> tryOrComplain(listed.identity(), () -> follow(listed)));
+    if (isInSync) {
+      view.clusters().forEach(entry -> runAndLogFailure(entry.identity(), () -> reconcile(entry)));
     }
-    complaints.keySet().removeIf(id -> view.cluster(id).isEmpty() && withId(id).isEmpty());
+    lastErrors.keySet().removeIf(id -> view.cluster(id).isEmpty() && findCluster(id).isEmpty());
   }
 
-  private void follow(Listed listed) throws IOException, InterruptedException {
-    Optional<Cluster> joined = withId(listed.identity().clusterId());
-    Cluster cluster = joined.isPresent() ? joined.get() : join(listed);
-    if (listed.kafkaPort().isPresent()) {
-      deployment.listenOn(cluster, listed.kafkaPort().getAsInt());
+  private void reconcile(ClusterEntry entry) throws IOException, InterruptedException {
+    Optional<Cluster> joined = findCluster(entry.identity().clusterId());
+    Cluster cluster = joined.isPresent() ? joined.get() : join(entry);
+    if (entry.kafkaPort().isPresent()) {
+      deployment.applyKafkaPort(cluster, entry.kafkaPort().getAsInt());
     }
     cluster.initializeIfNew();
-    modeOf(cluster).splitInto(listed.identity());
-    modeOf(cluster).dealPartitions();
+    modeOf(cluster).applySplit(entry.identity());
+    modeOf(cluster).distributeSplitPartitions();
   }
 
-  /** Takes a step for one cluster. Its failure is logged once, and keeps no other from its turn. */
-  private void tryOrComplain(ClusterIdentity cluster, BlockingStep step) {
+  /** Runs a step for one cluster. A failure is logged once and does not affect other clusters. */
+  private void runAndLogFailure(ClusterIdentity cluster, BlockingStep step) {
     try {
       step.run();
-      complaints.remove(cluster.clusterId());
+      lastErrors.remove(cluster.clusterId());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (IOException | RuntimeException e) {
-      if (!e.toString().equals(complaints.put(cluster.clusterId(), e.toString()))) {
-        LOG.error("not as the nodes have agreed, trying again: cluster={}", cluster.name(), e);
+      if (!e.toString().equals(lastErrors.put(cluster.clusterId(), e.toString()))) {
+        LOG.error("failed to reconcile cluster, retrying: cluster={}", cluster.name(), e);
       }
     }
   }
 
-  private Cluster join(Listed listed) throws IOException, InterruptedException {
-    ClusterIdentity identity = listed.identity();
-    Cluster cluster = made.get(identity.clusterId());
+  private Cluster join(ClusterEntry entry) throws IOException, InterruptedException {
+    ClusterIdentity identity = entry.identity();
+    Cluster cluster = provisioned.get(identity.clusterId());
     if (cluster == null) {
-      boolean isLost = listed.madeOn().contains(nodes.members().id());
-      if (isLost) {
-        LOG.warn("broker is lost, and rebuilt from the others: cluster={}", identity.name());
+      boolean isDataLost = entry.provisionedOn().contains(nodes.members().id());
+      if (isDataLost) {
+        LOG.warn(
+            "broker data is lost, rebuilding from other replicas: cluster={}", identity.name());
       }
       Topology topology = nodes.quorum().view().topology();
-      IntPredicate beginsHere =
+      IntPredicate isInitiallyLocal =
           broker ->
               topology
-                  .home(new BrokerName(identity.clusterId(), broker))
+                  .assignment(new BrokerName(identity.clusterId(), broker))
                   .equals(new BrokerAssignment(nodes.members().id(), 0));
       cluster =
-          formation.adopt(identity, beginsHere, isLost, listed.kafkaPort().orElse(KafkaPorts.NONE));
-      made.put(identity.clusterId(), cluster);
+          provisioner.provisionLocal(
+              identity, isInitiallyLocal, isDataLost, entry.kafkaPort().orElse(KafkaPorts.NONE));
+      provisioned.put(identity.clusterId(), cluster);
     }
-    // In this order: a directory that is there at a start takes part, and must have been noted.
-    nodes.controller().made(identity.clusterId());
-    cluster.homes().ready();
+    // Order matters: a ready directory takes part in Raft after a restart, so the quorum must
+    // record it first.
+    nodes.controller().markProvisioned(identity.clusterId());
+    cluster.brokerDirectories().markReady();
     cluster.start();
-    made.remove(identity.clusterId());
+    provisioned.remove(identity.clusterId());
     deployment.add(cluster);
-    nodes.tell();
-    modeOf(cluster).brokers().moves().nudge();
+    nodes.announceStatusChange();
+    modeOf(cluster).brokers().reassignmentRunner().wakeUp();
     LOG.info(
         "cluster joined: cluster={} brokers={}",
         identity.name(),
-        cluster.places().here().stream().map(Broker::id).toList());
+        cluster.locator().localBrokers().stream().map(Broker::id).toList());
     return cluster;
   }
 
   @Override
   public void close() {
     closed = true;
-    measuring.close();
-    holding.close();
-    nudge.signal();
+    capacityTask.close();
+    holdRenewalTask.close();
+    wakeupSignal.signal();
   }
 }

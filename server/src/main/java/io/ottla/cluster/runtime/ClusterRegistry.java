@@ -14,7 +14,7 @@ interface ClusterRegistry {
   void start();
 
   /** Creates a cluster and adds it to the deployment. */
-  ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort) throws IOException;
+  ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort) throws IOException;
 
   /** Replicates a change of the Kafka ports. The caller then applies it locally. */
   ServiceResult<Done> listenOn(Cluster cluster, int kafkaPort);
@@ -31,7 +31,7 @@ interface ClusterRegistry {
   /**
    * Confirms that this node has the named cluster if it exists, or else all clusters. May block.
    */
-  boolean provesClusters(Optional<String> name);
+  boolean confirmClusters(Optional<String> name);
 
   /** Stops following the changes of other nodes. */
   void close();

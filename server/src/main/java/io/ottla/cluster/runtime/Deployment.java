@@ -11,10 +11,10 @@ import io.ottla.cluster.directory.layout.LogDirectories;
 import io.ottla.cluster.directory.space.DiskReserve;
 import io.ottla.cluster.listener.KafkaAddress;
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.listener.PortChoice;
+import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.Nodes;
-import io.ottla.cluster.runtime.ClusterProvisioner.Existing;
+import io.ottla.cluster.runtime.ClusterProvisioner.ExistingClusters;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.result.Done;
@@ -37,40 +37,43 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All clusters of this process, and the data directories that no other process may use.
+ * Owns all clusters of this process, and holds the exclusive lock on their data directories.
  * Thread-safe.
  *
- * <p>The list of clusters is replaced as a whole and read without a lock. Creations and deletions
- * run one after the other. Only these two use cases take the lock {@code oneFormationAtATime}, and
- * each holds it from its start to its end.
+ * <p>The cluster list is copy-on-write and is read without locking. Operations that create, alter
+ * or delete clusters are serialized by the provisioning lock, which each holds for its entire
+ * duration.
  */
 public final class Deployment implements TopicDirectory, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Deployment.class);
 
-  private final DeploymentLock lock;
-  private final ClusterProvisioner formation;
-  private final ReentrantLock oneFormationAtATime = new ReentrantLock();
+  private final DeploymentLock directoryLock;
+  private final ClusterProvisioner provisioner;
+  private final ReentrantLock provisioningLock = new ReentrantLock();
   private final Config config;
   private final DeploymentMode mode;
   private final ClusterRegistry registry;
   private volatile List<Cluster> clusters = List.of();
-  private volatile List<OfflineCluster> notServed = List.of();
+  private volatile List<OfflineCluster> offlineClusters = List.of();
 
   private Deployment(
-      DeploymentLock lock, ClusterProvisioner formation, Config config, DeploymentMode mode) {
-    this.lock = lock;
-    this.formation = formation;
+      DeploymentLock directoryLock,
+      ClusterProvisioner provisioner,
+      Config config,
+      DeploymentMode mode) {
+    this.directoryLock = directoryLock;
+    this.provisioner = provisioner;
     this.config = config;
     this.mode = mode;
-    this.registry = mode.newRegistry(formation, this);
+    this.registry = mode.newRegistry(provisioner, this);
   }
 
   /**
    * The configuration of a deployment.
    *
    * @param dataDirectories absolute paths; missing directories are created
-   * @param address the address in the descriptions of brokers
-   * @param reserve the space that is kept free on each disk
+   * @param address the address that brokers advertise to clients
+   * @param reserve the space to keep free on each disk
    */
   public record Config(
       List<Path> dataDirectories,
@@ -79,7 +82,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       InstantSource clock,
       BrokerSettings settings,
       DiskReserve reserve) {
-    /** Creates a configuration with the usual reserve, and no usual ports for Kafka's clients. */
+    /** Creates a configuration with the default disk reserve and no default Kafka port. */
     public Config(
         List<Path> dataDirectories,
         String host,
@@ -89,39 +92,40 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
         BrokerSettings settings) {
       this(
           dataDirectories,
-          new ServerAddress(host, port, KafkaAddress.withoutUsualPort(host)),
+          new ServerAddress(host, port, KafkaAddress.withoutDefaultPort(host)),
           disk,
           clock,
           settings,
-          DiskReserve.usual());
+          DiskReserve.automatic());
     }
   }
 
   /**
-   * A request for a new cluster. Every value except the log directory is already checked.
+   * The parameters of a new cluster. The caller has validated all of them except the log directory.
    *
-   * @param formerNumber the number that the cluster had, if it is restored from a backup
-   * @param kafkaPort the ports that are asked for, as {@link KafkaPorts} has them; empty if nothing
-   *     is said
+   * @param originalNumber the cluster's number in the backup, if it is being restored
+   * @param kafkaPort the requested Kafka port setting, as defined by {@link KafkaPorts}; empty for
+   *     the default
    */
-  public record WantedCluster(
+  public record ClusterSpec(
       String name,
       int brokers,
       String logDirectory,
       int partitions,
       double retentionHours,
-      OptionalInt formerNumber,
+      OptionalInt originalNumber,
       OptionalInt kafkaPort) {}
 
-  /** A topic with its cluster in this process. */
-  public record FoundTopic(Cluster cluster, Topic topic) {}
+  /** A topic and the cluster that it belongs to. */
+  public record ResolvedTopic(Cluster cluster, Topic topic) {}
 
   /**
-   * Locks the data directories, removes half-created and half-deleted clusters, and starts the
-   * brokers of all others. Does not wait for leaders.
+   * Locks the data directories, removes partially created or deleted clusters, and starts the
+   * brokers of all others. Does not wait for leader elections.
    *
-   * @throws IOException when a directory is in use, a newer build wrote there, or the list of
-   *     clusters is uncertain. No broker is started then, and the message names a remedy
+   * @throws IOException if a directory is in use or was written by a newer version, or if the
+   *     cluster list cannot be determined. No broker has been started in that case, and the message
+   *     includes a remedy
    */
   public static Deployment open(Config config) throws IOException {
     return open(config, Optional::empty);
@@ -130,32 +134,35 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   /** Joins the other nodes of a deployment. */
   @FunctionalInterface
   public interface NodeJoiner {
-    /** Returns the nodes; empty if there is only this one. May wait for the others. */
+    /**
+     * Returns the joined nodes, or empty for a single-node deployment. May block until peers are
+     * available.
+     */
     Optional<Nodes> join() throws IOException;
   }
 
   /**
    * Opens a deployment as {@link #open(Config)} does.
    *
-   * @param joining called once the data directories are locked
+   * @param joiner called once the data directories are locked
    */
-  public static Deployment open(Config config, NodeJoiner joining) throws IOException {
+  public static Deployment open(Config config, NodeJoiner joiner) throws IOException {
     for (Path directory : config.dataDirectories()) {
       config.disk().createDirectoriesDurably(directory);
     }
-    List<Path> real = new ArrayList<>();
+    List<Path> realPaths = new ArrayList<>();
     for (Path directory : config.dataDirectories()) {
-      real.add(directory.toRealPath());
+      realPaths.add(directory.toRealPath());
     }
-    DeploymentLock lock = DeploymentLock.acquire(real);
+    DeploymentLock directoryLock = DeploymentLock.acquire(realPaths);
     DeploymentMode mode = null;
     try {
-      mode = chooseMode(config, real, joining);
-      ClusterProvisioner formation =
-          ClusterProvisioner.open(config, new LogDirectories(real), mode);
-      Deployment deployment = new Deployment(lock, formation, config, mode);
-      Existing existing = formation.existing();
-      deployment.notServed = existing.notServed();
+      mode = chooseMode(config, realPaths, joiner);
+      ClusterProvisioner provisioner =
+          ClusterProvisioner.open(config, new LogDirectories(realPaths), mode);
+      Deployment deployment = new Deployment(directoryLock, provisioner, config, mode);
+      ExistingClusters existing = provisioner.openExisting();
+      deployment.offlineClusters = existing.offlineClusters();
       for (Cluster cluster : existing.clusters()) {
         cluster.start();
         LOG.info("cluster opened: cluster={} brokers={}", cluster.name(), cluster.brokers().size());
@@ -168,7 +175,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       if (mode != null) {
         mode.close();
       }
-      lock.close();
+      directoryLock.close();
       throw e;
     }
   }
@@ -179,12 +186,15 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     if (nodes.isPresent()) {
       return new MultiNodeDeployment(config, nodes.get());
     }
-    requireAlone(config, directories);
+    requireStandalone(config, directories);
     return new SingleNodeDeployment(config);
   }
 
-  /** Refuses to open one node of several as if it were the only one. */
-  private static void requireAlone(Config config, List<Path> directories) throws IOException {
+  /**
+   * Throws if the directories belong to a multi-node deployment, and so must not be opened
+   * standalone.
+   */
+  private static void requireStandalone(Config config, List<Path> directories) throws IOException {
     Optional<NodeFile> node = new NodeFiles(config.disk(), directories.getFirst()).read();
     if (node.filter(NodeFile::hasDeployment).isPresent()) {
       throw new IOException(
@@ -193,11 +203,11 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     }
   }
 
-  /** Takes another choice of ports for the brokers here. Called under the formation lock. */
-  void listenOn(Cluster cluster, int kafkaPort) throws IOException {
-    if (cluster.homes().kafkaPort() != kafkaPort) {
-      cluster.homes().listenOn(kafkaPort);
-      cluster.places().ports().choose(kafkaPort);
+  /** Persists and applies a Kafka port setting on this node. Requires the provisioning lock. */
+  void applyKafkaPort(Cluster cluster, int kafkaPort) throws IOException {
+    if (cluster.brokerDirectories().kafkaPort() != kafkaPort) {
+      cluster.brokerDirectories().setKafkaPort(kafkaPort);
+      cluster.locator().ports().reconfigure(kafkaPort);
       activity().markActive();
     }
   }
@@ -206,109 +216,117 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     return clusters.stream().sorted(Comparator.comparingInt(c -> c.identity().number())).toList();
   }
 
-  /** The largest number of partitions that a topic can be given. */
-  public int mostTopicPartitions() {
-    return config.settings().mostTopicPartitions();
+  /** Returns the maximum number of partitions per topic. */
+  public int maxTopicPartitions() {
+    return config.settings().maxTopicPartitions();
   }
 
-  public ServiceResult<Cluster> createCluster(WantedCluster wanted) {
-    oneFormationAtATime.lock();
+  /**
+   * Creates a cluster, and blocks until topics can be created in it.
+   *
+   * @return the cluster, or an error if the spec is rejected or the cluster is not ready in time
+   * @throws UncheckedIOException if a disk operation fails
+   */
+  public ServiceResult<Cluster> createCluster(ClusterSpec spec) {
+    provisioningLock.lock();
     try {
-      PortChoice ports = mode.portChoice(list(), wanted.name(), wanted.brokers());
-      Optional<ServiceError> refusal =
-          mode.validateBrokerCount(wanted.brokers())
-              .or(() -> refusalOf(wanted))
-              .or(() -> config.reserve().refusal(config.disk(), config.dataDirectories()))
-              .or(() -> wanted.kafkaPort().stream().boxed().findAny().flatMap(ports::refusalOf));
-      if (refusal.isPresent()) {
-        return ServiceResult.rejected(refusal.get());
+      PortAllocator ports = mode.portChoice(snapshot(), spec.name(), spec.brokers());
+      Optional<ServiceError> error =
+          mode.validateBrokerCount(spec.brokers())
+              .or(() -> validate(spec))
+              .or(() -> config.reserve().checkFreeSpace(config.disk(), config.dataDirectories()))
+              .or(() -> spec.kafkaPort().stream().boxed().findAny().flatMap(ports::validate));
+      if (error.isPresent()) {
+        return ServiceResult.rejected(error.get());
       }
-      int kafkaPort = wanted.kafkaPort().orElseGet(ports::unasked);
-      return registry.create(wanted, kafkaPort);
+      int kafkaPort = spec.kafkaPort().orElseGet(ports::defaultSetting);
+      return registry.create(spec, kafkaPort);
     } catch (IOException e) {
-      throw new UncheckedIOException("cluster " + wanted.name() + " cannot be created", e);
+      throw new UncheckedIOException("failed to create cluster " + spec.name(), e);
     } finally {
-      oneFormationAtATime.unlock();
+      provisioningLock.unlock();
     }
   }
 
   /**
-   * Returns whether there is no cluster at all: none that is damaged, and none that the nodes have
-   * only listed so far.
+   * Returns whether no cluster exists, including offline ones and those that this node has not
+   * joined yet.
    */
   private boolean hasNoCluster() {
-    return clusters.isEmpty() && notServed.isEmpty() && !registry.hasReplicatedClusters();
+    return clusters.isEmpty() && offlineClusters.isEmpty() && !registry.hasReplicatedClusters();
   }
 
-  /** Runs a step if there is no cluster, while none is created otherwise. */
-  public ServiceResult<Done> ifNoCluster(Supplier<ServiceResult<Done>> step) {
-    oneFormationAtATime.lock();
+  /**
+   * Runs the action under the provisioning lock if no cluster exists. Otherwise returns success.
+   */
+  public ServiceResult<Done> ifNoCluster(Supplier<ServiceResult<Done>> action) {
+    provisioningLock.lock();
     try {
-      return hasNoCluster() ? step.get() : ServiceResult.ok(Done.DONE);
+      return hasNoCluster() ? action.get() : ServiceResult.ok(Done.DONE);
     } finally {
-      oneFormationAtATime.unlock();
+      provisioningLock.unlock();
     }
   }
 
-  /** Lists a cluster that is served from now on. Called under the formation lock. */
+  /** Publishes a started cluster. Requires the provisioning lock. */
   void add(Cluster cluster) {
-    List<Cluster> more = new ArrayList<>(clusters);
-    more.add(cluster);
-    clusters = sorted(more);
+    List<Cluster> updated = new ArrayList<>(clusters);
+    updated.add(cluster);
+    clusters = sorted(updated);
     activity().markActive();
   }
 
-  /** Runs a step while no cluster is created or deleted otherwise. */
-  void inFormation(Runnable step) {
-    oneFormationAtATime.lock();
+  /** Runs the action while no other thread can create or delete a cluster. */
+  void withProvisioningLock(Runnable action) {
+    provisioningLock.lock();
     try {
-      step.run();
+      action.run();
     } finally {
-      oneFormationAtATime.unlock();
+      provisioningLock.unlock();
     }
   }
 
-  /** Returns the nodes over which the deployment is spread; empty if there is only this one. */
+  /** Returns the deployment's nodes, or empty in a single-node deployment. */
   public Optional<Nodes> nodes() {
     return mode.nodes();
   }
 
-  /** Returns the number of brokers of a cluster for which no number is asked. */
-  public int usualBrokers() {
+  /** Returns the default number of brokers for a new cluster. */
+  public int defaultBrokers() {
     return mode.defaultBrokers();
   }
 
-  /** Returns the most brokers that a cluster can have here. */
-  public int mostBrokers() {
+  /** Returns the maximum number of brokers per cluster in this deployment. */
+  public int maxBrokers() {
     return mode.maxBrokers();
   }
 
   @Override
-  public PeerQueries otherNodes() {
+  public PeerQueries peerQueries() {
     return mode.peers();
   }
 
-  private Optional<ServiceError> refusalOf(WantedCluster wanted) {
-    if (find(wanted.name()).isPresent()) {
+  private Optional<ServiceError> validate(ClusterSpec spec) {
+    if (find(spec.name()).isPresent()) {
       return Optional.of(
-          ServiceError.of(
-                  ErrorCode.CLUSTER_EXISTS, "a cluster " + wanted.name() + " exists already")
+          ServiceError.of(ErrorCode.CLUSTER_EXISTS, "cluster " + spec.name() + " already exists")
               .inField("name"));
     }
-    Optional<OfflineCluster> sameName = list().findNotServed(wanted.name());
+    Optional<OfflineCluster> sameName = snapshot().findOffline(spec.name());
     if (sameName.isPresent()) {
-      return sameName.map(ClusterList::notServedRefusal);
+      return sameName.map(ClusterList::offlineError);
     }
-    Optional<ServiceError> inUse = list().directoryInUse(wanted.logDirectory());
-    return inUse.isPresent() || mode.placesCells() ? inUse : refusalOfRoom(wanted);
+    Optional<ServiceError> directoryError = snapshot().checkDirectoryUnused(spec.logDirectory());
+    return directoryError.isPresent() || mode.placesCells() ? directoryError : checkCapacity(spec);
   }
 
-  private Optional<ServiceError> refusalOfRoom(WantedCluster wanted) {
-    Optional<ServiceError> noMemory = formation.clientMemory().refusalOfBrokers(wanted.brokers());
-    if (noMemory.isPresent()) {
-      return noMemory;
+  private Optional<ServiceError> checkCapacity(ClusterSpec spec) {
+    Optional<ServiceError> memoryError =
+        provisioner.clientMemory().checkBrokerCapacity(spec.brokers());
+    if (memoryError.isPresent()) {
+      return memoryError;
     }
-    int replicas = ClusterLayout.replicaCount(wanted.brokers());
+    int replicas = ClusterLayout.replicaCount(spec.brokers());
     for (Cluster cluster : clusters) {
       replicas += ClusterLayout.replicaCount(cluster.brokers().size());
     }
@@ -316,7 +334,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       return Optional.of(
           ServiceError.of(
               ErrorCode.TOO_MANY_CLUSTERS,
-              "this process has room for "
+              "this process has capacity for "
                   + config.settings().maxGroupReplicas()
                   + " group replicas; with this cluster there would be "
                   + replicas));
@@ -325,103 +343,109 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   }
 
   /**
-   * Has the brokers of a cluster listen on other ports for Kafka's clients.
+   * Changes the ports on which a cluster listens for Kafka clients.
    *
-   * @param kafkaPort the choice, as {@link KafkaPorts} has it; empty if nothing is to change
+   * @param kafkaPort the new setting, as defined by {@link KafkaPorts}; empty to leave it unchanged
    */
   public ServiceResult<Cluster> alterCluster(String name, OptionalInt kafkaPort) {
-    oneFormationAtATime.lock();
+    provisioningLock.lock();
     try {
-      ServiceResult<Cluster> found = readyCluster(Optional.of(name));
+      ServiceResult<Cluster> found = resolveCluster(Optional.of(name));
       if (kafkaPort.isPresent() && found instanceof ServiceResult.Ok<Cluster>(Cluster cluster)) {
-        int wanted = kafkaPort.getAsInt();
-        Optional<ServiceError> refusal =
-            mode.portChoice(list(), name, cluster.brokers().size()).refusalOf(wanted);
-        if (refusal.isPresent()) {
-          return ServiceResult.rejected(refusal.get());
+        int newPort = kafkaPort.getAsInt();
+        Optional<ServiceError> error =
+            mode.portChoice(snapshot(), name, cluster.brokers().size()).validate(newPort);
+        if (error.isPresent()) {
+          return ServiceResult.rejected(error.get());
         }
-        if (registry.listenOn(cluster, wanted)
-            instanceof ServiceResult.Rejected<?>(ServiceError why)) {
-          return ServiceResult.rejected(why);
+        if (registry.listenOn(cluster, newPort)
+            instanceof ServiceResult.Rejected<?>(ServiceError cause)) {
+          return ServiceResult.rejected(cause);
         }
-        listenOn(cluster, wanted);
+        applyKafkaPort(cluster, newPort);
       }
       return found;
     } catch (IOException e) {
-      throw new UncheckedIOException("cluster " + name + " cannot be changed", e);
+      throw new UncheckedIOException("failed to alter cluster " + name, e);
     } finally {
-      oneFormationAtATime.unlock();
-    }
-  }
-
-  public ServiceResult<Done> deleteCluster(String name) {
-    oneFormationAtATime.lock();
-    try {
-      Optional<ServiceResult<Done>> agreed = registry.delete(name);
-      if (agreed.orElse(null) instanceof ServiceResult.Rejected<Done> refused) {
-        return refused;
-      }
-      Optional<Cluster> cluster = find(name);
-      if (cluster.isEmpty()) {
-        return agreed.isPresent() ? agreed.get() : removeAgain(name);
-      }
-      deleteShown(cluster.get());
-      return ServiceResult.ok(Done.DONE);
-    } catch (IOException e) {
-      throw new UncheckedIOException(
-          "cluster " + name + " cannot be deleted whole; delete it again", e);
-    } finally {
-      oneFormationAtATime.unlock();
+      provisioningLock.unlock();
     }
   }
 
   /**
-   * Deletes a cluster, which is not listed in the meantime. If the deletion fails, the cluster or
-   * the rest of it is listed again.
+   * Deletes a cluster and its data, or resumes a deletion that failed. Blocks until the local files
+   * are removed.
+   *
+   * @throws UncheckedIOException if a disk operation fails; the call may be retried
    */
-  void deleteShown(Cluster cluster) throws IOException {
-    List<Cluster> before = clusters;
-    clusters = before.stream().filter(other -> other != cluster).toList();
+  public ServiceResult<Done> deleteCluster(String name) {
+    provisioningLock.lock();
+    try {
+      Optional<ServiceResult<Done>> quorumResult = registry.delete(name);
+      if (quorumResult.orElse(null) instanceof ServiceResult.Rejected<Done> failure) {
+        return failure;
+      }
+      Optional<Cluster> cluster = find(name);
+      if (cluster.isEmpty()) {
+        return quorumResult.isPresent() ? quorumResult.get() : retryDeletion(name);
+      }
+      deleteLocal(cluster.get());
+      return ServiceResult.ok(Done.DONE);
+    } catch (IOException e) {
+      throw new UncheckedIOException(
+          "cluster " + name + " could not be deleted completely; retry the deletion", e);
+    } finally {
+      provisioningLock.unlock();
+    }
+  }
+
+  /**
+   * Removes a cluster from the list and deletes its local files. On failure, the cluster is listed
+   * again: as online if it is still running, and otherwise as offline.
+   */
+  void deleteLocal(Cluster cluster) throws IOException {
+    List<Cluster> previous = clusters;
+    clusters = previous.stream().filter(other -> other != cluster).toList();
     activity().markActive();
     try {
-      formation.delete(cluster);
+      provisioner.delete(cluster);
     } catch (IOException e) {
-      if (cluster.homes().isReady()) {
-        clusters = before;
+      if (cluster.brokerDirectories().isReady()) {
+        clusters = previous;
       } else {
-        show(ClusterProvisioner.halfRemoved(cluster.identity(), e));
+        addOffline(ClusterProvisioner.partiallyDeleted(cluster.identity(), e));
       }
       throw e;
     }
   }
 
-  void show(OfflineCluster more) {
-    List<OfflineCluster> all = new ArrayList<>(notServed);
-    all.removeIf(other -> other.logDirectory().equals(more.logDirectory()));
-    all.add(more);
-    notServed = List.copyOf(all);
+  void addOffline(OfflineCluster cluster) {
+    List<OfflineCluster> updated = new ArrayList<>(offlineClusters);
+    updated.removeIf(other -> other.logDirectory().equals(cluster.logDirectory()));
+    updated.add(cluster);
+    offlineClusters = List.copyOf(updated);
   }
 
-  /** Continues a deletion that has failed; other clusters that are not served are left alone. */
-  private ServiceResult<Done> removeAgain(String name) throws IOException {
-    Optional<OfflineCluster> left = list().findNotServed(name);
-    if (left.isEmpty()) {
+  /** Resumes a failed deletion. A cluster that is offline for another reason is not touched. */
+  private ServiceResult<Done> retryDeletion(String name) throws IOException {
+    Optional<OfflineCluster> offline = snapshot().findOffline(name);
+    if (offline.isEmpty()) {
       return ClusterList.notFound(name);
     }
-    if (left.get().state() != OfflineCluster.NotServedState.DELETING) {
-      return ServiceResult.rejected(ClusterList.notServedRefusal(left.get()));
+    if (offline.get().state() != OfflineCluster.OfflineState.DELETING) {
+      return ServiceResult.rejected(ClusterList.offlineError(offline.get()));
     }
-    formation.remove(left.get().logDirectory());
-    notServed =
-        notServed.stream()
-            .filter(other -> !other.logDirectory().equals(left.get().logDirectory()))
+    provisioner.remove(offline.get().logDirectory());
+    offlineClusters =
+        offlineClusters.stream()
+            .filter(other -> !other.logDirectory().equals(offline.get().logDirectory()))
             .toList();
     return ServiceResult.ok(Done.DONE);
   }
 
-  /** Returns the clusters that lie in the data directories and are not served. */
-  public List<OfflineCluster> notServed() {
-    return notServed;
+  /** Returns the clusters that exist in the data directories but are offline. */
+  public List<OfflineCluster> offlineClusters() {
+    return offlineClusters;
   }
 
   /** Returns the disk that holds all files of the deployment. */
@@ -429,62 +453,71 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     return config.disk();
   }
 
-  /** Returns all clusters of this process, in the order of their numbers. */
-  public List<Cluster> all() {
+  /** Returns the online clusters, ordered by cluster number. */
+  public List<Cluster> onlineClusters() {
     return clusters;
   }
 
-  /** Returns the clusters as they are listed now. */
-  private ClusterList list() {
-    return new ClusterList(clusters, notServed);
+  private ClusterList snapshot() {
+    return new ClusterList(clusters, offlineClusters);
   }
 
   Optional<Cluster> find(String name) {
-    return list().find(name);
+    return snapshot().find(name);
   }
 
-  /** Returns the named cluster, or the only one. */
-  public ServiceResult<Cluster> readyCluster(Optional<String> name) {
-    return certain(name, () -> list().readyCluster(name));
+  /**
+   * Returns the cluster with this name or, if the name is empty, the only cluster. A miss may block
+   * on a read barrier.
+   */
+  public ServiceResult<Cluster> resolveCluster(Optional<String> name) {
+    return lookUpConsistently(name, () -> snapshot().resolveCluster(name));
   }
 
-  /** Returns the topic, from the named cluster or from the only one that has it. */
-  public ServiceResult<FoundTopic> readyTopic(Optional<String> cluster, String topic) {
-    return certain(cluster, () -> list().readyTopic(cluster, topic));
+  /**
+   * Finds a topic in the given cluster or, if none is given, in the only cluster that has it. May
+   * block on a read barrier.
+   */
+  public ServiceResult<ResolvedTopic> resolveTopic(Optional<String> cluster, String topic) {
+    return lookUpConsistently(cluster, () -> snapshot().resolveTopic(cluster, topic));
   }
 
-  /** Says that something is not found only if this node lacks no cluster that might have it. */
-  private <T> ServiceResult<T> certain(Optional<String> cluster, Supplier<ServiceResult<T>> find) {
-    ServiceResult<T> found = find.get();
-    if (found instanceof ServiceResult.Rejected<T>(ServiceError refusal)
-        && (refusal.code() == ErrorCode.CLUSTER_NOT_FOUND
-            || refusal.code() == ErrorCode.TOPIC_NOT_FOUND)) {
-      return provesClusters(cluster)
-          ? find.get()
+  /**
+   * Runs a lookup, and reports "not found" only after confirming that this node has opened every
+   * cluster that could match.
+   */
+  private <T> ServiceResult<T> lookUpConsistently(
+      Optional<String> cluster, Supplier<ServiceResult<T>> lookup) {
+    ServiceResult<T> found = lookup.get();
+    if (found instanceof ServiceResult.Rejected<T>(ServiceError error)
+        && (error.code() == ErrorCode.CLUSTER_NOT_FOUND
+            || error.code() == ErrorCode.TOPIC_NOT_FOUND)) {
+      return confirmClusters(cluster)
+          ? lookup.get()
           : ServiceResult.rejected(
-              ErrorCode.NOT_READY, "this node cannot say now which clusters there are");
+              ErrorCode.NOT_READY, "this node cannot confirm that its cluster list is up to date");
     }
     return found;
   }
 
   @Override
-  public boolean provesClusters(Optional<String> name) {
-    return registry.provesClusters(name);
+  public boolean confirmClusters(Optional<String> name) {
+    return registry.confirmClusters(name);
   }
 
   @Override
   public ServiceResult<ServingCluster> cluster(Optional<String> cluster) {
-    return readyCluster(cluster).then(ServiceResult::ok);
+    return resolveCluster(cluster).then(ServiceResult::ok);
   }
 
   @Override
   public ServiceResult<TopicRef> topic(Optional<String> cluster, String topic) {
-    return readyTopic(cluster, topic)
+    return resolveTopic(cluster, topic)
         .then(found -> ServiceResult.ok(new TopicRef(found.cluster(), found.topic())));
   }
 
   @Override
-  public Optional<ServingCluster> clusterOfId(long id) {
+  public Optional<ServingCluster> clusterForClientId(long id) {
     long number = id >>> 32;
     for (Cluster cluster : clusters) {
       if (cluster.identity().number() == number) {
@@ -501,23 +534,23 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
 
   @Override
   public IdleTracker activity() {
-    return formation.activity();
+    return provisioner.idleTracker();
   }
 
-  /** Ends every long poll that waits for events, since no more events are appended. */
-  public void endWaits() {
-    clusters.forEach(cluster -> cluster.waiters().end());
+  /** Completes all pending long polls. Called once no more events will be appended. */
+  public void endLongPolls() {
+    clusters.forEach(cluster -> cluster.waiters().shutdown());
   }
 
-  /** Ends every cluster cleanly and releases the data directories. */
+  /** Shuts down all clusters gracefully and unlocks the data directories. */
   @Override
   public void close() throws IOException {
     registry.close();
-    List<Thread> closing = new ArrayList<>();
+    List<Thread> closeThreads = new ArrayList<>();
     for (Cluster cluster : clusters) {
-      closing.add(Thread.ofPlatform().name("close-" + cluster.name()).start(cluster::close));
+      closeThreads.add(Thread.ofPlatform().name("close-" + cluster.name()).start(cluster::close));
     }
-    for (Thread thread : closing) {
+    for (Thread thread : closeThreads) {
       try {
         thread.join();
       } catch (InterruptedException e) {
@@ -525,6 +558,6 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
       }
     }
     mode.close();
-    lock.close();
+    directoryLock.close();
   }
 }

@@ -2,7 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.listener.PortChoice;
+import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -43,7 +43,7 @@ interface DeploymentMode {
   Optional<ServiceError> validateBrokerCount(int brokers);
 
   /** Returns the Kafka ports that a cluster may use: one per broker, or one per node. */
-  PortChoice portChoice(ClusterList clusters, String name, int brokers);
+  PortAllocator portChoice(ClusterList clusters, String name, int brokers);
 
   ClusterMode newClusterMode(ServingCluster cluster, ClusterComponents components);
 

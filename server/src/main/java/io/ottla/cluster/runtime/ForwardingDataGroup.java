@@ -24,9 +24,9 @@ final class ForwardingDataGroup extends ClusterDataGroup {
       ReplicationGroup replication,
       Accumulator accumulator,
       List<Broker> replicas,
-      DiskSpaceMonitor space,
+      DiskSpaceMonitor spaceMonitor,
       RemoteDataGroup remote) {
-    super(number, replication, accumulator, replicas, space);
+    super(number, replication, accumulator, replicas, spaceMonitor);
     this.remote = remote;
   }
 
@@ -36,28 +36,28 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public OptionalInt leadingNode() {
-    return remote.group().leadingNode();
+  public OptionalInt leaderNode() {
+    return remote.group().leaderNode();
   }
 
   @Override
-  public boolean isLedElsewhere() {
-    return remote.group().isLedElsewhere();
+  public boolean hasRemoteLeader() {
+    return remote.group().hasRemoteLeader();
   }
 
   @Override
-  public boolean provesLead() {
-    return remote.group().provesLead(System.nanoTime(), true);
+  public boolean confirmLeadership() {
+    return remote.group().confirmLeadership(System.nanoTime(), true);
   }
 
   @Override
-  public Optional<LeaderReplica> ledHere() {
-    return remote.group().ledHere().flatMap(this::replicaOf);
+  public Optional<LeaderReplica> localLeader() {
+    return remote.group().localLeadership().flatMap(this::replicaOf);
   }
 
   @Override
-  public <T> Optional<T> ask(LeaderQuery<T> query) {
-    return isLedElsewhere() ? remote.ask(query) : queryLocally(query);
+  public <T> Optional<T> queryLeader(LeaderQuery<T> query) {
+    return hasRemoteLeader() ? remote.queryLeader(query) : queryLocally(query);
   }
 
   @Override
@@ -71,14 +71,14 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public Optional<PartitionReader> provenReader(long sinceNanos) {
+  public Optional<PartitionReader> tryLeaderReader(long sinceNanos) {
     return reader(sinceNanos, false);
   }
 
-  private Optional<PartitionReader> reader(long sinceNanos, boolean waits) {
-    return remote.group().provesLead(sinceNanos, waits)
-        ? ledHere().map(LeaderReplica::reader)
-        : remote.reader(sinceNanos, waits);
+  private Optional<PartitionReader> reader(long sinceNanos, boolean mayBlock) {
+    return remote.group().confirmLeadership(sinceNanos, mayBlock)
+        ? localLeader().map(LeaderReplica::reader)
+        : remote.reader(sinceNanos, mayBlock);
   }
 
   @Override
@@ -87,8 +87,8 @@ final class ForwardingDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public Optional<String> shortage() {
-    return isLedElsewhere() ? remote.group().shortageElsewhere() : localShortage();
+  public Optional<String> diskFullReason() {
+    return hasRemoteLeader() ? remote.group().remoteDiskFullReason() : localShortage();
   }
 
   /** The leader must write, however much space the other nodes have. */

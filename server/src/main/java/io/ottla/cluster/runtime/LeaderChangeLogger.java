@@ -15,36 +15,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs that a cluster's groups have lost their leaders, have them back, or have other ones. One
- * line covers all groups. The first elections of a start are not logged. One owner.
+ * Logs when a cluster's groups lose, regain or change their leaders, with one message for all
+ * affected groups. The first elections after startup are not logged. Not thread-safe.
  */
 final class LeaderChangeLogger {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderChangeLogger.class);
 
-  /** The pause between checks. A leader counts as lost when two checks in a row miss it. */
-  static final Duration PAUSE = Duration.ofSeconds(1);
+  /** A leader is logged as lost when it is absent in two consecutive checks. */
+  static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
-  private final String cluster;
+  private final String clusterName;
   private final ClusterNetwork network;
   private final IntFunction<Optional<Leadership>> leaderOf;
 
-  /** The broker that was last seen leading, by group. */
+  /** The broker id of the last known leader, by group. */
   private final Map<Integer, Integer> leaders = new TreeMap<>();
 
-  /** The groups whose leader the last check missed. */
+  /** The groups that had no leader at the last check. */
   private final Set<Integer> missed = new TreeSet<>();
 
-  /** The groups that were logged as lost, and not yet as back. */
+  /** The groups whose leader was logged as lost, and not yet as restored. */
   private final Set<Integer> lost = new TreeSet<>();
 
   /**
-   * Creates the log of a cluster.
+   * Creates a logger for one cluster.
    *
-   * @param leaderOf returns the leader of a group, here or on another node
+   * @param leaderOf returns the local or remote leader of a group
    */
   LeaderChangeLogger(
-      String cluster, ClusterNetwork network, IntFunction<Optional<Leadership>> leaderOf) {
-    this.cluster = cluster;
+      String clusterName, ClusterNetwork network, IntFunction<Optional<Leadership>> leaderOf) {
+    this.clusterName = clusterName;
     this.network = network;
     this.leaderOf = leaderOf;
   }
@@ -52,17 +52,17 @@ final class LeaderChangeLogger {
   /** Logs the changes since the last check. */
   void check() {
     Set<Integer> newlyLost = new TreeSet<>();
-    Map<Integer, Integer> back = new TreeMap<>();
+    Map<Integer, Integer> restored = new TreeMap<>();
     Map<Integer, Integer> changed = new TreeMap<>();
     for (GroupSpec spec : network.groups()) {
       int group = spec.number();
       OptionalInt leader = leaderOf.apply(group).stream().mapToInt(Leadership::brokerId).findAny();
       if (leader.isPresent()) {
         missed.remove(group);
-        Integer before = leaders.put(group, leader.getAsInt());
+        Integer previous = leaders.put(group, leader.getAsInt());
         if (lost.remove(group)) {
-          back.put(group, leader.getAsInt());
-        } else if (before != null && before != leader.getAsInt()) {
+          restored.put(group, leader.getAsInt());
+        } else if (previous != null && previous != leader.getAsInt()) {
           changed.put(group, leader.getAsInt());
         }
       } else if (leaders.containsKey(group) && !missed.add(group) && lost.add(group)) {
@@ -70,13 +70,16 @@ final class LeaderChangeLogger {
       }
     }
     if (!newlyLost.isEmpty()) {
-      LOG.warn("leader lost, GET /health/ready says why: cluster={} groups={}", cluster, newlyLost);
+      LOG.warn(
+          "leader lost, see GET /health/ready for the reason: cluster={} groups={}",
+          clusterName,
+          newlyLost);
     }
-    if (!back.isEmpty()) {
-      LOG.info("leader back: cluster={} brokerByGroup={}", cluster, back);
+    if (!restored.isEmpty()) {
+      LOG.info("leader restored: cluster={} brokerByGroup={}", clusterName, restored);
     }
     if (!changed.isEmpty()) {
-      LOG.info("leader changed: cluster={} brokerByGroup={}", cluster, changed);
+      LOG.info("leader changed: cluster={} brokerByGroup={}", clusterName, changed);
     }
   }
 }

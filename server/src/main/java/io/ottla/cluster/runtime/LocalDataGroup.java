@@ -21,8 +21,8 @@ final class LocalDataGroup extends ClusterDataGroup {
       ReplicationGroup replication,
       Accumulator accumulator,
       List<Broker> replicas,
-      DiskSpaceMonitor space) {
-    super(number, replication, accumulator, replicas, space);
+      DiskSpaceMonitor spaceMonitor) {
+    super(number, replication, accumulator, replicas, spaceMonitor);
   }
 
   @Override
@@ -31,33 +31,33 @@ final class LocalDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public OptionalInt leadingNode() {
+  public OptionalInt leaderNode() {
     return OptionalInt.empty();
   }
 
   @Override
-  public boolean isLedElsewhere() {
+  public boolean hasRemoteLeader() {
     return false;
   }
 
   @Override
-  public boolean provesLead() {
+  public boolean confirmLeadership() {
     return true;
   }
 
   @Override
-  public Optional<LeaderReplica> ledHere() {
+  public Optional<LeaderReplica> localLeader() {
     return leader().flatMap(this::replicaOf);
   }
 
   @Override
-  public <T> Optional<T> ask(LeaderQuery<T> query) {
+  public <T> Optional<T> queryLeader(LeaderQuery<T> query) {
     return queryLocally(query);
   }
 
   @Override
   public Optional<PartitionReader> leaderReader() {
-    return ledHere().map(LeaderReplica::reader);
+    return localLeader().map(LeaderReplica::reader);
   }
 
   @Override
@@ -66,23 +66,23 @@ final class LocalDataGroup extends ClusterDataGroup {
   }
 
   @Override
-  public Optional<PartitionReader> provenReader(long sinceNanos) {
+  public Optional<PartitionReader> tryLeaderReader(long sinceNanos) {
     return leaderReader();
   }
 
   @Override
   public Optional<PartitionReader> mostRecentReader() {
-    return readerHere();
+    return localReader();
   }
 
   @Override
-  public Optional<String> shortage() {
+  public Optional<String> diskFullReason() {
     return localShortage();
   }
 
   @Override
   boolean blocksWrites(int withSpace, int full) {
-    int majority = replicas().size() / 2 + 1;
+    int majority = replicaCount().size() / 2 + 1;
     return withSpace < majority && withSpace + full >= majority;
   }
 }

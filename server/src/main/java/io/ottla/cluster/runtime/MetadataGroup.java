@@ -19,23 +19,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The client side of a cluster's metadata group. It sends commands to the leader and keeps the
- * newest view of any replica. Thread-safe.
+ * Client for a cluster's metadata group. Submits commands to the leader and caches the latest view
+ * of any replica. Thread-safe.
  *
- * <p>Every replica that applies a command publishes a view, and the view with the highest applied
- * index is kept. So the view never goes back when a broker restarts from an older checkpoint.
+ * <p>Each replica publishes a view after applying a command, and the view with the highest applied
+ * index wins. The cached view therefore does not regress when a broker restarts from an older
+ * checkpoint.
  */
 final class MetadataGroup {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataGroup.class);
 
-  /** The pause between attempts. A refusal does not tell when another attempt would succeed. */
-  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  /** A fixed backoff, because a rejection does not indicate when a retry would succeed. */
+  private static final long RETRY_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * The longest wait for the outcome of a command once a newer leader is ready. The broker that led
-   * before may have ended without an answer.
+   * How long to keep waiting for a command's outcome once a newer leader is ready. The old leader
+   * may have stopped without responding.
    */
-  private static final Duration OLD_TERM_PATIENCE = Duration.ofSeconds(1);
+  private static final Duration OLD_TERM_TIMEOUT = Duration.ofSeconds(1);
 
   private final ReplicationGroup group;
   private final AtomicReference<ClusterView> view;
@@ -44,14 +45,14 @@ final class MetadataGroup {
   private volatile boolean current;
 
   /**
-   * Starts with the empty view until a replica publishes one.
+   * Creates a client that serves {@code initialView} until a replica publishes a view.
    *
-   * @param onChange must be quick
+   * @param onChange called with each newer view; must not block
    */
-  MetadataGroup(ReplicationGroup group, ClusterView empty, Consumer<ClusterView> onChange) {
+  MetadataGroup(ReplicationGroup group, ClusterView initialView, Consumer<ClusterView> onChange) {
 
     this.group = group;
-    this.view = new AtomicReference<>(empty);
+    this.view = new AtomicReference<>(initialView);
     this.onChange = onChange;
   }
 
@@ -60,9 +61,9 @@ final class MetadataGroup {
   }
 
   /**
-   * Returns whether the view holds every change that was ever confirmed. This is so once a leader
-   * has applied all entries of older terms. From then on, each command is in the view before it is
-   * answered. This holds only in a process that is alone.
+   * Returns whether the view includes every acknowledged change. That becomes true once a leader
+   * has applied all entries of earlier terms. From then on, each command is in the view before it
+   * is acknowledged. Valid only in a single-node deployment.
    */
   boolean isCurrent() {
 
@@ -74,10 +75,10 @@ final class MetadataGroup {
 
   /** Keeps the view if it is newer. Called by each replica's apply thread. */
   void publish(ClusterView candidate) {
-    ClusterView before =
+    ClusterView previous =
         view.getAndUpdate(
-            seen -> candidate.appliedIndex() > seen.appliedIndex() ? candidate : seen);
-    if (candidate.appliedIndex() > before.appliedIndex()) {
+            existing -> candidate.appliedIndex() > existing.appliedIndex() ? candidate : existing);
+    if (candidate.appliedIndex() > previous.appliedIndex()) {
       onChange.accept(candidate);
     }
   }
@@ -87,14 +88,14 @@ final class MetadataGroup {
   }
 
   /**
-   * Replicates a command. Attempts that are certainly not appended are repeated until {@code
-   * timeout} ends. After an unknown outcome, a command is repeated only if applying it twice has
-   * the same effect as once. A second registration would be one that no client knows, and a late
-   * alteration could undo another one.
+   * Replicates a command and blocks for its result. Attempts that were definitely not appended are
+   * retried until {@code timeout} expires. After an unknown outcome, only idempotent commands are
+   * retried: a duplicate registration would be orphaned, and a late alteration could undo a newer
+   * one.
    */
   ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
     long deadlineNanos = System.nanoTime() + timeout.toNanos();
-    boolean perhapsMade = false;
+    boolean isInDoubt = false;
     String reason = "the metadata group has no leader";
     try {
       while (System.nanoTime() < deadlineNanos) {
@@ -111,26 +112,27 @@ final class MetadataGroup {
             case ReplicationGroup.ProposalOutcome.NotAppended notAppended ->
                 reason = notAppended.reason();
             case ReplicationGroup.ProposalOutcome.Unknown unknown -> {
-              perhapsMade = true;
+              isInDoubt = true;
               reason = unknown.reason();
-              if (!isRepeatable(command)) {
-                return refused(true, reason);
+              if (!isIdempotent(command)) {
+                return notCommitted(true, reason);
               }
             }
           }
         }
-        TimeUnit.NANOSECONDS.sleep(Math.clamp(deadlineNanos - System.nanoTime(), 0, RETRY_NANOS));
+        TimeUnit.NANOSECONDS.sleep(
+            Math.clamp(deadlineNanos - System.nanoTime(), 0, RETRY_BACKOFF_NANOS));
       }
     } catch (TimeoutException e) {
-      perhapsMade = true;
+      isInDoubt = true;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      perhapsMade = true;
+      isInDoubt = true;
     }
-    return refused(perhapsMade, reason);
+    return notCommitted(isInDoubt, reason);
   }
 
-  private static boolean isRepeatable(MetadataCommand command) {
+  private static boolean isIdempotent(MetadataCommand command) {
     return switch (command) {
       case MetadataCommand.InitializeCluster _,
           MetadataCommand.CreateTopic _,
@@ -153,12 +155,12 @@ final class MetadataGroup {
     };
   }
 
-  private static ServiceResult<MetadataResult> refused(boolean perhapsMade, String reason) {
+  private static ServiceResult<MetadataResult> notCommitted(boolean isInDoubt, String reason) {
     LOG.warn("metadata command not committed: reason={}", reason);
-    return perhapsMade
+    return isInDoubt
         ? ServiceResult.rejected(
             ErrorCode.NOT_COMMITTED,
-            "the change may or may not have been made: it was not committed in time")
+            "the change may or may not have been applied: it was not committed in time")
         : ServiceResult.rejected(
             ErrorCode.NO_LEADER, "the metadata group has no leader; nothing was changed");
   }
@@ -166,24 +168,25 @@ final class MetadataGroup {
   private ReplicationGroup.ProposalOutcome attempt(
       long term, MetadataCommand command, long deadlineNanos)
       throws InterruptedException, TimeoutException {
-    CompletableFuture<ReplicationGroup.ProposalOutcome> submitted =
+    CompletableFuture<ReplicationGroup.ProposalOutcome> future =
         group.submit(term, MetadataCodec.encode(command));
     while (true) {
-      boolean isOld = group.leadership().filter(now -> now.term() > term).isPresent();
-      long leftNanos = deadlineNanos - System.nanoTime();
+      boolean hasNewerLeader =
+          group.leadership().filter(leader -> leader.term() > term).isPresent();
+      long remainingNanos = deadlineNanos - System.nanoTime();
       try {
-        return submitted.get(
-            Math.min(leftNanos, OLD_TERM_PATIENCE.toNanos()), TimeUnit.NANOSECONDS);
+        return future.get(
+            Math.min(remainingNanos, OLD_TERM_TIMEOUT.toNanos()), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
-        if (leftNanos <= OLD_TERM_PATIENCE.toNanos()) {
+        if (remainingNanos <= OLD_TERM_TIMEOUT.toNanos()) {
           throw e;
         }
-        if (isOld) {
+        if (hasNewerLeader) {
           return new ReplicationGroup.ProposalOutcome.Unknown(
-              "its leader never said what became of it");
+              "the previous leader did not report an outcome");
         }
       } catch (ExecutionException e) {
-        throw new IllegalStateException("a submission never fails by exception", e);
+        throw new IllegalStateException("a submission must not complete exceptionally", e);
       }
     }
   }

@@ -29,54 +29,66 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ends a recovery by hand in which the metadata may have gone back. The data groups may then know
- * ids and partitions that the metadata does not know. Thread-safe; the work has a virtual thread.
+ * Completes a manual recovery that may have rolled back the metadata. The data groups may then
+ * contain ids and partitions that are missing from the metadata. Thread-safe; the work runs on a
+ * virtual thread.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * {@code cluster.json} says that a recovery is pending before any replica changes. While it says
- * so, the cluster has no view and takes no command: no id is given, and no partition is dropped.
- * The note is removed last, and all steps before that may be repeated after a crash.
+ * A pending-recovery marker is written to {@code cluster.json} before any replica is modified.
+ * While it is set, the cluster exposes no view and rejects commands, so no id is allocated and no
+ * partition is dropped. The marker is cleared last, and all earlier steps can be repeated after a
+ * crash.
  */
 final class MetadataRecovery implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetadataRecovery.class);
-  private static final Duration PAUSE = Duration.ofMillis(50);
-  private static final Duration TIMEOUT = Duration.ofSeconds(10);
+  private static final Duration RETRY_INTERVAL = Duration.ofMillis(50);
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(10);
   private static final int TOPICS_PER_ENTRY = 100;
 
-  /** Ids that are left out behind the highest known one. Clients may have them, still unused. */
+  /**
+   * Number of ids to skip after the highest known one. Clients may hold ids that they have not used
+   * yet.
+   */
   private static final int SKIPPED_IDS = 1_000_000;
 
-  /** A Kafka client may send any id. Higher ones are taken for made up, so that ids remain. */
-  private static final int HIGHEST_BELIEVED = 1 << 30;
+  /**
+   * A Kafka client can send any producer id. Counters above this are ignored, so that a bogus id
+   * cannot exhaust the id space.
+   */
+  private static final int MAX_PLAUSIBLE_COUNTER = 1 << 30;
 
   private final ClusterMembers members;
   private final GuardedClock clock;
   private final Runnable onRecovered;
   private final MetadataGroup metadata;
-  private final BrokerDirectories homes;
+  private final BrokerDirectories brokerDirectories;
   private final RecurringTask task;
   private volatile boolean isPending;
 
-  /** The number of ids that count as given; 0 until it is chosen. Only the task uses it. */
+  /**
+   * The value to advance the id counters to, or 0 until it is chosen. Confined to the task's
+   * thread.
+   */
   private long skipTo;
 
-  /** A partition as the leader of its data group has it. */
+  /** A partition as stored on the leader of its data group. */
   private record StoredPartition(int group, PartitionReplica replica) {}
 
   MetadataRecovery(
       ClusterMembers members,
       MetadataGroup metadata,
-      BrokerDirectories homes,
+      BrokerDirectories brokerDirectories,
       GuardedClock clock,
       Runnable onRecovered) {
     this.members = members;
     this.clock = clock;
     this.onRecovered = onRecovered;
     this.metadata = metadata;
-    this.homes = homes;
-    this.isPending = homes.recovered().isPending();
-    this.task = new RecurringTask("recovery-" + members.identity().name(), PAUSE, this::attempt);
+    this.brokerDirectories = brokerDirectories;
+    this.isPending = brokerDirectories.recoveryState().isPending();
+    this.task =
+        new RecurringTask("recovery-" + members.identity().name(), RETRY_INTERVAL, this::attempt);
   }
 
   void start() {
@@ -92,49 +104,53 @@ final class MetadataRecovery implements AutoCloseable {
 
   private void attempt() {
     List<LeaderReplica> leaders = new ArrayList<>();
-    members.dataGroups().forEach(group -> group.ledHere().ifPresent(leaders::add));
+    members.dataGroups().forEach(group -> group.localLeader().ifPresent(leaders::add));
     if (leaders.size() < members.dataGroups().size() || metadata.leadership().isEmpty()) {
       return;
     }
-    if (!mend(leaders)) {
+    if (!repairMetadata(leaders)) {
       return;
     }
     try {
-      homes.endRecovery(skipTo);
+      brokerDirectories.completeRecovery(skipTo);
     } catch (IOException e) {
-      throw new UncheckedIOException("the end of the recovery cannot be written down", e);
+      throw new UncheckedIOException("failed to clear the recovery marker", e);
     }
     isPending = false;
     task.close();
     onRecovered.run();
-    LOG.info("recovery has ended: cluster={} idsSkippedTo={}", members.identity().name(), skipTo);
+    LOG.info("recovery completed: cluster={} idsSkippedTo={}", members.identity().name(), skipTo);
   }
 
-  /** Makes the metadata fit the data groups. Returns false if a command was not committed. */
-  private boolean mend(List<LeaderReplica> leaders) {
-    // The identity may be lost as well. After this entry, the view has all earlier ones.
+  /**
+   * Reconciles the metadata with the data groups. Returns false if a command was not committed or a
+   * leader has changed.
+   */
+  private boolean repairMetadata(List<LeaderReplica> leaders) {
+    // The identity may have been lost too. Committing this entry also ensures that the view
+    // includes all earlier ones.
     if (!submit(new MetadataCommand.InitializeCluster(members.identity()))) {
       return false;
     }
     ClusterView view = metadata.view();
-    Map<UUID, List<StoredPartition>> held = partitions(leaders);
-    // A broker that was started again meanwhile may show only a part of its partitions.
+    Map<UUID, List<StoredPartition>> stored = partitionsByTopic(leaders);
+    // A broker that restarted in the meantime may have listed only some of its partitions.
     for (ClusterDataGroup group : members.dataGroups()) {
-      if (!group.ledHere().equals(Optional.of(leaders.get(group.number() - 1)))) {
+      if (!group.localLeader().equals(Optional.of(leaders.get(group.number() - 1)))) {
         return false;
       }
     }
     if (skipTo == 0) {
-      skipTo = Math.min(highestGiven(view, leaders) + SKIPPED_IDS, Integer.MAX_VALUE);
+      skipTo = Math.min(highestAllocatedCounter(view, leaders) + SKIPPED_IDS, Integer.MAX_VALUE);
     }
-    // The ids come first: a topic that is replaced remembers which producers may know it.
+    // Skip the ids first: replacing a topic records which producer ids may have used the old one.
     if (!submit(new MetadataCommand.SkipIds(skipTo, skipTo))) {
       return false;
     }
-    List<Topic> topics = corrections(view, held);
+    List<Topic> topics = correctedTopics(view, stored);
     for (int from = 0; from < topics.size(); from += TOPICS_PER_ENTRY) {
-      List<Topic> part = topics.subList(from, Math.min(from + TOPICS_PER_ENTRY, topics.size()));
-      if (!submit(new MetadataCommand.PutTopics(part))) {
+      List<Topic> batch = topics.subList(from, Math.min(from + TOPICS_PER_ENTRY, topics.size()));
+      if (!submit(new MetadataCommand.PutTopics(batch))) {
         return false;
       }
     }
@@ -142,32 +158,37 @@ final class MetadataRecovery implements AutoCloseable {
   }
 
   private boolean submit(MetadataCommand command) {
-    return metadata.submit(command, TIMEOUT) instanceof ServiceResult.Ok;
+    return metadata.submit(command, SUBMIT_TIMEOUT) instanceof ServiceResult.Ok;
   }
 
-  /** Returns the highest counter of an id that anything here knows of. */
-  private long highestGiven(ClusterView view, List<LeaderReplica> leaders) {
+  /**
+   * Returns the highest id counter found in the metadata, the data groups or an earlier recovery.
+   */
+  private long highestAllocatedCounter(ClusterView view, List<LeaderReplica> leaders) {
     ClusterIdentity identity = members.identity();
     LongStream used =
         leaders.stream()
-            .flatMapToLong(led -> LongStream.concat(led.producerIds(), loneConsumers(led)))
+            .flatMapToLong(
+                leader -> LongStream.concat(leader.producerIds(), standaloneConsumerIds(leader)))
             .map(identity::counterOf)
-            .filter(counter -> counter <= HIGHEST_BELIEVED);
-    LongStream counted =
+            .filter(counter -> counter <= MAX_PLAUSIBLE_COUNTER);
+    LongStream recorded =
         LongStream.of(
-            view.consumersRegistered(), view.producersRegistered(), homes.recovered().skippedTo());
-    return LongStream.concat(used, counted).max().orElseThrow();
+            view.consumersRegistered(),
+            view.producersRegistered(),
+            brokerDirectories.recoveryState().skippedTo());
+    return LongStream.concat(used, recorded).max().orElseThrow();
   }
 
-  private static LongStream loneConsumers(LeaderReplica led) {
-    return led.groups().groups().stream()
+  private static LongStream standaloneConsumerIds(LeaderReplica leader) {
+    return leader.groups().groups().stream()
         .filter(Group::isImplicit)
         .map(group -> group.name().substring(Group.IMPLICIT_PREFIX.length()))
         .filter(digits -> digits.matches("\\d{1,18}"))
         .mapToLong(Long::parseLong);
   }
 
-  private static Map<UUID, List<StoredPartition>> partitions(List<LeaderReplica> leaders) {
+  private static Map<UUID, List<StoredPartition>> partitionsByTopic(List<LeaderReplica> leaders) {
     Map<UUID, List<StoredPartition>> byTopic = new HashMap<>();
     for (int group = 1; group <= leaders.size(); group++) {
       for (PartitionReplica replica : leaders.get(group - 1).partitions()) {
@@ -179,22 +200,23 @@ final class MetadataRecovery implements AutoCloseable {
     return byTopic;
   }
 
-  /** Returns the topics that the view must have in place of its own, or beside them. */
-  private List<Topic> corrections(ClusterView view, Map<UUID, List<StoredPartition>> held) {
+  /** Returns the topics that must be replaced in or added to the metadata. */
+  private List<Topic> correctedTopics(ClusterView view, Map<UUID, List<StoredPartition>> stored) {
     List<Topic> topics = new ArrayList<>();
-    for (Topic listed : view.topics()) {
-      List<StoredPartition> partitions = held.getOrDefault(listed.id(), List.of());
-      Topic topic = partitions.isEmpty() ? renewed(listed) : covering(listed, partitions);
-      if (!listed.internal() && !topic.equals(listed)) {
-        LOG.warn("topic is corrected after a recovery: was={} is={}", listed, topic);
+    for (Topic existing : view.topics()) {
+      List<StoredPartition> partitions = stored.getOrDefault(existing.id(), List.of());
+      Topic topic =
+          partitions.isEmpty() ? withNewId(existing) : mergeWithStored(existing, partitions);
+      if (!existing.internal() && !topic.equals(existing)) {
+        LOG.warn("topic corrected after recovery: old={} new={}", existing, topic);
         topics.add(topic);
       }
     }
-    held.forEach(
+    stored.forEach(
         (id, partitions) -> {
           if (view.topic(id).isEmpty()) {
-            Topic topic = setAside(id, partitions);
-            LOG.warn("partitions without a topic are set aside: topic={}", topic.name());
+            Topic topic = newQuarantineTopic(id, partitions);
+            LOG.warn("quarantining partitions without a topic: topic={}", topic.name());
             topics.add(topic);
           }
         });
@@ -202,93 +224,101 @@ final class MetadataRecovery implements AutoCloseable {
   }
 
   /**
-   * Returns a topic without partitions under a new id. Its deletion was lost, so its offsets begin
-   * again, and clients must not take it for the one that they knew.
+   * Assigns a new id to a topic that has no stored partitions. Its deletion was lost from the
+   * metadata, so its offsets restart, and clients must not mistake it for the old topic.
    */
-  private Topic renewed(Topic listed) {
+  private Topic withNewId(Topic existing) {
     return new Topic(
         UUID.randomUUID(),
-        listed.name(),
-        listed.groupOfPartition(),
-        listed.config(),
+        existing.name(),
+        existing.groupOfPartition(),
+        existing.config(),
         clock.millis());
   }
 
   /**
-   * Returns a topic for partitions that have none. It does not get its old name, since it may be
-   * the rest of a restore or of a deletion. Nothing of it expires before a person has looked.
+   * Creates a topic for orphaned partitions. The original name is not reused, because they may be
+   * left over from a restore or a deletion. Retention is disabled so that an operator can inspect
+   * the data.
    */
-  private Topic setAside(UUID id, List<StoredPartition> partitions) {
-    PartitionReplica any = partitions.getFirst().replica();
-    String name = "set-aside-" + id.toString().substring(0, 8) + "-" + any.topicName();
+  private Topic newQuarantineTopic(UUID id, List<StoredPartition> partitions) {
+    PartitionReplica firstReplica = partitions.getFirst().replica();
+    String name = "set-aside-" + id.toString().substring(0, 8) + "-" + firstReplica.topicName();
     TopicConfig config =
         TopicConfig.defaults(-1)
             .withCleanupPolicy(CleanupPolicy.COMPACT)
             .withMaxRecordBytes(TopicConfig.MAX_RECORD_BYTES_LIMIT);
-    for (StoredPartition each : partitions) {
-      config = keepingMore(config, each.replica().config());
+    for (StoredPartition partition : partitions) {
+      config = mergeRetention(config, partition.replica().config());
     }
     return new Topic(
         id,
         name.substring(0, Math.min(name.length(), Names.MAX_LABEL_LENGTH)),
-        placed(List.of(), partitions),
+        groupAssignment(List.of(), partitions),
         config,
         clock.millis());
   }
 
   /**
-   * Returns a topic with all its partitions, and with settings that remove none of their events.
+   * Extends a topic to all its stored partitions, with a configuration that retains at least what
+   * theirs do.
    */
-  private Topic covering(Topic listed, List<StoredPartition> partitions) {
-    TopicConfig config = listed.config();
-    for (StoredPartition each : partitions) {
-      config = keepingMore(config, each.replica().config());
+  private Topic mergeWithStored(Topic existing, List<StoredPartition> partitions) {
+    TopicConfig config = existing.config();
+    for (StoredPartition partition : partitions) {
+      config = mergeRetention(config, partition.replica().config());
     }
-    List<Integer> groups = placed(listed.groupOfPartition(), partitions);
-    return new Topic(listed.id(), listed.name(), groups, config, listed.createdAtMs());
+    List<Integer> groups = groupAssignment(existing.groupOfPartition(), partitions);
+    return new Topic(existing.id(), existing.name(), groups, config, existing.createdAtMs());
   }
 
-  /** Returns the group of each partition. One that no group has gets any group. */
-  private List<Integer> placed(List<Integer> listed, List<StoredPartition> partitions) {
-    List<Integer> groups = new ArrayList<>(listed);
-    for (StoredPartition each : partitions) {
-      while (groups.size() <= each.replica().partition()) {
+  /**
+   * Returns the data group of each partition. A partition that no group stores is assigned an
+   * arbitrary one.
+   */
+  private List<Integer> groupAssignment(List<Integer> existing, List<StoredPartition> partitions) {
+    List<Integer> groups = new ArrayList<>(existing);
+    for (StoredPartition partition : partitions) {
+      while (groups.size() <= partition.replica().partition()) {
         groups.add(1 + groups.size() % members.dataGroups().size());
       }
-      groups.set(each.replica().partition(), each.group());
+      groups.set(partition.replica().partition(), partition.group());
     }
     return groups;
   }
 
-  /** Returns settings that remove only what both would remove. Either may be the newer one. */
-  static TopicConfig keepingMore(TopicConfig listed, PartitionConfig held) {
-    boolean compacts = listed.compacted() && held.compacted();
-    if (!listed.retentionEnabled() || !held.retentionEnabled()) {
+  /**
+   * Returns a configuration that removes only records that both would remove, since either may be
+   * the newer one.
+   */
+  static TopicConfig mergeRetention(TopicConfig existing, PartitionConfig stored) {
+    boolean compacts = existing.compacted() && stored.compacted();
+    if (!existing.retentionEnabled() || !stored.retentionEnabled()) {
       return compacts
-          ? listed.withCleanupPolicy(CleanupPolicy.COMPACT)
-          : listed
+          ? existing.withCleanupPolicy(CleanupPolicy.COMPACT)
+          : existing
               .withCleanupPolicy(CleanupPolicy.DELETE)
               .withRetentionHours(-1)
               .withRetentionBytes(-1);
     }
     TopicConfig config =
-        listed
+        existing
             .withCleanupPolicy(compacts ? CleanupPolicy.COMPACT_AND_DELETE : CleanupPolicy.DELETE)
-            .withRetentionBytes(more(listed.retentionBytes(), held.retentionBytes()));
-    long keptMs = more(listed.retentionMs(), held.retentionMs());
-    return keptMs == listed.retentionMs()
+            .withRetentionBytes(maxLimit(existing.retentionBytes(), stored.retentionBytes()));
+    long retentionMs = maxLimit(existing.retentionMs(), stored.retentionMs());
+    return retentionMs == existing.retentionMs()
         ? config
-        : config.withRetentionHours(keptMs < 0 ? -1 : keptMs / TopicConfig.MS_PER_HOUR);
+        : config.withRetentionHours(retentionMs < 0 ? -1 : retentionMs / TopicConfig.MS_PER_HOUR);
   }
 
-  /** Returns the larger of two bounds, where -1 is none. */
-  private static long more(long one, long other) {
-    return one < 0 || other < 0 ? -1 : Math.max(one, other);
+  /** Returns the larger of two limits, where -1 means unlimited. */
+  private static long maxLimit(long first, long second) {
+    return first < 0 || second < 0 ? -1 : Math.max(first, second);
   }
 
   @Override
   public void close() {
     task.close();
-    homes.end();
+    brokerDirectories.markClosed();
   }
 }

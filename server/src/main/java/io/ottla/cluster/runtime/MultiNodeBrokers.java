@@ -2,9 +2,9 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.BrokersStatus.BrokerWord;
-import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
-import io.ottla.cluster.membership.BrokersStatus.LeadWord;
+import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
+import io.ottla.cluster.membership.BrokersStatus.LeaderStatus;
+import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.NodeLinks;
@@ -37,8 +37,8 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The brokers of one cluster on several nodes: those that come and go here, and what is known of
- * the others. Thread-safe.
+ * Connects the local brokers of a multi-node cluster to the rest of the deployment: maintains their
+ * Raft links, runs reassignments and reports their status. Thread-safe.
  */
 final class MultiNodeBrokers implements ReassignmentContext {
   private final ClusterMembers members;
@@ -46,13 +46,13 @@ final class MultiNodeBrokers implements ReassignmentContext {
   private final Nodes nodes;
   private final ClusterNetwork network;
   private final BrokerLifeCycle lifeCycle;
-  private final ReassignmentRunner moves;
+  private final ReassignmentRunner reassignmentRunner;
 
-  /** Null before the start. */
+  /** Null until {@link #start} is called. */
   private volatile @Nullable NodeLinks links;
 
-  /** The homes with which the brokers here speak. */
-  private volatile List<BrokerAssignment> linked = List.of();
+  /** The assignments that the Raft links currently reflect. */
+  private volatile List<BrokerAssignment> linkedAssignments = List.of();
 
   MultiNodeBrokers(ClusterComponents components, MultiNodeLocator locator, Nodes nodes, Disk disk) {
     this.members = components.members();
@@ -60,113 +60,116 @@ final class MultiNodeBrokers implements ReassignmentContext {
     this.nodes = nodes;
     this.network = components.network();
     this.lifeCycle = components.lifeCycle();
-    this.moves = new ReassignmentRunner(members.identity(), disk, components.directories(), this);
+    this.reassignmentRunner =
+        new ReassignmentRunner(members.identity(), disk, components.directories(), this);
   }
 
   void start() {
     links = nodes.members().connect(network);
 
-    moves.start();
+    reassignmentRunner.start();
   }
 
-  ReassignmentRunner moves() {
-    return moves;
+  ReassignmentRunner reassignmentRunner() {
+    return reassignmentRunner;
   }
 
   void disconnect() {
     Optional.ofNullable(links).ifPresent(nodes.members()::disconnect);
   }
 
-  /** Returns what this node tells the others. Never blocks. */
-  ClusterWord word() {
-    Map<Integer, LeadWord> leads = new HashMap<>();
+  /** Returns the status that this node reports for the cluster. Does not block. */
+  ClusterStatus localStatus() {
+    Map<Integer, LeaderStatus> leaders = new HashMap<>();
     for (GroupSpec spec : network.groups()) {
       int number = spec.number();
       network
           .group(number)
           .leadership()
           .ifPresent(
-              here ->
-                  leads.put(
+              leader ->
+                  leaders.put(
                       number,
-                      new LeadWord(
-                          here.brokerId(),
-                          here.term(),
-                          number == 0 ? Optional.empty() : members.dataGroup(number).shortage())));
+                      new LeaderStatus(
+                          leader.brokerId(),
+                          leader.term(),
+                          number == 0
+                              ? Optional.empty()
+                              : members.dataGroup(number).diskFullReason())));
     }
-    Map<Integer, BrokerWord> brokers = new HashMap<>();
-    // In this order: a broker has its home before it is here.
-    List<Broker> running = List.copyOf(locator.here());
-    List<BrokerAssignment> homes = linked;
-    for (Broker broker : running) {
+    Map<Integer, LocalBrokerStatus> brokers = new HashMap<>();
+    // Read the brokers first: an assignment is published before its broker is added.
+    List<Broker> localBrokers = List.copyOf(locator.localBrokers());
+    List<BrokerAssignment> assignments = linkedAssignments;
+    for (Broker broker : localBrokers) {
       brokers.put(
           broker.id(),
-          new BrokerWord(
-              homes.get(broker.id() - 1).since(),
+          new LocalBrokerStatus(
+              assignments.get(broker.id() - 1).sinceIndex(),
               broker.state() == BrokerState.RUNNING,
-              isWhole(broker.id()),
+              isInSync(broker.id()),
               broker.sizeBytes()));
     }
-    BrokerEndpoint own = locator.localEndpoint();
-    return new ClusterWord(
-        own.isReachable()
-            ? Optional.of(new NodeAddress(own.host(), own.port().orElseThrow()))
+    BrokerEndpoint endpoint = locator.localEndpoint();
+    return new ClusterStatus(
+        endpoint.isReachable()
+            ? Optional.of(new NodeAddress(endpoint.host(), endpoint.port().orElseThrow()))
             : Optional.empty(),
-        leads,
+        leaders,
         brokers,
-        moves.percents());
+        reassignmentRunner.progressPercents());
   }
 
   @Override
-  public int node() {
+  public int localNode() {
     return nodes.members().id();
   }
 
   @Override
-  public Optional<AgreedHomes> agreed() {
+  public Optional<TopologySnapshot> snapshot() {
     DeploymentView view = nodes.quorum().view();
-    ClusterIdentity own = members.identity();
-    // Either may be the first to know of a split.
-    return view.cluster(own.clusterId())
-        .map(DeploymentView.Listed::identity)
+    ClusterIdentity local = members.identity();
+    // Either identity may reflect a split first. Use the older one until both do.
+    return view.cluster(local.clusterId())
+        .map(DeploymentView.ClusterEntry::identity)
         .map(
-            listed ->
-                new AgreedHomes(
+            committed ->
+                new TopologySnapshot(
                     view.appliedIndex(),
-                    listed.dataGroupCount() < own.dataGroupCount() ? listed : own,
+                    committed.dataGroupCount() < local.dataGroupCount() ? committed : local,
                     view.topology()));
   }
 
   @Override
-  public void submit(TopologyCommand change) throws IOException, InterruptedException {
-    nodes.controller().change(change);
+  public void submit(TopologyCommand command) throws IOException, InterruptedException {
+    nodes.controller().changeTopology(command);
   }
 
   @Override
-  public void stopAllBut(Set<Integer> brokers) {
-    lifeCycle.dismiss(broker -> !brokers.contains(broker.id()));
+  public void stopAllExcept(Set<Integer> brokers) {
+    lifeCycle.stopAndRemove(broker -> !brokers.contains(broker.id()));
   }
 
   @Override
-  public void run(Set<Integer> brokers, List<BrokerAssignment> homes) {
-    Objects.requireNonNull(links).renew(homes);
-    linked = homes;
-    List<Broker> wanted =
+  public void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments) {
+    Objects.requireNonNull(links).update(assignments);
+    linkedAssignments = assignments;
+    List<Broker> assigned =
         members.brokers().stream().filter(broker -> brokers.contains(broker.id())).toList();
-    wanted.forEach(this::awaitSources);
-    lifeCycle.admit(wanted);
+    assigned.forEach(this::awaitRebuildSources);
+    lifeCycle.addAndStart(assigned);
   }
 
   /**
-   * A broker without a directory is refused until the new links have heard its cell. That would be
-   * logged as an error.
+   * Waits up to three seconds for the new links to reach the rest of the cell, if the broker has no
+   * directory. An earlier start would be rejected and logged as an error.
    */
-  private void awaitSources(Broker broker) {
+  private void awaitRebuildSources(Broker broker) {
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(3);
-    while (!locator.here().contains(broker)
+    while (!locator.localBrokers().contains(broker)
         && Files.notExists(broker.directory())
-        && ClusterLayout.cell(broker.id()).stream()
-                .filter(locator.wholeElsewhere()::contains)
+        && ClusterLayout.cellMembers(broker.id()).stream()
+                .filter(locator.inSyncRemoteBrokers()::contains)
                 .count()
             < 2
         && System.nanoTime() - deadlineNanos < 0) {
@@ -175,34 +178,36 @@ final class MultiNodeBrokers implements ReassignmentContext {
   }
 
   @Override
-  public boolean isWhole(int broker) {
-    return locator.isWhole(members.brokers().get(broker - 1));
+  public boolean isInSync(int broker) {
+    return locator.isInSync(members.brokers().get(broker - 1));
   }
 
   @Override
-  public Runnable offer(Reassignment move, TransferSource offer) {
-    return nodes.transport().offer("move/" + move.id(), new FileTransferService(offer));
+  public Runnable serveFiles(Reassignment reassignment, TransferSource source) {
+    return nodes.transport().offer("move/" + reassignment.id(), new FileTransferService(source));
   }
 
   @Override
-  public TransferSource connect(Reassignment move) throws IOException {
-    return new RemoteTransferSource(nodes.transport().open(move.from(), "move/" + move.id()));
+  public TransferSource connect(Reassignment reassignment) throws IOException {
+    return new RemoteTransferSource(
+        nodes.transport().open(reassignment.from(), "move/" + reassignment.id()));
   }
 
   @Override
-  public SplitCheckpoints seeds(int broker, int group, int size) throws IOException {
+  public SplitCheckpoints splitCheckpoints(int broker, int group, int brokerCount)
+      throws IOException {
     Broker parent = members.brokers().get(broker - 1);
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(1);
     while (System.nanoTime() - deadlineNanos < 0) {
       Optional<RaftBroker> raft = parent.raft();
-      Optional<SplitCheckpoints> seeds =
+      Optional<SplitCheckpoints> checkpoints =
           parent
-              .store(group)
+              .stateMachine(group)
               .map(DataGroupStateMachine::splitCheckpoints)
-              .filter(found -> found.isAvailableFor(size));
-      if (raft.isPresent() && seeds.isPresent()) {
-        raft.get().preventReplayThrough(group, seeds.get().index());
-        return seeds.get();
+              .filter(found -> found.isAvailableFor(brokerCount));
+      if (raft.isPresent() && checkpoints.isPresent()) {
+        raft.get().preventReplayThrough(group, checkpoints.get().index());
+        return checkpoints.get();
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
     }

@@ -65,7 +65,7 @@ final class MultiNodeCluster implements ClusterMode {
             components.network(),
             nodes.transport(),
             this::publish,
-            group -> members.dataGroup(group).readerHere(),
+            group -> members.dataGroup(group).localReader(),
             components.onChange());
     this.metadata =
         new MetadataGroup(group(0), ClusterView.empty(), _ -> components.onChange().run());
@@ -82,52 +82,54 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   /**
-   * Has the metadata deal the partitions among the groups of a split, if it is led here and has not
-   * done so.
+   * Submits the command that distributes partitions across the data groups of a split, if it is
+   * still outstanding and the metadata leader is local.
    */
-  void dealPartitions() {
+  void distributeSplitPartitions() {
     if (cluster
             .view()
             .identity()
-            .filter(known -> known.dataGroupCount() < members.identity().dataGroupCount())
+            .filter(committed -> committed.dataGroupCount() < members.identity().dataGroupCount())
             .isPresent()
         && components.network().group(0).leadership().isPresent()) {
       var _ = cluster.submit(new MetadataCommand.SplitCells(members.identity()), COMMAND_TIMEOUT);
     }
   }
 
-  /** The data groups that a view names are there before anybody sees it. */
+  /** Publishes a view, after creating any new data groups that it refers to. */
   private void publish(ClusterView view) {
-    view.identity().ifPresent(this::splitInto);
+    view.identity().ifPresent(this::applySplit);
     metadata.publish(view);
   }
 
   /**
-   * Adds the brokers and the data groups of a split, unless they are known. Their homes start them.
+   * Adds the brokers and data groups of a split, if they are not present yet. The assignment
+   * reconciler of each node then starts its new brokers.
    */
-  void splitInto(ClusterIdentity larger) {
-    if (larger.dataGroupCount() > members.identity().dataGroupCount()) {
-      components.directories().splitInto(larger, ClusterLayout.groups(larger));
-      extend(larger, larger.brokers().stream().map(components.newBroker()).toList());
-      brokers.moves().nudge();
+  void applySplit(ClusterIdentity newIdentity) {
+    if (newIdentity.dataGroupCount() > members.identity().dataGroupCount()) {
+      components.directories().splitInto(newIdentity, ClusterLayout.groups(newIdentity));
+      extend(newIdentity, newIdentity.brokers().stream().map(components.newBroker()).toList());
+      brokers.reassignmentRunner().wakeUp();
     }
   }
 
-  private synchronized void extend(ClusterIdentity larger, List<Broker> all) {
-    int known = members.brokers().size();
-    if (all.size() <= known || isClosing) {
+  private synchronized void extend(ClusterIdentity newIdentity, List<Broker> allBrokers) {
+    int oldCount = members.brokers().size();
+    if (allBrokers.size() <= oldCount || isClosing) {
       return;
     }
-    members.addBrokers(all.subList(known, all.size()));
-    components.space().extend(members.directories());
-    for (GroupSpec spec : ClusterLayout.groups(larger).subList(known + 1, all.size() + 1)) {
+    members.addBrokers(allBrokers.subList(oldCount, allBrokers.size()));
+    components.spaceMonitor().extend(members.directories());
+    for (GroupSpec spec :
+        ClusterLayout.groups(newIdentity).subList(oldCount + 1, allBrokers.size() + 1)) {
       components.network().add(spec);
       leaders.add(spec);
       members.addDataGroup(newDataGroup(spec));
       leaders.serve(spec.number());
-      watchLeader(spec);
+      addLeadershipListeners(spec);
     }
-    members.publish(larger);
+    members.publish(newIdentity);
   }
 
   @Override
@@ -157,13 +159,13 @@ final class MultiNodeCluster implements ClusterMode {
         components.network().group(spec.number()),
         Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
         members.replicasOf(spec),
-        components.space(),
+        components.spaceMonitor(),
         leaders.dataGroup(spec.number()));
   }
 
   @Override
   public MetadataStateMachine newMetadataReplica() {
-    return new MetadataStateMachine(this::publish, leaders::applies);
+    return new MetadataStateMachine(this::publish, leaders::onMetadataEntry);
   }
 
   @Override
@@ -172,20 +174,20 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public void watchLeader(GroupSpec spec) {
+  public void addLeadershipListeners(GroupSpec spec) {
     group(spec.number()).onLeadershipChange(components.onChange());
-    components.network().group(spec.number()).onLeadershipChange(nodes::tell);
+    components.network().group(spec.number()).onLeadershipChange(nodes::announceStatusChange);
   }
 
   @Override
   public void start() {
-    leaders.start(nodes.members().brokersWords());
+    leaders.start(nodes.members().brokerStatuses());
     brokers.start();
   }
 
   @Override
-  public void changed() {
-    leaders.changed();
+  public void notifyChange() {
+    leaders.onChange();
   }
 
   @Override
@@ -200,24 +202,24 @@ final class MultiNodeCluster implements ClusterMode {
 
   @Override
   public boolean isViewCurrent() {
-    return hasView() && leaders.viewIsCurrent();
+    return hasView() && leaders.isViewCurrent();
   }
 
   @Override
   public boolean trustsCachedView() {
-    return leaders.hasProvenView();
+    return leaders.hasConfirmedView();
   }
 
   @Override
   public boolean confirmView() {
-    return leaders.provesView() && hasView();
+    return leaders.awaitCurrentView() && hasView();
   }
 
   @Override
-  public boolean confirmLeaders(Duration age) throws InterruptedException {
+  public boolean confirmLeaders(Duration maxAge) throws InterruptedException {
     return components
         .network()
-        .confirmLeaders(System.nanoTime() - age.toNanos(), CONFIRMATION_TIMEOUT);
+        .confirmLeaders(System.nanoTime() - maxAge.toNanos(), CONFIRMATION_TIMEOUT);
   }
 
   @Override
@@ -226,19 +228,20 @@ final class MultiNodeCluster implements ClusterMode {
     if (command instanceof MetadataCommand.AlterTopic
         || command instanceof MetadataCommand.DeleteTopic
         || command instanceof MetadataCommand.ReplaceQueue) {
-      nodes.others().askAll(new ClusterReconciler.ProveView(cluster.id()));
+      nodes.peers().queryAll(new ClusterReconciler.RefreshView(cluster.id()));
     }
-    ServiceResult<MetadataResult> shown =
-        LeaderRetry.in(
+    ServiceResult<MetadataResult> confirmed =
+        LeaderRetry.call(
             cluster,
             () ->
-                cluster.provesView()
+                cluster.awaitCurrentView()
                     ? ServiceResult.ok(result)
                     : ServiceResult.rejected(ErrorCode.NO_LEADER, ""));
-    return shown instanceof ServiceResult.Ok
-        ? shown
+    return confirmed instanceof ServiceResult.Ok
+        ? confirmed
         : ServiceResult.rejected(
-            ErrorCode.NOT_COMMITTED, "the change was made, but this node has not heard of it");
+            ErrorCode.NOT_COMMITTED,
+            "the change was committed, but is not visible on this node yet");
   }
 
   @Override
@@ -247,18 +250,18 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public boolean allowsTransactions() {
-    return nodes.quorum().view().topology().formatLevel() >= FeatureLevel.TRANSACTIONS;
+  public boolean transactionsEnabled() {
+    return nodes.quorum().view().topology().featureLevel() >= FeatureLevel.TRANSACTIONS;
   }
 
   @Override
-  public Optional<ServiceError> allowTransactions() {
+  public Optional<ServiceError> enableTransactions() {
     try {
-      nodes.controller().requireLevel(FeatureLevel.TRANSACTIONS);
+      nodes.controller().ensureFeatureLevel(FeatureLevel.TRANSACTIONS);
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(
-          ServiceError.of(ErrorCode.NOT_READY, "before the first transaction, " + e.getMessage())
+          ServiceError.of(ErrorCode.NOT_READY, "cannot enable transactions: " + e.getMessage())
               .retrySoon());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -267,18 +270,19 @@ final class MultiNodeCluster implements ClusterMode {
   }
 
   @Override
-  public boolean hasFinishedSplit(int size) {
-    DeploymentView agreed = nodes.quorum().view();
-    return agreed.topology().splitOf(cluster.id()).isEmpty()
-        && agreed
-            .cluster(cluster.id())
-            .filter(listed -> listed.identity().dataGroupCount() >= size)
+  public boolean hasFinishedSplit(int brokerCount) {
+    DeploymentView view = nodes.quorum().view();
+    return view.topology().splitOf(cluster.id()).isEmpty()
+        && view.cluster(cluster.id())
+            .filter(entry -> entry.identity().dataGroupCount() >= brokerCount)
             .isPresent();
   }
 
   @Override
   public void propagateHolds(PartitionHolds holds) {
-    nodes.others().askAll(new ClusterReconciler.HoldPartitions(cluster.id(), holds.held()));
+    nodes
+        .peers()
+        .queryAll(new ClusterReconciler.HoldPartitions(cluster.id(), holds.heldPartitions()));
   }
 
   @Override
@@ -286,13 +290,13 @@ final class MultiNodeCluster implements ClusterMode {
     synchronized (this) {
       isClosing = true;
     }
-    brokers.moves().close();
+    brokers.reassignmentRunner().close();
   }
 
   @Override
   public void closeBrokers() {
     try {
-      components.lifeCycle().endAll(true);
+      components.lifeCycle().closeAll(true);
     } finally {
       brokers.disconnect();
       leaders.close();
@@ -310,18 +314,18 @@ final class MultiNodeCluster implements ClusterMode {
     public void onQueueChange(UUID topicId, int partition) {
       local.onQueueChange(topicId, partition);
       waiters.wake(topicId, partition);
-      remote.changed(new PartitionId(topicId, partition));
+      remote.onPartitionChanged(new PartitionId(topicId, partition));
     }
 
     @Override
     public void onAppend(UUID topicId, int partition, long endOffset) {
       local.onAppend(topicId, partition, endOffset);
-      remote.changed(new PartitionId(topicId, partition));
+      remote.onPartitionChanged(new PartitionId(topicId, partition));
     }
 
     @Override
     public void onDrop(UUID topicId, int partition) {
-      remote.dropped(new PartitionId(topicId, partition));
+      remote.onPartitionDropped(new PartitionId(topicId, partition));
       local.onDrop(topicId, partition);
     }
   }

@@ -3,7 +3,7 @@ package io.ottla.cluster.runtime;
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.listener.PortChoice;
+import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -31,7 +31,7 @@ final class MultiNodeDeployment implements DeploymentMode {
 
   @Override
   public PeerQueries peers() {
-    return nodes.others();
+    return nodes.peers();
   }
 
   @Override
@@ -52,9 +52,9 @@ final class MultiNodeDeployment implements DeploymentMode {
   @Override
   public int defaultBrokers() {
     int count = nodes.members().count();
-    int cell = ClusterLayout.CELL_BROKERS;
-    // About two on each node, so that the cluster can use twice as many nodes later.
-    return count <= cell ? count : 2 * count / cell * cell;
+    int cellSize = ClusterLayout.CELL_BROKERS;
+    // About two per node, so that the cluster can later scale to twice as many nodes.
+    return count <= cellSize ? count : 2 * count / cellSize * cellSize;
   }
 
   @Override
@@ -73,15 +73,15 @@ final class MultiNodeDeployment implements DeploymentMode {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.NOT_ENOUGH_NODES,
-                  "on several nodes, brokers come in cells of three: num_brokers must be 3, 6, 9,"
-                      + " …")
+                  "in a multi-node deployment, brokers form cells of three: num_brokers must be"
+                      + " a multiple of 3")
               .inField("num_brokers"));
     }
     if (!placesCells() && brokers != nodes.members().count()) {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.NOT_ENOUGH_NODES,
-                  "each node has one broker of each cluster: with %d nodes, num_brokers must be %d"
+                  "each node hosts one broker per cluster: with %d nodes, num_brokers must be %d"
                       .formatted(nodes.members().count(), nodes.members().count()))
               .inField("num_brokers"));
     }
@@ -89,7 +89,7 @@ final class MultiNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public PortChoice portChoice(ClusterList clusters, String name, int brokers) {
+  public PortAllocator portChoice(ClusterList clusters, String name, int brokers) {
     return clusters.portChoice(
         name,
         nodes.members().ids().getLast(),

@@ -4,8 +4,8 @@ import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.cluster.listener.ServerAddress;
 import io.ottla.cluster.membership.BrokerControl.BrokerAction;
 import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.BrokersStatus.BrokerWord;
-import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
+import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
+import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.membership.PartitionExtents.ReplicaExtent;
@@ -37,83 +37,83 @@ final class MultiNodeLocator extends BrokerLocator {
   MultiNodeLocator(
       ClusterComponents components,
       IntFunction<ReplicationGroup> groups,
-      ServerAddress own,
+      ServerAddress localAddress,
       Nodes nodes) {
-    super(components, groups, own);
+    super(components, groups, localAddress);
     this.nodes = nodes;
     this.clusterId = members.identity().clusterId();
   }
 
   @Override
-  public boolean isHere(Broker broker) {
+  public boolean isLocal(Broker broker) {
     return nodes.members().id() == nodeOf(broker.id());
   }
 
   @Override
   public int nodeOf(int broker) {
-    return nodes.quorum().view().topology().home(new BrokerName(clusterId, broker)).node();
+    return nodes.quorum().view().topology().assignment(new BrokerName(clusterId, broker)).node();
   }
 
   @Override
-  public boolean isWhole(Broker broker) {
-    return isHere(broker)
+  public boolean isInSync(Broker broker) {
+    return isLocal(broker)
         ? isInSyncLocally(broker)
-        : statusOf(broker).filter(BrokerWord::isWhole).isPresent();
+        : statusOf(broker).filter(LocalBrokerStatus::isInSync).isPresent();
   }
 
   @Override
-  public int shownAs(int broker) {
+  public int advertisedId(int broker) {
     return nodeOf(broker);
   }
 
   @Override
-  public List<Integer> runningHere() {
+  public List<Integer> runningLocalBrokers() {
     return List.of(nodes.members().id());
   }
 
   @Override
   public List<BrokerEndpoint> endpoints() {
-    Map<Integer, BrokersStatus> statuses = nodes.members().brokersWords();
+    Map<Integer, BrokersStatus> statuses = nodes.members().brokerStatuses();
     return nodes.members().ids().stream().map(node -> endpointOfNode(node, statuses)).toList();
   }
 
   @Override
   public BrokerEndpoint endpointOf(Broker broker) {
-    return endpointOfNode(nodeOf(broker.id()), nodes.members().brokersWords());
+    return endpointOfNode(nodeOf(broker.id()), nodes.members().brokerStatuses());
   }
 
   @Override
   public OptionalInt controller() {
-    return nodes.quorum().leadingNode();
+    return nodes.quorum().controllerId();
   }
 
   @Override
   public String control(Broker broker, BrokerAction action) {
-    return isHere(broker)
+    return isLocal(broker)
         ? lifeCycle.control(broker, action)
         : nodes.brokers().control(nodeOf(broker.id()), clusterId, broker.id(), action);
   }
 
   @Override
-  public List<Broker> expectedHere() {
+  public List<Broker> expectedLocalBrokers() {
     Topology topology = nodes.quorum().view().topology();
     return members.brokers().stream()
-        .filter(this::isHere)
+        .filter(this::isLocal)
         .filter(
             broker ->
                 topology
-                    .moveOf(new BrokerName(clusterId, broker.id()))
-                    .filter(Reassignment::isHanding)
+                    .reassignmentOf(new BrokerName(clusterId, broker.id()))
+                    .filter(Reassignment::isHandingOver)
                     .isEmpty())
         .toList();
   }
 
   @Override
   public BrokerState stateOf(Broker broker) {
-    if (isHere(broker)) {
+    if (isLocal(broker)) {
       return broker.state();
     }
-    if (statusOf(broker).filter(BrokerWord::runs).isPresent()) {
+    if (statusOf(broker).filter(LocalBrokerStatus::isRunning).isPresent()) {
       return BrokerState.RUNNING;
     }
     boolean isNodeUp = nodes.members().addressOf(nodeOf(broker.id())).isPresent();
@@ -122,8 +122,8 @@ final class MultiNodeLocator extends BrokerLocator {
 
   @Override
   public NodeAddress addressOf(Broker broker) {
-    return isHere(broker)
-        ? new NodeAddress(own.host(), own.port())
+    return isLocal(broker)
+        ? new NodeAddress(localAddress.host(), localAddress.port())
         : nodes
             .members()
             .addressOf(nodeOf(broker.id()))
@@ -132,33 +132,33 @@ final class MultiNodeLocator extends BrokerLocator {
 
   @Override
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
-    return isHere(broker)
-        ? broker.store(group).map(DataGroupStateMachine::segmentSource)
+    return isLocal(broker)
+        ? broker.stateMachine(group).map(DataGroupStateMachine::segmentSource)
         : Optional.of(nodes.brokers().replica(nodeOf(broker.id()), clusterId, group));
   }
 
   @Override
-  public Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId) {
-    Map<Integer, List<ReplicaExtent>> held = new ConcurrentHashMap<>();
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+  public Map<Integer, List<ReplicaExtent>> remoteExtents(Optional<UUID> topicId) {
+    Map<Integer, List<ReplicaExtent>> extents = new ConcurrentHashMap<>();
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       members.brokers().stream()
-          .filter(broker -> !isHere(broker))
+          .filter(broker -> !isLocal(broker))
           .map(broker -> nodeOf(broker.id()))
           .distinct()
           .forEach(
               node ->
-                  each.execute(
-                      () -> held.put(node, nodes.brokers().extents(node, clusterId, topicId))));
+                  executor.execute(
+                      () -> extents.put(node, nodes.brokers().extents(node, clusterId, topicId))));
     }
-    return held;
+    return extents;
   }
 
-  private Optional<BrokerWord> statusOf(Broker broker) {
+  private Optional<LocalBrokerStatus> statusOf(Broker broker) {
 
     BrokerName name = new BrokerName(clusterId, broker.id());
-    BrokerAssignment home = nodes.quorum().view().topology().home(name);
-    return Optional.ofNullable(nodes.members().brokersWords().get(home.node()))
-        .flatMap(status -> status.broker(name, home));
+    BrokerAssignment assignment = nodes.quorum().view().topology().assignment(name);
+    return Optional.ofNullable(nodes.members().brokerStatuses().get(assignment.node()))
+        .flatMap(status -> status.broker(name, assignment));
   }
 
   private BrokerEndpoint endpointOfNode(int node, Map<Integer, BrokersStatus> statuses) {
@@ -166,13 +166,14 @@ final class MultiNodeLocator extends BrokerLocator {
         ? localEndpoint()
         : Optional.ofNullable(statuses.get(node))
             .flatMap(status -> status.cluster(clusterId))
-            .flatMap(ClusterWord::kafka)
+            .flatMap(ClusterStatus::kafkaAddress)
             .map(
-                there -> new BrokerEndpoint(node, true, there.host(), OptionalInt.of(there.port())))
+                address ->
+                    new BrokerEndpoint(node, true, address.host(), OptionalInt.of(address.port())))
             .orElseGet(() -> new BrokerEndpoint(node, false, "", OptionalInt.empty()));
   }
 
   BrokerEndpoint localEndpoint() {
-    return endpointHere(nodes.members().id(), 0);
+    return localEndpoint(nodes.members().id(), 0);
   }
 }

@@ -3,22 +3,22 @@ package io.ottla.cluster.runtime;
 import java.util.Optional;
 
 /**
- * A cluster that lies in the data directories but is not served. Its files are not changed.
+ * A cluster that exists in the data directories but is not served. Its files are left untouched.
  * Immutable.
  *
- * @param name the name, if it is known
- * @param reason a clause that names the problem and a possible remedy
+ * @param name the cluster name, if known
+ * @param reason a message that describes the problem and a possible remedy
  */
 public record OfflineCluster(
-    String logDirectory, Optional<String> name, NotServedState state, String reason) {
-  /** The reason why a cluster is not served. */
-  public enum NotServedState {
+    String logDirectory, Optional<String> name, OfflineState state, String reason) {
+  /** The reason why a cluster is offline. */
+  public enum OfflineState {
     /**
-     * The cluster's own files contradict each other or are incomplete, so the deployment is not
+     * The cluster-level files are inconsistent or incomplete. The deployment is reported as not
      * ready.
      */
     DAMAGED,
-    /** The removal of a deleted or half-created cluster has failed halfway; it can be continued. */
+    /** The removal of a deleted or partially created cluster failed, and can be retried. */
     DELETING,
     /** The deployment does not list the cluster, which may be a backup. */
     UNLISTED
@@ -29,7 +29,7 @@ public record OfflineCluster(
     return name.orElse(logDirectory);
   }
 
-  boolean isCalled(String wanted) {
-    return displayName().equals(wanted);
+  boolean hasName(String clusterName) {
+    return displayName().equals(clusterName);
   }
 }

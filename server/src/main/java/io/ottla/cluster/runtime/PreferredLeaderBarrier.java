@@ -6,38 +6,39 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The state in which each group of a cluster is led by its preferred broker, and every replica has
- * entries. The cluster works before that. But then its first users see no changes of leadership,
- * and a replica without entries gives no candidate its vote. Thread-safe.
+ * Waits until each group of a cluster has its preferred leader and every replica has entries.
+ * Thread-safe.
+ *
+ * <p>The cluster is usable before that. Waiting spares the first clients a leader change, and
+ * ensures that failover works, because a replica without entries does not vote.
  */
 record PreferredLeaderBarrier(ClusterNetwork network, ClusterMembers members, ClusterMode mode) {
-  /** The pause between two looks at the replicas, which do not tell when they get entries. */
-  private static final long PAUSE_MILLIS = 10;
+  /** Replicas are polled, because there is no notification when they receive entries. */
+  private static final long POLL_INTERVAL_MILLIS = 10;
 
-  /** Waits for this state, for at most {@code limit}. */
-  void await(Duration limit) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + limit.toNanos();
+  /** Blocks until the condition holds or {@code timeout} expires. */
+  void await(Duration timeout) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     while (!isReached() && System.nanoTime() < deadlineNanos) {
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(POLL_INTERVAL_MILLIS);
     }
   }
 
-  /**
-   * Returns whether the state is reached. Groups whose preferred broker does not run are ignored.
-   */
+  /** Returns whether the condition holds. Ignores groups whose preferred broker is not running. */
   private boolean isReached() {
     for (GroupSpec group : network.groups()) {
-      int wanted = network.preferredBroker(group);
-      if (wanted == 0
-          || mode.locator().stateOf(members.brokers().get(wanted - 1)) != BrokerState.RUNNING) {
+      int preferredBroker = network.preferredBroker(group);
+      if (preferredBroker == 0
+          || mode.locator().stateOf(members.brokers().get(preferredBroker - 1))
+              != BrokerState.RUNNING) {
         continue;
       }
-      boolean preferred =
+      boolean hasPreferredLeader =
           mode.group(group.number())
               .leadership()
-              .filter(leader -> leader.brokerId() == wanted)
+              .filter(leader -> leader.brokerId() == preferredBroker)
               .isPresent();
-      if (!preferred || !allHaveEntries(group)) {
+      if (!hasPreferredLeader || !allHaveEntries(group)) {
         return false;
       }
     }

@@ -76,7 +76,7 @@ final class SingleNodeCluster implements ClusterMode {
         components.network().group(spec.number()),
         Accumulator.start(group(spec.number()), AccumulatorLimits.production()),
         members.replicasOf(spec),
-        components.space());
+        components.spaceMonitor());
   }
 
   @Override
@@ -91,17 +91,17 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public void watchLeader(GroupSpec spec) {
+  public void addLeadershipListeners(GroupSpec spec) {
     group(spec.number()).onLeadershipChange(components.onChange());
   }
 
   @Override
   public void start() {
-    components.lifeCycle().admit(members.brokers());
+    components.lifeCycle().addAndStart(members.brokers());
   }
 
   @Override
-  public void changed() {}
+  public void notifyChange() {}
 
   @Override
   public int localReplicasPerGroup() {
@@ -110,7 +110,7 @@ final class SingleNodeCluster implements ClusterMode {
 
   @Override
   public boolean hasView() {
-    return cluster.viewIsCurrent();
+    return cluster.isViewCurrent();
   }
 
   @Override
@@ -125,11 +125,11 @@ final class SingleNodeCluster implements ClusterMode {
 
   @Override
   public boolean confirmView() {
-    return cluster.viewIsCurrent();
+    return cluster.isViewCurrent();
   }
 
   @Override
-  public boolean confirmLeaders(Duration age) {
+  public boolean confirmLeaders(Duration maxAge) {
     return true;
   }
 
@@ -145,17 +145,17 @@ final class SingleNodeCluster implements ClusterMode {
   }
 
   @Override
-  public boolean allowsTransactions() {
+  public boolean transactionsEnabled() {
     return true;
   }
 
   @Override
-  public Optional<ServiceError> allowTransactions() {
+  public Optional<ServiceError> enableTransactions() {
     return Optional.empty();
   }
 
   @Override
-  public boolean hasFinishedSplit(int size) {
+  public boolean hasFinishedSplit(int brokerCount) {
     return false;
   }
 
@@ -168,6 +168,6 @@ final class SingleNodeCluster implements ClusterMode {
   @Override
   public void closeBrokers() {
     components.network().beginShutdown();
-    components.lifeCycle().endAll(false);
+    components.lifeCycle().closeAll(false);
   }
 }

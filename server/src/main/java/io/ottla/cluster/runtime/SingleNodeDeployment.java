@@ -2,7 +2,7 @@ package io.ottla.cluster.runtime;
 
 import io.ottla.cluster.api.PeerQueries;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.listener.PortChoice;
+import io.ottla.cluster.listener.PortAllocator;
 import io.ottla.cluster.membership.NodeAddress;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.platform.concurrent.IdleTracker;
@@ -71,7 +71,7 @@ final class SingleNodeDeployment implements DeploymentMode {
   }
 
   @Override
-  public PortChoice portChoice(ClusterList clusters, String name, int brokers) {
+  public PortAllocator portChoice(ClusterList clusters, String name, int brokers) {
     return clusters.portChoice(name, brokers, config.address().kafka(), Optional.empty());
   }
 
@@ -94,10 +94,10 @@ final class SingleNodeDeployment implements DeploymentMode {
     public void start() {}
 
     @Override
-    public ServiceResult<Cluster> create(Deployment.WantedCluster wanted, int kafkaPort)
+    public ServiceResult<Cluster> create(Deployment.ClusterSpec spec, int kafkaPort)
         throws IOException {
       return provisioner
-          .create(wanted, kafkaPort)
+          .create(spec, kafkaPort)
           .then(
               cluster -> {
                 onCreated.accept(cluster);
@@ -121,7 +121,7 @@ final class SingleNodeDeployment implements DeploymentMode {
     }
 
     @Override
-    public boolean provesClusters(Optional<String> name) {
+    public boolean confirmClusters(Optional<String> name) {
       return true;
     }
 

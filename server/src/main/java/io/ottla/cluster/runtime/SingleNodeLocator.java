@@ -18,17 +18,17 @@ import java.util.UUID;
  * serves them all. Thread-safe.
  */
 final class SingleNodeLocator extends BrokerLocator {
-  SingleNodeLocator(ClusterComponents components, ServerAddress own) {
-    super(components, components.network()::group, own);
+  SingleNodeLocator(ClusterComponents components, ServerAddress localAddress) {
+    super(components, components.network()::group, localAddress);
   }
 
   @Override
-  public List<Broker> expectedHere() {
+  public List<Broker> expectedLocalBrokers() {
     return members.brokers();
   }
 
   @Override
-  public boolean isHere(Broker broker) {
+  public boolean isLocal(Broker broker) {
     return true;
   }
 
@@ -38,7 +38,7 @@ final class SingleNodeLocator extends BrokerLocator {
   }
 
   @Override
-  public boolean isWhole(Broker broker) {
+  public boolean isInSync(Broker broker) {
     return isInSyncLocally(broker);
   }
 
@@ -49,19 +49,19 @@ final class SingleNodeLocator extends BrokerLocator {
 
   @Override
   public NodeAddress addressOf(Broker broker) {
-    return new NodeAddress(own.host(), own.port());
+    return new NodeAddress(localAddress.host(), localAddress.port());
   }
 
   @Override
-  public int shownAs(int broker) {
-    return ports().isOneForAll(members.brokers().size()) ? 1 : broker;
+  public int advertisedId(int broker) {
+    return ports().usesSinglePort(members.brokers().size()) ? 1 : broker;
   }
 
   @Override
-  public List<Integer> runningHere() {
-    return here().stream()
+  public List<Integer> runningLocalBrokers() {
+    return localBrokers().stream()
         .filter(broker -> broker.state() == BrokerState.RUNNING)
-        .map(broker -> shownAs(broker.id()))
+        .map(broker -> advertisedId(broker.id()))
         .distinct()
         .toList();
   }
@@ -73,8 +73,8 @@ final class SingleNodeLocator extends BrokerLocator {
 
   @Override
   public BrokerEndpoint endpointOf(Broker broker) {
-    int id = shownAs(broker.id());
-    return endpointHere(id, id - 1);
+    int id = advertisedId(broker.id());
+    return localEndpoint(id, id - 1);
   }
 
   @Override
@@ -89,11 +89,11 @@ final class SingleNodeLocator extends BrokerLocator {
 
   @Override
   public Optional<SegmentSource> replicaOf(Broker broker, int group) {
-    return broker.store(group).map(DataGroupStateMachine::segmentSource);
+    return broker.stateMachine(group).map(DataGroupStateMachine::segmentSource);
   }
 
   @Override
-  public Map<Integer, List<ReplicaExtent>> heldElsewhere(Optional<UUID> topicId) {
+  public Map<Integer, List<ReplicaExtent>> remoteExtents(Optional<UUID> topicId) {
     return Map.of();
   }
 }

@@ -4,7 +4,11 @@ import io.ottla.cluster.api.PartitionWaiters;
 import io.ottla.state.partition.PartitionListener;
 import java.util.UUID;
 
-/** Wakes the readers and the catalog writer after a replica has applied an entry. */
+/**
+ * Wakes waiting readers and the catalog writer after a replica has applied an entry.
+ *
+ * @param distant tracks changes for readers on other nodes; null in a single-node deployment
+ */
 record StoreListener(PartitionWaiters waiters, UUID offsetsTopicId, CatalogWriter catalogWriter)
     implements PartitionListener {
 
@@ -12,7 +16,7 @@ record StoreListener(PartitionWaiters waiters, UUID offsetsTopicId, CatalogWrite
   public void onAppend(UUID topicId, int partition, long endOffset) {
     waiters.wake(topicId, partition);
     if (topicId.equals(offsetsTopicId)) {
-      catalogWriter.nudge();
+      catalogWriter.wakeUp();
     }
   }
 

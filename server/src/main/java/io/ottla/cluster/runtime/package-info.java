@@ -1,6 +1,7 @@
 /**
- * The deployment: the clusters and brokers of this process, from their start to their end. Each
- * cluster starts and ends its brokers on one thread, its life cycle.
+ * Creates, runs and shuts down the clusters and brokers of this process. {@link
+ * io.ottla.cluster.runtime.Deployment} is the entry point. Each cluster serializes the starts and
+ * stops of its brokers on one lifecycle thread.
  */
 @NullMarked
 package io.ottla.cluster.runtime;

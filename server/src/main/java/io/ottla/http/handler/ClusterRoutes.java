@@ -156,7 +156,7 @@ public final class ClusterRoutes {
   private static OptionalInt kafkaPort(Fields fields) throws InvalidJsonException {
     return fields.isNull("kafka_port")
         ? OptionalInt.of(KafkaPorts.NONE)
-        : fields.integer("kafka_port", 0, KafkaPorts.HIGHEST);
+        : fields.integer("kafka_port", 0, KafkaPorts.MAX_PORT);
   }
 
   /** {@code DELETE /cluster/{name}}: removes a cluster and its directory. */

@@ -89,7 +89,7 @@ public final class RequestForwarder implements AutoCloseable {
   /** Returns the way to the leading node. */
   public ForwardingTarget toLeadingNode() {
     return new ForwardingTarget(
-        nodes.quorum()::leadingNode, Optional.empty(), OptionalLong.empty());
+        nodes.quorum()::controllerId, Optional.empty(), OptionalLong.empty());
   }
 
   /** Returns whether this node leads, so that it answers itself. */
@@ -99,7 +99,7 @@ public final class RequestForwarder implements AutoCloseable {
 
   /** Returns whether it is proven that this node led when this was called. */
   public boolean stillLeads() throws InterruptedException {
-    return nodes.quorum().stillLeads(PROOF_LIMIT);
+    return nodes.quorum().confirmLeadership(PROOF_LIMIT);
   }
 
   /** Returns the problem of a request that this node cannot answer, as it does not lead. */

@@ -57,7 +57,7 @@ final class NodeRole {
    * was last known.
    */
   void renewViews() {
-    clusters.get().forEach(ServingCluster::provesView);
+    clusters.get().forEach(ServingCluster::awaitCurrentView);
   }
 
   private static boolean isRead(RequestHead request) {

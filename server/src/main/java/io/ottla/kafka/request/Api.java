@@ -50,7 +50,7 @@ public record Api<T extends ApiMessage>(
         highest,
         SMALL,
         call ->
-            call.seat().cluster().provesLeaders(Duration.ZERO)
+            call.seat().cluster().confirmLeaders(Duration.ZERO)
                 ? handler.handle(call)
                 : new Response.Close("this node cannot prove that it still leads"));
   }

@@ -15,7 +15,7 @@ public record ListenerBroker(ServingCluster cluster, int brokerId) {
 
   /** Returns the leader of a data group; empty while there is none that accepts entries. */
   public Optional<Leadership> leaderOf(int dataGroup) {
-    return cluster.shownLeader(dataGroup);
+    return cluster.advertisedLeader(dataGroup);
   }
 
   /**
@@ -24,11 +24,11 @@ public record ListenerBroker(ServingCluster cluster, int brokerId) {
    */
   public boolean isLedElsewhere() {
     return cluster
-        .entrances()
+        .kafkaEndpoints()
         .filter(
             all -> {
               OptionalInt leader = all.controller();
-              return leader.isPresent() && !all.runningHere().contains(leader.getAsInt());
+              return leader.isPresent() && !all.runningLocalBrokers().contains(leader.getAsInt());
             })
         .isPresent();
   }

@@ -82,7 +82,7 @@ public final class BrokerPorts implements AutoCloseable {
     }
     Set<BrokerKey> wanted = new HashSet<>();
     for (ServingCluster cluster : directory.clusters()) {
-      cluster.entrances().ifPresent(entrances -> look(cluster, entrances, wanted));
+      cluster.kafkaEndpoints().ifPresent(entrances -> look(cluster, entrances, wanted));
     }
     for (BrokerKey place : List.copyOf(open.keySet())) {
       if (!wanted.contains(place)) {
@@ -95,10 +95,10 @@ public final class BrokerPorts implements AutoCloseable {
   private void look(ServingCluster cluster, KafkaEndpoints entrances, Set<BrokerKey> wanted) {
     KafkaPorts ports = entrances.ports();
     List<Integer> missing = new ArrayList<>();
-    for (int broker : entrances.runningHere()) {
+    for (int broker : entrances.runningLocalBrokers()) {
       BrokerKey place = new BrokerKey(cluster.id(), broker);
       ports
-          .wanted(broker)
+          .desiredPort(broker)
           .ifPresent(
               port -> {
                 wanted.add(place);
@@ -112,12 +112,12 @@ public final class BrokerPorts implements AutoCloseable {
               });
     }
     if (missing.isEmpty()) {
-      ports.settled();
+      ports.clearBindErrors();
       nextTryNanos.remove(cluster.id());
       return;
     }
     Long nextTry = nextTryNanos.get(cluster.id());
-    if (nextTry == null || nextTry - System.nanoTime() <= 0 || ports.trouble().isEmpty()) {
+    if (nextTry == null || nextTry - System.nanoTime() <= 0 || ports.bindError().isEmpty()) {
       open(cluster, ports, missing);
     }
   }
@@ -125,7 +125,7 @@ public final class BrokerPorts implements AutoCloseable {
   /** Notes an open port again if its cluster has made another choice, and then the former one. */
   private static void noteOpen(BrokerKey place, OpenPort now) {
     if (now.ports().portOf(place.broker()).isEmpty()) {
-      now.ports().opened(place.broker(), now.listener().port());
+      now.ports().onBound(place.broker(), now.listener().port());
     }
   }
 
@@ -136,7 +136,7 @@ public final class BrokerPorts implements AutoCloseable {
   private void open(ServingCluster cluster, KafkaPorts ports, List<Integer> brokers) {
     List<BrokerKey> made = new ArrayList<>();
     for (int broker : brokers) {
-      int port = ports.wanted(broker).orElse(KafkaPorts.ANY);
+      int port = ports.desiredPort(broker).orElse(KafkaPorts.ANY);
       BrokerKey place = new BrokerKey(cluster.id(), broker);
       try {
         KafkaListener listener = opener.open(new ListenerBroker(cluster, broker), port);
@@ -145,7 +145,7 @@ public final class BrokerPorts implements AutoCloseable {
       } catch (IOException e) {
         made.forEach(this::close);
         nextTryNanos.put(cluster.id(), System.nanoTime() + RETRY_NANOS);
-        if (ports.failed(broker, "port " + port + " is in use")) {
+        if (ports.onBindFailed(broker, "port " + port + " is in use")) {
           LOG.warn(
               "Kafka's clients cannot connect, trying again: cluster={} port={} reason={}",
               cluster.name(),
@@ -167,7 +167,7 @@ public final class BrokerPorts implements AutoCloseable {
   private void close(BrokerKey place) {
     OpenPort gone = open.remove(place);
     if (gone != null) {
-      gone.ports().closed(place.broker());
+      gone.ports().onClosed(place.broker());
       gone.listener().end();
       Thread.ofVirtual().name("close-kafka-port").start(gone.listener()::close);
     }

@@ -79,8 +79,8 @@ final class Consistency {
       return;
     }
     try {
-      all.forEach(NodeConfig::address);
-      String host = NodeConfig.address(own.get()).getHostString();
+      all.forEach(NodeConfig::parseAddress);
+      String host = NodeConfig.parseAddress(own.get()).getHostString();
       if (configuration.find(Settings.PEER_TLS).isEmpty()
           && !configuration.get(Settings.INSECURE)
           && !InetAddress.getByName(host).isLoopbackAddress()) {
@@ -96,11 +96,12 @@ final class Consistency {
       mistakes.add(configuration.mistake(Settings.PEER, e.getMessage()));
     }
 
-    if (all.size() > Membership.MOST) {
+    if (all.size() > Membership.MAX_NODES) {
       mistakes.add(
           configuration.mistake(
               Settings.JOIN,
-              "has %d nodes, and at most %d work together".formatted(all.size(), Membership.MOST)));
+              "has %d nodes, and at most %d work together"
+                  .formatted(all.size(), Membership.MAX_NODES)));
     }
   }
 

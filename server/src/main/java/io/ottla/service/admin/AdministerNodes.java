@@ -2,8 +2,8 @@ package io.ottla.service.admin;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.cluster.membership.BrokersStatus;
-import io.ottla.cluster.membership.BrokersStatus.BrokerWord;
-import io.ottla.cluster.membership.CommandRefusedException;
+import io.ottla.cluster.membership.BrokersStatus.LocalBrokerStatus;
+import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.placement.BrokerName;
@@ -50,7 +50,7 @@ public final class AdministerNodes {
   }
 
   private List<HostedBroker> ownBrokers() {
-    return deployment.all().stream()
+    return deployment.onlineClusters().stream()
         .flatMap(
             cluster ->
                 cluster.brokers().stream()
@@ -60,39 +60,41 @@ public final class AdministerNodes {
                                 cluster.name(),
                                 broker.id(),
                                 broker.sizeBytes(),
-                                cluster.places().isWhole(broker))))
+                                cluster.locator().isInSync(broker))))
         .toList();
   }
 
   private static NodeList describe(Nodes nodes) {
     DeploymentView view = nodes.quorum().view();
     Topology topology = view.topology();
-    Map<Integer, BrokersStatus> words = nodes.members().brokersWords();
+    Map<Integer, BrokersStatus> words = nodes.members().brokerStatuses();
     List<NodeDescription> described = new ArrayList<>();
     for (Nodes.NodeState node : nodes.states()) {
       BrokersStatus word = words.getOrDefault(node.id(), BrokersStatus.NONE);
       List<BrokerName> held =
-          view.brokers().stream().filter(name -> topology.home(name).node() == node.id()).toList();
+          view.brokers().stream()
+              .filter(name -> topology.assignment(name).node() == node.id())
+              .toList();
       List<HostedBroker> brokers =
           held.stream()
               .filter(name -> !name.cluster().equals(BrokerName.VOTERS))
-              .map(name -> hosted(view, name, word.broker(name, topology.home(name))))
+              .map(name -> hosted(view, name, word.broker(name, topology.assignment(name))))
               .toList();
       described.add(
           new NodeDescription(
               node.id(),
               node.url(),
               node.isUp() ? "up" : "unreachable",
-              node.isLeading(),
+              node.isController(),
               node.id() == nodes.members().id(),
               held.size() > brokers.size(),
               topology.draining().contains(node.id()),
-              word.room().zone(),
+              word.capacity().zone(),
               brokers));
     }
     return new NodeList(
         described,
-        topology.moves().stream()
+        topology.reassignments().stream()
             .map(move -> describe(view, move, words.getOrDefault(move.to(), BrokersStatus.NONE)))
             .toList());
   }
@@ -100,23 +102,26 @@ public final class AdministerNodes {
   private static MoveDescription describe(
       DeploymentView view, Reassignment move, BrokersStatus target) {
     int percent =
-        target.cluster(move.name().cluster()).map(word -> word.copies().get(move.id())).orElse(0);
+        target
+            .cluster(move.name().cluster())
+            .map(word -> word.copyProgress().get(move.id()))
+            .orElse(0);
     return new MoveDescription(
         clusterOf(view, move.name()),
         move.name().broker(),
         move.from(),
         move.to(),
-        move.isHanding() ? "handing" : "copying",
+        move.isHandingOver() ? "handing" : "copying",
         percent);
   }
 
   private static HostedBroker hosted(
-      DeploymentView view, BrokerName name, Optional<BrokerWord> word) {
+      DeploymentView view, BrokerName name, Optional<LocalBrokerStatus> word) {
     return new HostedBroker(
         clusterOf(view, name),
         name.broker(),
-        word.map(BrokerWord::bytes).orElse(0L),
-        word.filter(BrokerWord::isWhole).isPresent());
+        word.map(LocalBrokerStatus::sizeBytes).orElse(0L),
+        word.filter(LocalBrokerStatus::isInSync).isPresent());
   }
 
   private static String clusterOf(DeploymentView view, BrokerName name) {
@@ -158,7 +163,10 @@ public final class AdministerNodes {
                       "three nodes must stay, and %d would: add a node first".formatted(left))
                   : agree(
                       nodes,
-                      () -> nodes.controller().change(new TopologyCommand.DrainNode(id, drains)),
+                      () ->
+                          nodes
+                              .controller()
+                              .changeTopology(new TopologyCommand.DrainNode(id, drains)),
                       ErrorCode.NODE_NOT_FOUND);
             });
   }
@@ -170,7 +178,7 @@ public final class AdministerNodes {
             nodes ->
                 agree(
                     nodes,
-                    () -> nodes.controller().change(new TopologyCommand.RemoveNode(id)),
+                    () -> nodes.controller().changeTopology(new TopologyCommand.RemoveNode(id)),
                     ErrorCode.NODE_IN_USE));
   }
 
@@ -195,7 +203,7 @@ public final class AdministerNodes {
     try {
       change.submit();
       return ServiceResult.ok(describe(nodes));
-    } catch (CommandRefusedException e) {
+    } catch (CommandRejectedException e) {
       return ServiceResult.rejected(ifRefused, e.getMessage());
     } catch (IOException e) {
       return ServiceResult.rejected(ErrorCode.NOT_COMMITTED, e.getMessage());

@@ -42,7 +42,7 @@ public final class ClusterDescriptions {
 
   private static List<QuarantinedDirectory> setAside(Cluster cluster) {
     try {
-      return cluster.homes().setAside();
+      return cluster.brokerDirectories().listQuarantined();
     } catch (IOException e) {
       LOG.warn("directories set aside cannot be listed: cluster={}", cluster.name(), e);
       return List.of();
@@ -60,32 +60,32 @@ public final class ClusterDescriptions {
         identity.name(),
         ClusterLayout.replicationFactor(brokers),
         ClusterLayout.toleratedFailures(brokers),
-        cluster.places().durability(),
+        cluster.locator().durability(),
         identity.logDirectory(),
         identity.defaultPartitions(),
         identity.retentionHours(),
         cluster.brokers().stream().map(broker -> broker(cluster, broker)).toList(),
-        cluster.places().kafkaAddress(),
+        cluster.locator().kafkaAddress(),
         identity.createdAtMs(),
         setAside,
         topics);
   }
 
   static BrokerDescription broker(Cluster cluster, Broker broker) {
-    return broker(cluster, broker, cluster.places().stateOf(broker));
+    return broker(cluster, broker, cluster.locator().stateOf(broker));
   }
 
   static BrokerDescription broker(Cluster cluster, Broker broker, BrokerState state) {
-    NodeAddress address = cluster.places().addressOf(broker);
+    NodeAddress address = cluster.locator().addressOf(broker);
     return new BrokerDescription(
         broker.id(),
         address.host(),
         address.port(),
-        cluster.places().endpointOf(broker).port(),
+        cluster.locator().endpointOf(broker).port(),
         state,
         ClusterLayout.directory(cluster.identity(), broker.id()),
         broker.failure().map(BrokerFailure::wireReason),
-        Optional.of(cluster.space().of(broker.id()))
-            .filter(space -> space.isKnown() && cluster.places().isHere(broker)));
+        Optional.of(cluster.space().reading(broker.id()))
+            .filter(space -> space.isKnown() && cluster.locator().isLocal(broker)));
   }
 }

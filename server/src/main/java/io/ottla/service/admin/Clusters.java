@@ -64,7 +64,7 @@ public final class Clusters {
     return create(request, OptionalInt.empty())
         .then(
             cluster -> {
-              cluster.places().awaitPorts();
+              cluster.locator().awaitPorts();
               return ServiceResult.ok(ClusterDescriptions.of(cluster));
             });
   }
@@ -75,15 +75,15 @@ public final class Clusters {
    * @param formerNumber the number that the cluster had, if it is restored from a backup
    */
   public ServiceResult<Cluster> create(NewCluster request, OptionalInt formerNumber) {
-    int brokers = request.numBrokers().orElse(deployment.usualBrokers());
-    int mostPartitions = deployment.mostTopicPartitions();
+    int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
+    int mostPartitions = deployment.maxTopicPartitions();
     int partitions = request.partitions().orElse(Math.min(DEFAULT_PARTITIONS, mostPartitions));
     double retentionHours = request.retentionHours().orElse(DEFAULT_RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {
       return invalid("name", "name must match " + Names.CLUSTER_REGEX);
     }
-    if (brokers < 1 || brokers > deployment.mostBrokers()) {
-      return invalid("num_brokers", "num_brokers must be 1 to " + deployment.mostBrokers());
+    if (brokers < 1 || brokers > deployment.maxBrokers()) {
+      return invalid("num_brokers", "num_brokers must be 1 to " + deployment.maxBrokers());
     }
     Optional<ServiceError> badDefault =
         TopicRules.partitionsRefusal(partitions, mostPartitions)
@@ -93,7 +93,7 @@ public final class Clusters {
     }
     String logDirectory = request.logDirectory().orElse(request.name());
     return deployment.createCluster(
-        new Deployment.WantedCluster(
+        new Deployment.ClusterSpec(
             request.name(),
             brokers,
             logDirectory,
@@ -130,7 +130,7 @@ public final class Clusters {
         .alterCluster(cluster, kafkaPort)
         .then(
             altered -> {
-              altered.places().awaitPorts();
+              altered.locator().awaitPorts();
               return ServiceResult.ok(ClusterDescriptions.of(altered));
             });
   }
@@ -141,7 +141,7 @@ public final class Clusters {
    */
   public ServiceResult<ClusterDescription> split(String cluster, int brokers) {
     return deployment
-        .readyCluster(Optional.of(cluster))
+        .resolveCluster(Optional.of(cluster))
         .then(found -> SplitCluster.into(brokers, found, deployment.nodes()))
         .map(split -> ClusterDescriptions.of(split));
   }
@@ -183,7 +183,7 @@ public final class Clusters {
     return find(cluster, brokerId)
         .then(
             found -> {
-              String refusal = found.cluster.places().control(found.broker, action);
+              String refusal = found.cluster.locator().control(found.broker, action);
               return refusal.isEmpty()
                   ? ServiceResult.ok(
                       ClusterDescriptions.broker(found.cluster, found.broker, after(found, action)))
@@ -193,7 +193,7 @@ public final class Clusters {
 
   /** Returns the state of the broker now. Other nodes report it a moment later. */
   private static BrokerState after(FoundBroker found, BrokerAction action) {
-    if (found.cluster.places().isHere(found.broker)) {
+    if (found.cluster.locator().isLocal(found.broker)) {
       return found.broker.state();
     }
     return action == BrokerAction.START ? BrokerState.RUNNING : BrokerState.STOPPED;
@@ -202,7 +202,9 @@ public final class Clusters {
   private record FoundBroker(Cluster cluster, Broker broker) {}
 
   private ServiceResult<FoundBroker> find(String cluster, int brokerId) {
-    return deployment.readyCluster(Optional.of(cluster)).then(found -> findBroker(found, brokerId));
+    return deployment
+        .resolveCluster(Optional.of(cluster))
+        .then(found -> findBroker(found, brokerId));
   }
 
   private static ServiceResult<FoundBroker> findBroker(Cluster cluster, int brokerId) {

@@ -27,15 +27,15 @@ public final class DescribeClusters {
 
   /** Returns all clusters, without their topics. */
   public List<ClusterDescription> all() {
-    return deployment.all().stream()
-        .filter(cluster -> permit.covers(cluster.name()))
+    return deployment.onlineClusters().stream()
+        .filter(cluster -> permit.allowsCluster(cluster.name()))
         .map(ClusterDescriptions::of)
         .toList();
   }
 
   /** Returns the clusters that lie in the data directories and are not served. */
   public List<OfflineCluster> notServed() {
-    return permit.isUnlimited() ? deployment.notServed() : List.of();
+    return permit.isUnlimited() ? deployment.offlineClusters() : List.of();
   }
 
   /** Returns one cluster, with its topics and the directories that were set aside. */
@@ -50,11 +50,11 @@ public final class DescribeClusters {
 
   private ServiceResult<ClusterDescription> one(
       String name, Function<Cluster, ClusterDescription> describe) {
-    Optional<ServiceError> forbidden = permit.refusal(name);
+    Optional<ServiceError> forbidden = permit.checkCluster(name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : deployment
-            .readyCluster(Optional.of(name))
+            .resolveCluster(Optional.of(name))
             .then(cluster -> ServiceResult.ok(describe.apply(cluster)));
   }
 }

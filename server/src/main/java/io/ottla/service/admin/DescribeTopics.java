@@ -27,15 +27,15 @@ public final class DescribeTopics {
   public ServiceResult<List<TopicDescription>> all(Optional<String> cluster) {
     if (cluster.isEmpty()) {
       return ServiceResult.ok(
-          deployment.all().stream()
+          deployment.onlineClusters().stream()
               .flatMap(one -> TopicDescriptions.all(one, permit).stream())
               .toList());
     }
-    Optional<ServiceError> forbidden = permit.refusal(cluster.get());
+    Optional<ServiceError> forbidden = permit.checkCluster(cluster.get());
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : deployment
-            .readyCluster(cluster)
+            .resolveCluster(cluster)
             .then(one -> ServiceResult.ok(TopicDescriptions.all(one, permit)));
   }
 
@@ -43,7 +43,7 @@ public final class DescribeTopics {
   public ServiceResult<TopicDescription> one(Optional<String> cluster, String name) {
     return new AuthorizedDirectory(deployment, permit)
         .topic(cluster, name)
-        .then(found -> deployment.readyTopic(Optional.of(found.cluster().name()), name))
+        .then(found -> deployment.resolveTopic(Optional.of(found.cluster().name()), name))
         .then(found -> ServiceResult.ok(TopicDescriptions.of(found.cluster(), found.topic())));
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.service.admin;
 
-import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.membership.Membership;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Broker;
@@ -32,8 +32,8 @@ public final class Readiness {
    */
   public void awaitSpreadLeaders(Duration limit) throws InterruptedException {
     long deadlineNanos = System.nanoTime() + limit.toNanos();
-    for (Cluster cluster : deployment.all()) {
-      cluster.awaitSpreadLeaders(Duration.ofNanos(deadlineNanos - System.nanoTime()));
+    for (Cluster cluster : deployment.onlineClusters()) {
+      cluster.awaitPreferredLeaders(Duration.ofNanos(deadlineNanos - System.nanoTime()));
     }
   }
 
@@ -44,19 +44,19 @@ public final class Readiness {
    */
   public List<String> reasonsNotReady() {
     Optional<Nodes> nodes = deployment.nodes();
-    if (nodes.filter(local -> local.members().isOutdated()).isPresent()) {
-      return List.of(Membership.OUTDATED);
+    if (nodes.filter(local -> local.members().isStale()).isPresent()) {
+      return List.of(Membership.STALE_NODE_MESSAGE);
     }
     if (nodes.filter(local -> local.members().isRemoved()).isPresent()) {
       return List.of(REMOVED);
     }
     if (nodes.isPresent() && !nodes.get().quorum().isLeading()) {
-      return nodes.get().quorum().leadingNode().isPresent()
+      return nodes.get().quorum().controllerId().isPresent()
           ? reasonsNotWhole(nodes.get())
           : List.of("no node leads the deployment, as far as this one knows");
     }
     List<String> reasons = damaged();
-    for (Cluster cluster : deployment.all()) {
+    for (Cluster cluster : deployment.onlineClusters()) {
       reasons.addAll(cluster.reasonsNotReady());
       reasonOfPorts(cluster).ifPresent(reasons::add);
     }
@@ -65,7 +65,7 @@ public final class Readiness {
 
   /** Returns one sentence for each cluster that takes no events now, as its disks are full. */
   public List<String> warnings() {
-    return deployment.all().stream()
+    return deployment.onlineClusters().stream()
         .flatMap(cluster -> cluster.shortage().stream())
         .map(shortage -> "publishing is refused: " + shortage)
         .toList();
@@ -81,15 +81,15 @@ public final class Readiness {
     if (deployment.nodes().isPresent()) {
       reasons.addAll(reasonsNotWhole(deployment.nodes().get()));
     } else {
-      deployment.all().forEach(cluster -> reasons.addAll(reasonsNotWhole(cluster)));
+      deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotWhole(cluster)));
     }
     return reasons;
   }
 
   private List<String> damaged() {
     List<String> reasons = new ArrayList<>();
-    for (OfflineCluster cluster : deployment.notServed()) {
-      if (cluster.state() == OfflineCluster.NotServedState.DAMAGED) {
+    for (OfflineCluster cluster : deployment.offlineClusters()) {
+      if (cluster.state() == OfflineCluster.OfflineState.DAMAGED) {
         reasons.add(
             "the cluster in log_directory "
                 + cluster.logDirectory()
@@ -108,21 +108,21 @@ public final class Readiness {
     if (nodes.members().isReplaced()) {
       reasons.add("another node has taken this one's place");
     }
-    if (nodes.members().isOutdated()) {
-      reasons.add(Membership.OUTDATED);
+    if (nodes.members().isStale()) {
+      reasons.add(Membership.STALE_NODE_MESSAGE);
     }
-    if (!nodes.quorum().isWhole()) {
+    if (!nodes.quorum().isInSync()) {
       reasons.add("this node does not know yet which clusters there are");
     }
-    List<Cluster> here = deployment.all();
-    for (Listed listed : nodes.quorum().view().clusters()) {
+    List<Cluster> here = deployment.onlineClusters();
+    for (ClusterEntry listed : nodes.quorum().view().clusters()) {
       if (here.stream().noneMatch(c -> c.id().equals(listed.identity().clusterId()))) {
         reasons.add("cluster " + listed.identity().name() + " is not on this node yet");
       }
     }
     here.forEach(cluster -> reasons.addAll(reasonsNotWhole(cluster)));
     here.stream()
-        .filter(cluster -> !cluster.knows(view -> view.identity().isPresent()))
+        .filter(cluster -> !cluster.canResolve(view -> view.identity().isPresent()))
         .forEach(
             cluster ->
                 reasons.add(
@@ -132,8 +132,8 @@ public final class Readiness {
 
   private static List<String> reasonsNotWhole(Cluster cluster) {
     List<String> reasons = new ArrayList<>();
-    for (Broker broker : cluster.places().expectedHere()) {
-      List<Integer> groups = cluster.places().catchingUp(broker);
+    for (Broker broker : cluster.locator().expectedLocalBrokers()) {
+      List<Integer> groups = cluster.locator().laggingGroups(broker);
       if (broker.state() != BrokerState.RUNNING) {
         String why = broker.failure().map(failure -> ": " + failure.wireReason()).orElse("");
         reasons.add(
@@ -151,7 +151,7 @@ public final class Readiness {
   }
 
   private static Optional<String> reasonOfPorts(Cluster cluster) {
-    return cluster.places().ports().areOpening(cluster.places().runningHere())
+    return cluster.locator().ports().isInitialBindPending(cluster.locator().runningLocalBrokers())
         ? Optional.of(
             "cluster " + cluster.name() + ": the ports for Kafka's clients are not open yet")
         : Optional.empty();

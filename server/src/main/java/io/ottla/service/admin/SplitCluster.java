@@ -1,7 +1,7 @@
 package io.ottla.service.admin;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.membership.CommandRefusedException;
+import io.ottla.cluster.membership.CommandRejectedException;
 import io.ottla.cluster.membership.DeploymentView;
 import io.ottla.cluster.membership.Nodes;
 import io.ottla.cluster.runtime.Cluster;
@@ -31,7 +31,7 @@ final class SplitCluster {
     ClusterIdentity present =
         nodes
             .flatMap(all -> all.quorum().view().cluster(cluster.id()))
-            .map(DeploymentView.Listed::identity)
+            .map(DeploymentView.ClusterEntry::identity)
             .orElse(cluster.identity());
     int size = present.dataGroupCount();
     if (brokers % size != 0) {
@@ -51,7 +51,7 @@ final class SplitCluster {
             .split(present.split(brokers / size, cluster.clock().millis()));
       }
       return nodes.isEmpty() ? ServiceResult.ok(cluster) : await(brokers, cluster);
-    } catch (CommandRefusedException e) {
+    } catch (CommandRejectedException e) {
       return cannot(e.getMessage());
     } catch (IOException e) {
       return ServiceResult.rejected(

@@ -25,9 +25,9 @@ final class TopicDescriptions {
 
   /** Returns every topic of a cluster that the permit covers, by name. */
   static List<TopicDescription> all(Cluster cluster, AuthorizationContext permit) {
-    Map<Integer, List<ReplicaExtent>> elsewhere = cluster.places().heldElsewhere(Optional.empty());
+    Map<Integer, List<ReplicaExtent>> elsewhere = cluster.locator().remoteExtents(Optional.empty());
     return cluster.view().topics().stream()
-        .filter(topic -> permit.coversTopic(cluster.name(), topic.name()))
+        .filter(topic -> permit.allowsTopic(cluster.name(), topic.name()))
         .sorted(Comparator.comparing(Topic::name))
         .map(topic -> of(cluster, topic, extents(topic, elsewhere)))
         .toList();
@@ -35,7 +35,7 @@ final class TopicDescriptions {
 
   static TopicDescription of(Cluster cluster, Topic topic) {
     return of(
-        cluster, topic, extents(topic, cluster.places().heldElsewhere(Optional.of(topic.id()))));
+        cluster, topic, extents(topic, cluster.locator().remoteExtents(Optional.of(topic.id()))));
   }
 
   /** A replica on another node. */
@@ -81,17 +81,17 @@ final class TopicDescriptions {
     long endOffset = 0;
     List<ReplicaDescription> replicas = new ArrayList<>();
     List<Integer> replicaIds = new ArrayList<>();
-    for (Broker broker : group.replicas()) {
+    for (Broker broker : group.replicaCount()) {
       replicaIds.add(broker.id());
       Optional<Extent> extent =
           broker
-              .store(group.number())
+              .stateMachine(group.number())
               .flatMap(store -> store.reader().extent(topic.id(), partition))
               .or(
                   () ->
                       Optional.ofNullable(
                           elsewhere.get(
-                              new Elsewhere(cluster.places().nodeOf(broker.id()), partition))));
+                              new Elsewhere(cluster.locator().nodeOf(broker.id()), partition))));
       if (extent.isEmpty()) {
         continue;
       }

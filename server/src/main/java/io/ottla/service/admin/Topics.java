@@ -78,7 +78,7 @@ public final class Topics {
   private ServiceResult<Done> provideCluster(TopicRequest request) {
     boolean namesAnother =
         !request.cluster().orElse(Clusters.FIRST_NAME).equals(Clusters.FIRST_NAME);
-    if (namesAnother || !deployment.all().isEmpty()) {
+    if (namesAnother || !deployment.onlineClusters().isEmpty()) {
       return ServiceResult.ok(Done.DONE);
     }
     TopicConfig config = request.over(TopicConfig.defaults(Clusters.DEFAULT_RETENTION_HOURS));
@@ -109,7 +109,7 @@ public final class Topics {
       return ServiceResult.rejected(badName.get());
     }
     return deployment
-        .readyCluster(request.cluster())
+        .resolveCluster(request.cluster())
         .then(cluster -> planCreation(cluster, request));
   }
 
@@ -127,7 +127,7 @@ public final class Topics {
   }
 
   private Optional<ServiceError> creationRefusal(int partitions, TopicConfig config) {
-    return TopicRules.partitionsRefusal(partitions, deployment.mostTopicPartitions())
+    return TopicRules.partitionsRefusal(partitions, deployment.maxTopicPartitions())
         .or(() -> TopicRules.configRefusal(config))
         .or(() -> TopicRules.codecRefusal(config.compression()));
   }
@@ -265,7 +265,7 @@ public final class Topics {
       return ServiceResult.rejected(badName.get());
     }
     return deployment
-        .readyTopic(request.cluster(), request.name())
+        .resolveTopic(request.cluster(), request.name())
         .then(found -> planChange(found.cluster(), found.topic(), request));
   }
 
@@ -276,7 +276,7 @@ public final class Topics {
     Optional<ServiceError> badPartitions =
         partitions == topic.partitions()
             ? Optional.empty()
-            : TopicRules.partitionsRefusal(partitions, deployment.mostTopicPartitions());
+            : TopicRules.partitionsRefusal(partitions, deployment.maxTopicPartitions());
     Optional<ServiceError> bad =
         badPartitions
             .or(() -> TopicRules.configRefusal(config))
@@ -336,7 +336,7 @@ public final class Topics {
       return ServiceResult.rejected(badName.get());
     }
     return deployment
-        .readyTopic(cluster, name)
+        .resolveTopic(cluster, name)
         .then(found -> delete(found.cluster(), found.topic()));
   }
 
@@ -359,7 +359,7 @@ public final class Topics {
   }
 
   private static ServiceResult<Done> awaitGone(Cluster cluster, Topic topic, long deadlineNanos) {
-    return await(cluster, () -> cluster.upkeep().reconciler().isGone(topic), deadlineNanos)
+    return await(cluster, () -> cluster.maintenance().reconciler().isDropped(topic), deadlineNanos)
         ? ServiceResult.ok(Done.DONE)
         : ServiceResult.rejected(
             ErrorCode.NOT_READY,
@@ -374,7 +374,7 @@ public final class Topics {
    */
   private static ServiceResult<Topic> awaitServed(
       Cluster cluster, Topic topic, long deadlineNanos) {
-    return await(cluster, () -> cluster.upkeep().reconciler().isServed(topic), deadlineNanos)
+    return await(cluster, () -> cluster.maintenance().reconciler().isServed(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
         : ServiceResult.rejected(
             ErrorCode.NOT_READY,
@@ -389,7 +389,8 @@ public final class Topics {
    */
   private static ServiceResult<Topic> awaitConfigured(
       Cluster cluster, Topic topic, long deadlineNanos) {
-    return await(cluster, () -> cluster.upkeep().reconciler().isConfigured(topic), deadlineNanos)
+    return await(
+            cluster, () -> cluster.maintenance().reconciler().isConfigured(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
         : ServiceResult.rejected(
             ErrorCode.NOT_READY,
@@ -401,13 +402,13 @@ public final class Topics {
   /** Asks for one pass of the reconciler. Later ones follow by themselves, after each change. */
   private static boolean await(Cluster cluster, BooleanSupplier reached, long deadlineNanos) {
     try {
-      cluster.upkeep().reconciler().nudge();
+      cluster.maintenance().reconciler().wakeUp();
       while (System.nanoTime() < deadlineNanos) {
-        long seen = cluster.upkeep().reconciler().passes();
+        long seen = cluster.maintenance().reconciler().completedPasses();
         if (reached.getAsBoolean()) {
           return true;
         }
-        cluster.upkeep().reconciler().awaitPassAfter(seen, deadlineNanos);
+        cluster.maintenance().reconciler().awaitPassAfter(seen, deadlineNanos);
       }
       return reached.getAsBoolean();
     } catch (InterruptedException e) {

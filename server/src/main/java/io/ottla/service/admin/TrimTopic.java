@@ -53,7 +53,7 @@ public final class TrimTopic {
       return ServiceResult.rejected(badName.get());
     }
     return deployment
-        .readyTopic(request.cluster(), request.name())
+        .resolveTopic(request.cluster(), request.name())
         .then(found -> trim(found.cluster(), found.topic(), request));
   }
 
@@ -124,7 +124,7 @@ public final class TrimTopic {
     return switch (group.accumulator().submitAndAwait(List.of(command))) {
       case CommandResult.NotAppended refused
           when refused.equals(CommandResult.NO_SUCH_PARTITION)
-              && cluster.provesGroup(group, topic, partition) ->
+              && cluster.confirmOwnership(group, topic, partition) ->
           ServiceResult.rejected(
               ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
       case CommandResult.Done _ ->

@@ -68,7 +68,8 @@ public final class Consumers {
             .then(cluster -> permitted(cluster, request))
             .then(
                 cluster ->
-                    ConsumerRegistration.register(cluster, request.group(), directory.permit()))
+                    ConsumerRegistration.register(
+                        cluster, request.group(), directory.authorization()))
             .then(made -> joinOrForget(made, request));
   }
 
@@ -107,7 +108,7 @@ public final class Consumers {
 
   private Optional<ServiceError> refusal(
       ServingCluster cluster, String topic, Optional<String> group) {
-    return directory.permit().refusalOfTopic(cluster.name(), topic, group);
+    return directory.authorization().checkTopic(cluster.name(), topic, group);
   }
 
   /** Returns the cluster that has all the topics. */

@@ -74,11 +74,11 @@ public final class DescribeConsumerGroups {
     if (cluster.isPresent()) {
       return directory
           .cluster(cluster)
-          .then(one -> LeaderRetry.in(one, () -> list(one, which, describers.apply(one))));
+          .then(one -> LeaderRetry.call(one, () -> list(one, which, describers.apply(one))));
     }
     List<T> listed = new ArrayList<>();
     for (ServingCluster one : directory.clusters()) {
-      switch (LeaderRetry.in(one, () -> list(one, which, describers.apply(one)))) {
+      switch (LeaderRetry.call(one, () -> list(one, which, describers.apply(one)))) {
         case ServiceResult.Ok<List<T>>(List<T> more) -> listed.addAll(more);
         case ServiceResult.Rejected<List<T>> refused -> {
           return refused;
@@ -92,14 +92,14 @@ public final class DescribeConsumerGroups {
       ServingCluster cluster, Which which, Function<Group, T> describer) {
     List<Group> listed = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupTable> groups = dataGroup.ask(new LeaderQuery.ConsumerGroups());
+      Optional<GroupTable> groups = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
       if (groups.isEmpty()) {
         return ServiceResult.rejected(
             CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
       }
       groups.get().groups().stream()
           .filter(which::includes)
-          .filter(group -> directory.permit().coversGroup(cluster.name(), group.name()))
+          .filter(group -> directory.authorization().allowsGroup(cluster.name(), group.name()))
           .forEach(listed::add);
     }
     listed.sort(Comparator.comparing(Group::name));
@@ -108,12 +108,14 @@ public final class DescribeConsumerGroups {
 
   /** Returns one group with its members and its progress. */
   public ServiceResult<GroupDescription> one(Optional<String> cluster, String name) {
-    return directory.cluster(cluster).then(found -> LeaderRetry.in(found, () -> one(found, name)));
+    return directory
+        .cluster(cluster)
+        .then(found -> LeaderRetry.call(found, () -> one(found, name)));
   }
 
   private ServiceResult<GroupDescription> one(ServingCluster cluster, String name) {
-    AuthorizationContext permit = directory.permit();
-    Optional<ServiceError> forbidden = permit.refusalOfGroup(cluster.name(), name);
+    AuthorizationContext permit = directory.authorization();
+    Optional<ServiceError> forbidden = permit.checkGroup(cluster.name(), name);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -124,7 +126,7 @@ public final class DescribeConsumerGroups {
 
   private ServiceResult<GroupDescription> describeWithProgress(
       ServingCluster cluster, CoordinatorRuntime runner, GroupPositions positions) {
-    return DescribeOffsets.progress(cluster, positions, directory.permit())
+    return DescribeOffsets.progress(cluster, positions, directory.authorization())
         .then(progress -> describeWithLastSeen(cluster, runner, positions, progress.partitions()));
   }
 
@@ -168,13 +170,15 @@ public final class DescribeConsumerGroups {
             .map(
                 member ->
                     describe(
-                        directory.permit().shown(cluster.name(), group.name(), member),
+                        directory
+                            .authorization()
+                            .withAuthorizedTopics(cluster.name(), group.name(), member),
                         lastSeenMs.getOrDefault(
                             new MemberKey(group.name(), member.id()), member.sinceMs())))
             .toList(),
         partitions,
         progress.stream().mapToLong(PartitionProgress::lag).sum(),
-        GroupCoordinators.dataGroupOf(group.name(), cluster.coordinators()) - 1);
+        GroupCoordinators.dataGroupOf(group.name(), cluster.coordinatorCount()) - 1);
   }
 
   /** Returns the entry of a group in a list. */

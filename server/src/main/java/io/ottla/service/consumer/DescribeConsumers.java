@@ -67,7 +67,7 @@ public final class DescribeConsumers {
     List<SeenMember> all = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
-        switch (LeaderRetry.in(cluster, () -> members(cluster, dataGroup, group))) {
+        switch (LeaderRetry.call(cluster, () -> members(cluster, dataGroup, group))) {
           case ServiceResult.Ok<List<SeenMember>>(List<SeenMember> more) -> all.addAll(more);
           case ServiceResult.Rejected<List<SeenMember>>(ServiceError refusal) -> {
             return ServiceResult.rejected(refusal);
@@ -82,7 +82,7 @@ public final class DescribeConsumers {
   /** Returns the members of the groups that one coordinator has. */
   private ServiceResult<List<SeenMember>> members(
       ServingCluster cluster, DataGroup dataGroup, Optional<String> wanted) {
-    Optional<GroupTable> groups = dataGroup.ask(new LeaderQuery.ConsumerGroups());
+    Optional<GroupTable> groups = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
     if (groups.isEmpty()) {
       return ServiceResult.rejected(
           CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
@@ -90,7 +90,7 @@ public final class DescribeConsumers {
     Map<MemberKey, Member> members = new HashMap<>();
     for (Group group : groups.get().groups()) {
       if (wanted.orElse(group.name()).equals(group.name())
-          && directory.permit().coversGroup(cluster.name(), group.name())) {
+          && directory.authorization().allowsGroup(cluster.name(), group.name())) {
         group.members().forEach((id, one) -> members.put(new MemberKey(group.name(), id), one));
       }
     }
@@ -113,7 +113,7 @@ public final class DescribeConsumers {
 
   private ConsumerSummary describe(SeenMember seen) {
     Member member = seen.member();
-    AuthorizationContext permit = directory.permit();
+    AuthorizationContext permit = directory.authorization();
     return new ConsumerSummary(
         member.id(),
         DescribeConsumerGroups.consumerId(member),
@@ -124,7 +124,7 @@ public final class DescribeConsumers {
         member.active(),
         seen.lastSeenMs(),
         member.subscription().topics().stream()
-            .filter(topic -> permit.coversTopicIn(seen.cluster(), topic, seen.name().group()))
+            .filter(topic -> permit.allowsTopicInGroup(seen.cluster(), topic, seen.name().group()))
             .toList(),
         member.owned().size());
   }
@@ -133,7 +133,7 @@ public final class DescribeConsumers {
   public ServiceResult<ConsumerDescription> one(long consumerId) {
     return consumers
         .find(consumerId)
-        .then(found -> LeaderRetry.in(found.cluster(), () -> one(found)));
+        .then(found -> LeaderRetry.call(found.cluster(), () -> one(found)));
   }
 
   private ServiceResult<ConsumerDescription> one(FoundConsumer found) {

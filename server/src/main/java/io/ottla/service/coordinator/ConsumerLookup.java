@@ -34,7 +34,7 @@ public final class ConsumerLookup {
     /** Returns the topic of this name, if the caller may use it in the consumer's group. */
     public ServiceResult<Topic> topic(String name) {
       Optional<ServiceError> forbidden =
-          permit.refusalOfTopic(cluster.name(), name, Optional.of(consumer.group()));
+          permit.checkTopic(cluster.name(), name, Optional.of(consumer.group()));
       return forbidden.isPresent()
           ? ServiceResult.rejected(forbidden.get())
           : ConsumerLookup.topic(cluster, name);
@@ -43,22 +43,24 @@ public final class ConsumerLookup {
 
   /** Returns the consumer with this id, if the caller may use all its topics in its group. */
   public ServiceResult<FoundConsumer> find(long consumerId) {
-    Optional<ServingCluster> cluster = directory.clusterOfId(consumerId);
+    Optional<ServingCluster> cluster = directory.clusterForClientId(consumerId);
     if (cluster.isEmpty()) {
       boolean isCertain =
-          directory.provesClusters(Optional.empty()) && directory.clusterOfId(consumerId).isEmpty();
+          directory.confirmClusters(Optional.empty())
+              && directory.clusterForClientId(consumerId).isEmpty();
       return ServiceResult.rejected(
           isCertain
               ? notFound(consumerId)
               : ServiceError.of(ErrorCode.NOT_READY, "this node is still catching up"));
     }
-    boolean certain = cluster.get().knows(view -> view.consumer(consumerId).isPresent());
+    boolean certain = cluster.get().canResolve(view -> view.consumer(consumerId).isPresent());
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
     if (consumer.isPresent()) {
-      FoundConsumer found = new FoundConsumer(cluster.get(), consumer.get(), directory.permit());
+      FoundConsumer found =
+          new FoundConsumer(cluster.get(), consumer.get(), directory.authorization());
       return found.permit().isUnlimited()
           ? ServiceResult.ok(found)
-          : LeaderRetry.in(found.cluster(), () -> permitted(found));
+          : LeaderRetry.call(found.cluster(), () -> permitted(found));
     }
     return ServiceResult.rejected(certain ? notFound(consumerId) : notReady(cluster.get()));
   }
@@ -67,11 +69,11 @@ public final class ConsumerLookup {
   private static ServiceResult<FoundConsumer> permitted(FoundConsumer found) {
     ServingCluster cluster = found.cluster();
     String group = found.consumer().group();
-    Optional<ServiceError> forbidden = found.permit().refusalOfGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden = found.permit().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    Optional<LeaderReplica> led = GroupCoordinators.dataGroupOf(cluster, group).ledHere();
+    Optional<LeaderReplica> led = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
     if (led.isEmpty()) {
       return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group));
     }
@@ -80,14 +82,14 @@ public final class ConsumerLookup {
         .group(group)
         .flatMap(recorded -> recorded.member(found.memberId()))
         .map(member -> member.subscription().topics())
-        .flatMap(topics -> found.permit().refusalOfTopics(cluster.name(), topics, group))
+        .flatMap(topics -> found.permit().checkTopics(cluster.name(), topics, group))
         .<ServiceResult<FoundConsumer>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(found));
   }
 
   /** Returns the topic of this name from the cluster. */
   public static ServiceResult<Topic> topic(ServingCluster cluster, String name) {
-    boolean certain = cluster.knows(view -> view.topic(name).isPresent());
+    boolean certain = cluster.canResolve(view -> view.topic(name).isPresent());
     Optional<Topic> topic = cluster.view().topic(name);
     if (topic.isPresent()) {
       return ServiceResult.ok(topic.get());

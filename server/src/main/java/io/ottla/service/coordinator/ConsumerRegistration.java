@@ -61,7 +61,7 @@ public final class ConsumerRegistration {
     return newConsumer(cluster, group)
         .then(
             consumer ->
-                LeaderRetry.in(
+                LeaderRetry.call(
                     cluster, () -> coordinatedHere(new FoundConsumer(cluster, consumer, permit))));
   }
 
@@ -71,11 +71,12 @@ public final class ConsumerRegistration {
         ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     if (REGISTERED.isBound()) {
       long id = REGISTERED.get();
-      return cluster.knows(view -> view.consumer(id).isPresent())
+      return cluster.canResolve(view -> view.consumer(id).isPresent())
           ? cluster.view().consumer(id).map(ServiceResult::ok).orElse(notReady)
           : notReady;
     }
-    if (group.isPresent() && GroupCoordinators.dataGroupOf(cluster, group.get()).isLedElsewhere()) {
+    if (group.isPresent()
+        && GroupCoordinators.dataGroupOf(cluster, group.get()).hasRemoteLeader()) {
       return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group.get()));
     }
     return cluster
@@ -89,7 +90,7 @@ public final class ConsumerRegistration {
 
   private static ServiceResult<FoundConsumer> coordinatedHere(FoundConsumer made) {
     DataGroup coordinator = GroupCoordinators.dataGroupOf(made.cluster(), made.consumer().group());
-    return !made.cluster().isSpread() || coordinator.ledHere().isPresent()
+    return !made.cluster().isMultiNode() || coordinator.localLeader().isPresent()
         ? ServiceResult.ok(made)
         : ServiceResult.rejected(
             CoordinatorErrors.ofOtherNode(

@@ -94,8 +94,8 @@ public final class CoordinatorErrors {
 
   public static ServiceError ofOtherNode(
       ServiceError refusal, DataGroup coordinator, OptionalLong consumer) {
-    return coordinator.isLedElsewhere()
-        ? refusal.with(new ErrorDetail.ForwardToNode(coordinator::leadingNode, consumer))
+    return coordinator.hasRemoteLeader()
+        ? refusal.with(new ErrorDetail.ForwardToNode(coordinator::leaderNode, consumer))
         : refusal;
   }
 }

@@ -165,10 +165,10 @@ public final class CoordinatorRuntime {
   public <T> ServiceResult<GrantedValue<T>> decideWith(
       CommitTransaction promise, Function<DecisionContext, Decision<T>> decide) {
     directory.activity().markActive();
-    return LeaderRetry.in(
+    return LeaderRetry.call(
         cluster,
         () ->
-            dataGroup.provesLead()
+            dataGroup.confirmLeadership()
                 ? decide(Optional.empty(), promise, decide)
                 : ServiceResult.rejected(
                     CoordinatorErrors.ofOtherNode(noLeader(), dataGroup, OptionalLong.empty())));
@@ -200,7 +200,7 @@ public final class CoordinatorRuntime {
   public <T> Optional<T> look(Coordination expected, Function<HttpGroupCoordinator, T> look) {
     directory.activity().markActive();
     synchronized (lock) {
-      return isCurrent(expected) && !dataGroup.isLedElsewhere()
+      return isCurrent(expected) && !dataGroup.hasRemoteLeader()
           ? Optional.of(look.apply(expected.coordinators.http()))
           : Optional.empty();
     }
@@ -236,8 +236,8 @@ public final class CoordinatorRuntime {
   /** Returns the applied groups of the leader; empty while there is no leader. */
   public Optional<GroupView> groups() {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
-    Optional<LeaderReplica> led = dataGroup.ledHere();
-    if (leadership.isEmpty() || led.isEmpty() || !dataGroup.provesLead()) {
+    Optional<LeaderReplica> led = dataGroup.localLeader();
+    if (leadership.isEmpty() || led.isEmpty() || !dataGroup.confirmLeadership()) {
       return Optional.empty();
     }
     if (coordinateFrom(leadership.get().term(), led.get())) {
@@ -251,7 +251,7 @@ public final class CoordinatorRuntime {
       CommitTransaction promise,
       Function<DecisionContext, Decision<T>> decide) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
-    Optional<LeaderReplica> led = dataGroup.ledHere();
+    Optional<LeaderReplica> led = dataGroup.localLeader();
     if (leadership.isEmpty()
         || led.isEmpty()
         || !leadership.equals(dataGroup.replication().leadership())) {
@@ -279,7 +279,7 @@ public final class CoordinatorRuntime {
               new DecisionContext(
                   taken.coordinators,
                   topics,
-                  LeaderOffsets.provenSince(cluster, taken.beganNanos),
+                  LeaderOffsets.confirmedSince(cluster, taken.beganNanos),
                   clock.millis(),
                   clock::ageMs));
       awaited = enqueue(taken, decision, promise);
@@ -311,7 +311,8 @@ public final class CoordinatorRuntime {
       if (coordination != null) {
         replaced(coordination);
       }
-      coordination = new Coordination(term, new Coordinators(led.groups(), cluster.groupRoom()));
+      coordination =
+          new Coordination(term, new Coordinators(led.groups(), cluster.groupMemoryLimit()));
     }
     LOG.debug(
         "coordinating consumer groups: cluster={} group={} term={}",
@@ -471,7 +472,7 @@ public final class CoordinatorRuntime {
     ByteBuffer batch =
         dataGroup
             .accumulator()
-            .build(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
+            .buildBatch(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
     return DataEntryCodec.encode(
         List.of(new DataCommand.Append(offsets, dataGroup.number() - 1, batch, Optional.empty())));
   }

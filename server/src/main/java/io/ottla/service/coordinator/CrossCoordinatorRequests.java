@@ -3,7 +3,7 @@ package io.ottla.service.coordinator;
 import com.fasterxml.jackson.annotation.JsonTypeName;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.LeaderRetry;
-import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.Done;
@@ -40,13 +40,13 @@ public final class CrossCoordinatorRequests {
 
   @JsonTypeName("restore_group")
   private record RestoreGroup(String cluster, String group, List<RestoredCommit> commits)
-      implements NodeQuestion<RestoredGroup> {}
+      implements NodeQuery<RestoredGroup> {}
 
   private record RestoredGroup(Optional<ErrorCode> code, String detail) {}
 
   @JsonTypeName("members_last_seen")
   private record AskLastSeen(String cluster, int dataGroup, List<MemberKey> members)
-      implements NodeQuestion<LastSeenTimes> {}
+      implements NodeQuery<LastSeenTimes> {}
 
   private record LastSeenTimes(List<MemberKey> members, List<Long> timesMs) {}
 
@@ -56,10 +56,10 @@ public final class CrossCoordinatorRequests {
   }
 
   void answerOthers() {
-    directory.otherNodes().answer(RestoreGroup.class, this::restoreHere);
+    directory.peerQueries().registerHandler(RestoreGroup.class, this::restoreHere);
     directory
-        .otherNodes()
-        .answer(
+        .peerQueries()
+        .registerHandler(
             AskLastSeen.class,
             asked -> lastSeenHere(asked).orElseThrow(() -> new IOException("no coordinator here")));
   }
@@ -69,14 +69,14 @@ public final class CrossCoordinatorRequests {
       ServingCluster cluster, String group, List<RestoredCommit> commits) {
     var question = new RestoreGroup(cluster.name(), group, commits);
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, group);
-    return LeaderRetry.acrossCoordinators(
+    return LeaderRetry.callAcrossCoordinators(
         cluster,
         () -> {
           RestoredGroup answer =
-              dataGroup.isLedElsewhere()
+              dataGroup.hasRemoteLeader()
                   ? directory
-                      .otherNodes()
-                      .ask(dataGroup.leadingNode().orElse(0), question)
+                      .peerQueries()
+                      .query(dataGroup.leaderNode().orElse(0), question)
                       .orElse(
                           new RestoredGroup(
                               Optional.of(ErrorCode.NO_LEADER),
@@ -104,7 +104,7 @@ public final class CrossCoordinatorRequests {
             .cluster(Optional.of(asked.cluster()))
             .then(
                 cluster ->
-                    cluster.provesView()
+                    cluster.awaitCurrentView()
                         ? coordinators
                             .of(cluster, asked.group())
                             .decide(s -> s.coordinator().reset(reset, known, s.nowMs()))
@@ -119,8 +119,8 @@ public final class CrossCoordinatorRequests {
       ServingCluster cluster, DataGroup dataGroup, Collection<MemberKey> members) {
     var question = new AskLastSeen(cluster.name(), dataGroup.number(), List.copyOf(members));
     Optional<LastSeenTimes> answer =
-        dataGroup.isLedElsewhere()
-            ? directory.otherNodes().ask(dataGroup.leadingNode().orElse(0), question)
+        dataGroup.hasRemoteLeader()
+            ? directory.peerQueries().query(dataGroup.leaderNode().orElse(0), question)
             : lastSeenHere(question);
     return answer
         .map(

@@ -31,7 +31,7 @@ public final class DeletionChecks {
     if (cluster.view().topic(id).isPresent()) {
       return Optional.empty();
     }
-    boolean certain = cluster.viewIsCurrent();
+    boolean certain = cluster.isViewCurrent();
     return certain && cluster.view().topic(id).isEmpty()
         ? Optional.of(refusal(cluster, name))
         : Optional.empty();
@@ -39,7 +39,7 @@ public final class DeletionChecks {
 
   /** Returns a refusal if certainly none of these topics exists. */
   public static Optional<ServiceError> allOf(ServingCluster cluster, Collection<String> names) {
-    boolean certain = cluster.viewIsCurrent();
+    boolean certain = cluster.isViewCurrent();
     List<String> gone =
         names.stream().filter(name -> cluster.view().topic(name).isEmpty()).toList();
     return certain && !gone.isEmpty() && gone.size() == names.size()

@@ -85,7 +85,7 @@ public final class GroupCoordinators implements AutoCloseable {
   }
 
   public static DataGroup dataGroupOf(ServingCluster cluster, String group) {
-    return cluster.dataGroup(dataGroupOf(group, cluster.coordinators()));
+    return cluster.dataGroup(dataGroupOf(group, cluster.coordinatorCount()));
   }
 
   /** Returns the calls to coordinators that may be on other nodes. */
@@ -130,7 +130,7 @@ public final class GroupCoordinators implements AutoCloseable {
   void tick() {
     for (ServingCluster cluster : directory.clusters()) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
-        if (dataGroup.isLedElsewhere()) {
+        if (dataGroup.hasRemoteLeader()) {
           of(cluster, dataGroup).polls().wakeAll();
         } else if (dataGroup.replication().leadership().isPresent()) {
           CoordinatorRuntime runner = of(cluster, dataGroup);
@@ -179,7 +179,7 @@ public final class GroupCoordinators implements AutoCloseable {
                       .tick(
                           scene.topics(),
                           scene.nowMs(),
-                          cluster.groupRoom().isUnderPressure(),
+                          cluster.groupMemoryLimit().isUnderPressure(),
                           scene.ageMs()));
       if (answer
           instanceof
@@ -211,7 +211,7 @@ public final class GroupCoordinators implements AutoCloseable {
         return ServiceResult.rejected(
             refusal.with(
                 new ErrorDetail.ForwardToNode(
-                    dataGroupOf(made.cluster(), group)::leadingNode,
+                    dataGroupOf(made.cluster(), group)::leaderNode,
                     OptionalLong.of(made.consumer().id()))));
       }
       Thread.ofVirtual()

@@ -27,7 +27,7 @@ final class OrphanConsumerCleaner {
 
   /** Checks a cluster's consumers once. Only those count whose coordinator is in this process. */
   static void forget(ServingCluster cluster, LongUnaryOperator ageMs) {
-    if (!cluster.viewIsCurrent()) {
+    if (!cluster.isViewCurrent()) {
       return;
     }
     List<Long> strays = new ArrayList<>();
@@ -48,7 +48,7 @@ final class OrphanConsumerCleaner {
   private static boolean isStray(ServingCluster cluster, Consumer consumer) {
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, consumer.group());
     return dataGroup
-            .ledHere()
+            .localLeader()
             .filter(
                 led ->
                     led.groups()
@@ -56,6 +56,6 @@ final class OrphanConsumerCleaner {
                         .flatMap(group -> group.member(Long.toString(consumer.id())))
                         .isEmpty())
             .isPresent()
-        && dataGroup.provesLead();
+        && dataGroup.confirmLeadership();
   }
 }

@@ -53,7 +53,7 @@ public final class DescribeVolume {
                       : Optional.empty();
               return refusal.isPresent()
                   ? ServiceResult.rejected(refusal.get())
-                  : LeaderRetry.in(found.cluster(), () -> describe(found, request));
+                  : LeaderRetry.call(found.cluster(), () -> describe(found, request));
             });
   }
 

@@ -92,7 +92,7 @@ public final class FetchBatches {
   public Fetching begin(
       ServingCluster cluster, int brokerId, List<WantedBatches> wanted, FetchLimits limits) {
     return new Fetching(
-        new LeaderPartitions(cluster, brokerId, directory.permit()), wanted, limits);
+        new LeaderPartitions(cluster, brokerId, directory.authorization()), wanted, limits);
   }
 
   /** One fetch. One thread reads it once, and any thread may end its wait. */

@@ -69,7 +69,7 @@ public final class FindOffsets {
   /** Finds an offset in a partition that the broker leads. */
   public FoundOffset find(
       ServingCluster cluster, int brokerId, RequestedPartition asked, WantedOffset wanted) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.permit()).find(asked)) {
+    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization()).find(asked)) {
       case PartitionLead.Elsewhere(PartitionUnavailable absence) -> new FoundOffset.Absent(absence);
       case PartitionLead.Here here -> find(here, wanted);
     };
@@ -109,7 +109,7 @@ public final class FindOffsets {
 
   /** Finds where Kafka's producers stand in a partition that the broker leads. */
   public FoundProducers producers(ServingCluster cluster, int brokerId, RequestedPartition asked) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.permit()).find(asked)) {
+    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization()).find(asked)) {
       case PartitionLead.Elsewhere(PartitionUnavailable absence) ->
           new FoundProducers(Optional.of(absence), List.of());
       case PartitionLead.Here(PartitionId id, LeaderReplica led, _, _) ->
@@ -154,7 +154,7 @@ public final class FindOffsets {
    */
   public FoundOffset endOfEpoch(
       ServingCluster cluster, int brokerId, RequestedPartition asked, int epoch) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.permit()).find(asked)) {
+    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization()).find(asked)) {
       case PartitionLead.Elsewhere(PartitionUnavailable absence) -> new FoundOffset.Absent(absence);
       case PartitionLead.Here here when epoch < 0 || epoch > here.epoch() ->
           new FoundOffset.Nothing();

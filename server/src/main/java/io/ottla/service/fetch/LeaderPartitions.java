@@ -35,7 +35,7 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
 
   /** Finds a partition as things are now. */
   PartitionLead find(RequestedPartition asked) {
-    if (asked.topic().isPresent() && !permit.coversTopic(cluster.name(), asked.topic().get())) {
+    if (asked.topic().isPresent() && !permit.allowsTopic(cluster.name(), asked.topic().get())) {
       return elsewhere(AbsenceReason.FORBIDDEN);
     }
     Optional<Topic> found = topic(asked);
@@ -43,7 +43,7 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
       return missing(asked);
     }
     Topic topic = found.get();
-    if (!permit.coversTopic(cluster.name(), topic.name())) {
+    if (!permit.allowsTopic(cluster.name(), topic.name())) {
       return elsewhere(AbsenceReason.FORBIDDEN);
     }
     return topic.hasPartition(asked.partition()) ? find(asked, topic) : missing(asked);
@@ -57,7 +57,7 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
 
   /** Answers for a partition that was not in the view, which may have got it in the meantime. */
   private PartitionLead missing(RequestedPartition asked) {
-    if (!cluster.provesView()) {
+    if (!cluster.awaitCurrentView()) {
       return elsewhere(AbsenceReason.NOT_LEADER);
     }
     Optional<Topic> found = topic(asked);
@@ -73,7 +73,7 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
 
   private PartitionLead find(RequestedPartition asked, Topic topic) {
     DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(asked.partition()));
-    Optional<Leadership> leader = cluster.shownLeader(group.number());
+    Optional<Leadership> leader = cluster.advertisedLeader(group.number());
     if (leader.isEmpty()) {
       return elsewhere(AbsenceReason.NOT_LEADER);
     }
@@ -84,7 +84,8 @@ record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationConte
           knownEpoch < epoch ? AbsenceReason.OLD_EPOCH : AbsenceReason.UNKNOWN_EPOCH;
       return new PartitionLead.Elsewhere(new PartitionUnavailable(reason, leader));
     }
-    LeaderReplica led = leader.get().brokerId() == brokerId ? group.ledHere().orElse(null) : null;
+    LeaderReplica led =
+        leader.get().brokerId() == brokerId ? group.localLeader().orElse(null) : null;
     return led != null
         ? new PartitionLead.Here(
             new PartitionId(topic.id(), asked.partition()),

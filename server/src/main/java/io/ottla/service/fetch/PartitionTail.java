@@ -134,7 +134,7 @@ public final class PartitionTail implements AutoCloseable {
           return answer.get();
         }
         waiter.await(leftNanos);
-      } else if ((!cluster.isSpread() && source().isEmpty()) || waitedNanos >= PATIENCE_NANOS) {
+      } else if ((!cluster.isMultiNode() && source().isEmpty()) || waitedNanos >= PATIENCE_NANOS) {
         return ServiceResult.rejected(
             CoordinatorErrors.noLeader(
                 "partition " + request.partition() + " of topic " + topic.name()));

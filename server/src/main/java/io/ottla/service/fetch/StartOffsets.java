@@ -44,7 +44,7 @@ public final class StartOffsets {
     LeaderOffsets leaders = LeaderOffsets.now(cluster);
     for (Map.Entry<TopicPartition, StartFrom> start : starts.entrySet()) {
       TopicPartition partition = start.getKey();
-      Optional<PartitionReader> leader = leaders.leader(partition);
+      Optional<PartitionReader> leader = leaders.leaderReader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()

@@ -1,7 +1,7 @@
 package io.ottla.service.monitoring;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.concurrent.Loop;
@@ -80,7 +80,7 @@ public final class ActivityRecorder implements AutoCloseable {
   }
 
   @JsonTypeName("traffic_counters")
-  private record CountTraffic() implements NodeQuestion<Counted> {}
+  private record CountTraffic() implements NodeQuery<Counted> {}
 
   /**
    * Creates a recorder; the caller starts it.
@@ -105,7 +105,7 @@ public final class ActivityRecorder implements AutoCloseable {
 
   /** Starts the thread, which runs until the recorder is closed. */
   public void start() {
-    directory.otherNodes().answer(CountTraffic.class, _ -> count());
+    directory.peerQueries().registerHandler(CountTraffic.class, _ -> count());
     Loop.create(Thread.ofPlatform().daemon(), "activity", this::turn).start();
   }
 
@@ -147,7 +147,7 @@ public final class ActivityRecorder implements AutoCloseable {
 
   private Map<Integer, Counted> countAll() {
     Counted here = count();
-    Map<Integer, Counted> all = new HashMap<>(directory.otherNodes().askAll(new CountTraffic()));
+    Map<Integer, Counted> all = new HashMap<>(directory.peerQueries().queryAll(new CountTraffic()));
     all.put(HERE, here);
     return all;
   }

@@ -1,6 +1,6 @@
 package io.ottla.service.monitoring;
 
-import io.ottla.cluster.append.Accumulator.RoundHistograms;
+import io.ottla.cluster.append.Accumulator.ProposalHistograms;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.maintenance.MaintenanceStats;
 import io.ottla.cluster.runtime.BrokerState;
@@ -33,7 +33,7 @@ public record ClusterStats(
    * @param hasLeader whether a leader accepts entries now, as far as this node knows
    * @param rounds the rounds of a data group; empty for the metadata group
    */
-  public record OfGroup(int group, boolean hasLeader, Optional<RoundHistograms> rounds) {}
+  public record OfGroup(int group, boolean hasLeader, Optional<ProposalHistograms> rounds) {}
 
   /**
    * A replica of a group on a broker.

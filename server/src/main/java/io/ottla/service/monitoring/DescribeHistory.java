@@ -52,13 +52,13 @@ public final class DescribeHistory {
   }
 
   private Function<ClusterActivity, Optional<Flow>> traffic(ServingCluster cluster) {
-    AuthorizationContext permit = directory.permit();
+    AuthorizationContext permit = directory.authorization();
     if (permit.isUnlimited()) {
       return ClusterActivity::total;
     }
     Set<UUID> seen =
         cluster.view().topics().stream()
-            .filter(topic -> permit.coversTopic(cluster.name(), topic.name()))
+            .filter(topic -> permit.allowsTopic(cluster.name(), topic.name()))
             .map(topic -> topic.id())
             .collect(Collectors.toSet());
     return activity -> activity.ofTopics(seen::contains);
@@ -81,10 +81,10 @@ public final class DescribeHistory {
         .then(
             found -> {
               Optional<ServiceError> forbidden =
-                  directory.permit().refusalOfGroup(found.name(), group);
+                  directory.authorization().checkGroup(found.name(), group);
               return forbidden.isPresent()
                   ? ServiceResult.rejected(forbidden.get())
-                  : LeaderRetry.in(found, () -> ofKnownGroup(found, group));
+                  : LeaderRetry.call(found, () -> ofKnownGroup(found, group));
             });
   }
 
@@ -95,7 +95,7 @@ public final class DescribeHistory {
               // Only the sum of all its topics is recorded.
               List<String> topics = List.copyOf(new GroupLags(cluster).of(seen).keySet());
               boolean isShown =
-                  directory.permit().refusalOfTopics(cluster.name(), topics, group).isEmpty();
+                  directory.authorization().checkTopics(cluster.name(), topics, group).isEmpty();
               return ServiceResult.ok(
                   history(cluster, activity -> activity.lag(group).filter(_ -> isShown)));
             });
@@ -103,7 +103,7 @@ public final class DescribeHistory {
 
   private static ServiceResult<Group> find(ServingCluster cluster, String name) {
     Optional<GroupTable> groups =
-        GroupCoordinators.dataGroupOf(cluster, name).ask(new LeaderQuery.ConsumerGroups());
+        GroupCoordinators.dataGroupOf(cluster, name).queryLeader(new LeaderQuery.ConsumerGroups());
     return groups.isEmpty()
         ? ServiceResult.rejected(CoordinatorErrors.noLeader("the coordinator of group " + name))
         : groups

@@ -19,14 +19,14 @@ final class NamedGroups {
   static List<Group> of(ServingCluster cluster) {
     return named(
         cluster.dataGroups().stream()
-            .flatMap(group -> group.ask(new LeaderQuery.ConsumerGroups()).stream()));
+            .flatMap(group -> group.queryLeader(new LeaderQuery.ConsumerGroups()).stream()));
   }
 
   /** Returns only the groups that this process coordinates. */
   static List<Group> ledHere(ServingCluster cluster) {
     return named(
         cluster.dataGroups().stream()
-            .flatMap(group -> group.ledHere().stream())
+            .flatMap(group -> group.localLeader().stream())
             .map(LeaderReplica::groups));
   }
 

@@ -65,7 +65,7 @@ public final class ObserveDeployment {
 
   /** Returns the numbers of all clusters that are served. */
   public List<ClusterStats> clusters() {
-    return deployment.all().stream().map(this::numbers).toList();
+    return deployment.onlineClusters().stream().map(this::numbers).toList();
   }
 
   private ClusterStats numbers(Cluster cluster) {
@@ -75,27 +75,30 @@ public final class ObserveDeployment {
     replicas.addAll(
         replicas(
             METADATA_GROUP,
-            cluster.places().here().stream()
+            cluster.locator().localBrokers().stream()
                 .filter(
                     broker ->
                         !cluster.identity().usesCells() || ClusterLayout.cellOf(broker.id()) == 0)
                 .toList()));
     for (ClusterDataGroup group : cluster.dataGroups()) {
       boolean hasLeader = group.leader().isPresent();
-      groups.add(new OfGroup(group.number(), hasLeader, Optional.of(group.accumulator().rounds())));
+      groups.add(
+          new OfGroup(group.number(), hasLeader, Optional.of(group.accumulator().histograms())));
       replicas.addAll(
           replicas(
               group.number(),
-              group.replicas().stream().filter(cluster.places().here()::contains).toList()));
+              group.replicaCount().stream()
+                  .filter(cluster.locator().localBrokers()::contains)
+                  .toList()));
     }
     return new ClusterStats(
         cluster.name(),
         groups,
         replicas,
-        cluster.places().here().stream().map(broker -> broker(cluster, broker)).toList(),
+        cluster.locator().localBrokers().stream().map(broker -> broker(cluster, broker)).toList(),
         topics(cluster),
         lags(cluster),
-        cluster.upkeep().counts());
+        cluster.maintenance().stats());
   }
 
   private static List<OfReplica> replicas(int group, List<Broker> brokers) {
@@ -133,7 +136,7 @@ public final class ObserveDeployment {
         broker.id(),
         broker.state(),
         dataDirectory(cluster, broker),
-        Optional.of(space.of(broker.id())).filter(DiskSpaceMonitor.MeasuredSpace::isKnown),
+        Optional.of(space.reading(broker.id())).filter(DiskSpaceMonitor.MeasuredSpace::isKnown),
         broker.raft().map(RaftBroker::rebuildsStarted).orElse(0L),
         broker.raft().map(RaftBroker::rebuildsInProgress).orElse(0));
   }
@@ -172,8 +175,8 @@ public final class ObserveDeployment {
 
   private static List<OfTopic> topics(Cluster cluster) {
     Map<UUID, Long> diskBytes = new HashMap<>();
-    for (Broker broker : cluster.places().here()) {
-      for (DataGroupStateMachine store : broker.stores()) {
+    for (Broker broker : cluster.locator().localBrokers()) {
+      for (DataGroupStateMachine store : broker.stateMachines()) {
         for (PartitionReplica partition : store.partitions()) {
           diskBytes.merge(partition.topicId(), partition.sizeBytes(), Long::sum);
         }

@@ -86,8 +86,8 @@ public final class SummarizeGroups {
                   topic ->
                       !wanted.orElse(topic).equals(topic)
                           || !directory
-                              .permit()
-                              .coversTopicIn(cluster.name(), topic, group.name()));
+                              .authorization()
+                              .allowsTopicInGroup(cluster.name(), topic, group.name()));
       return new GroupSummary(
           DescribeConsumerGroups.summary(cluster, group),
           List.copyOf(byTopic.keySet()),

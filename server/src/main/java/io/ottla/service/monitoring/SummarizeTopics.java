@@ -54,7 +54,7 @@ public final class SummarizeTopics {
     }
     Map<String, Long> lags = lags(cluster);
     return topics.stream()
-        .filter(topic -> directory.permit().coversTopic(cluster.name(), topic.name()))
+        .filter(topic -> directory.authorization().allowsTopic(cluster.name(), topic.name()))
         .map(topic -> summary(cluster, topic, readers, last, lags.get(topic.name())))
         .toList();
   }
@@ -71,7 +71,10 @@ public final class SummarizeTopics {
       Map<String, OptionalLong> lags = known.of(group);
       lags.keySet()
           .removeIf(
-              topic -> !directory.permit().coversTopicIn(cluster.name(), topic, group.name()));
+              topic ->
+                  !directory
+                      .authorization()
+                      .allowsTopicInGroup(cluster.name(), topic, group.name()));
       Map<String, Long> longest = group.hasActiveMembers() ? ofActive : ofIdle;
       lags.forEach((topic, lag) -> lag.ifPresent(all -> longest.merge(topic, all, Math::max)));
     }

@@ -104,7 +104,7 @@ public final class AppendBatches {
         BatchSequence.isPresentIn(header)
             && cluster.view().mayHaveWrittenToDeletedTopic(producerId, batch.topic().name())
             && groupOf(cluster, batch)
-                .ledHere()
+                .localLeader()
                 .filter(
                     led -> led.hasKafkaProducer(batch.topic().id(), batch.partition(), producerId))
                 .isEmpty();
@@ -120,7 +120,7 @@ public final class AppendBatches {
    * Returns the topic with this id that the caller may write to, or the reason why there is none.
    */
   public ServiceResult<Topic> topic(ServingCluster cluster, UUID id) {
-    boolean isCurrent = cluster.knows(view -> view.topic(id).isPresent());
+    boolean isCurrent = cluster.canResolve(view -> view.topic(id).isPresent());
     ServiceResult<Topic> unknown =
         isCurrent
             ? ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic has the id " + id)
@@ -155,7 +155,7 @@ public final class AppendBatches {
         new BatchValidator.Rules(
             config.compacted(),
             config.maxRecordBytes(),
-            AccumulatorLimits.MAX_SHARE_BYTES,
+            AccumulatorLimits.MAX_APPEND_BYTES,
             zstdAllowed));
   }
 
@@ -177,13 +177,13 @@ public final class AppendBatches {
       long producerId = batch.header().producerId();
       NotAppended refused = refusal(groupOf(cluster, batch), batch, producerId);
       PendingAppend pending = accumulator.prepare(share(batch, producerId >= 0, deadlineNanos));
-      if (refused == null && !pending.isSettled()) {
+      if (refused == null && !pending.isDone()) {
         byGroup.computeIfAbsent(accumulator, _ -> new ArrayList<>()).add(pending);
       }
       all.add(new QueuedBatches.One(batch, pending, refused));
     }
     for (Map.Entry<Accumulator, List<PendingAppend>> shares : byGroup.entrySet()) {
-      shares.getKey().enqueueInTurn(shares.getValue(), deadlineNanos);
+      shares.getKey().enqueueBlocking(shares.getValue(), deadlineNanos);
     }
     return new QueuedBatches(cluster, all, counts, startNanos);
   }
@@ -196,23 +196,24 @@ public final class AppendBatches {
     return new PartitionAppend(
         batch.topic().id(),
         batch.partition(),
-        new PartitionAppend.Finished(batch.bytes()),
+        new PartitionAppend.PrebuiltBatch(batch.bytes()),
         hasClaim
-            ? new Condition.Claimed(new DedupToken.OfBatch(batch.isOldest(), batch.transaction()))
+            ? new Condition.Deduplicated(
+                new DedupToken.OfBatch(batch.isOldest(), batch.transaction()))
             : NO_CONDITION,
         deadlineNanos);
   }
 
   /** Returns the reason why the batch cannot be queued now, or null if it can. */
   private static @Nullable NotAppended refusal(DataGroup group, Batch batch, long producerId) {
-    Optional<String> shortage = group.shortage();
+    Optional<String> shortage = group.diskFullReason();
     if (shortage.isPresent()) {
       return new NotAppended(Reason.DISK_FULL, shortage.get());
     }
     boolean hasRoom =
         producerId < 0
             || group
-                .ledHere()
+                .localLeader()
                 .map(
                     led ->
                         led.hasCapacityForKafka(batch.topic().id(), batch.partition(), producerId))
@@ -254,7 +255,7 @@ public final class AppendBatches {
     private CommandResult orDiskFull(Batch batch, CommandResult outcome) {
       return outcome instanceof NotAppended(Reason reason, var _) && reason == Reason.NO_LEADER
           ? groupOf(cluster, batch)
-              .shortage()
+              .diskFullReason()
               .<CommandResult>map(shortage -> new NotAppended(Reason.DISK_FULL, shortage))
               .orElse(outcome)
           : outcome;

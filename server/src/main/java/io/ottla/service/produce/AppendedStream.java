@@ -156,7 +156,7 @@ final class AppendedStream implements ProduceStream {
     Condition condition =
         request.producer().isEmpty()
             ? new Condition.None()
-            : new Condition.Claimed(claim(request.producer().get(), partition, nowMs));
+            : new Condition.Deduplicated(claim(request.producer().get(), partition, nowMs));
     return new PartitionAppend(
         topic.id(),
         partition.number(),

@@ -84,7 +84,7 @@ final class Delivery {
     long startNanos = System.nanoTime();
     int delayedRuns = 0;
     for (int k = 0; k < pending.length; k++) {
-      Optional<String> shortage = dataGroup(k).shortage();
+      Optional<String> shortage = dataGroup(k).diskFullReason();
       if (shortage.isPresent()) {
         outcomes[k] = new NotAppended(Reason.DISK_FULL, shortage.get());
         return Arrays.asList(outcomes);
@@ -98,7 +98,7 @@ final class Delivery {
     }
     for (int k = 0; k < pending.length; k++) {
       pending[k] = accumulator(k).prepare(shares.get(k));
-      if (pending[k].isSettled()) {
+      if (pending[k].isDone()) {
         outcomes[k] = pending[k].await();
         return Arrays.asList(outcomes);
       }
@@ -120,7 +120,7 @@ final class Delivery {
   private boolean hasRoomForDelays(int k, int ofShare, int ofRequest) {
     return cluster.hasMemoryForDelays(ofRequest)
         && dataGroup(k)
-            .ledHere()
+            .localLeader()
             .map(
                 led ->
                     led.queues()
@@ -197,7 +197,7 @@ final class Delivery {
   private Accumulator aim(int k) {
     Accumulator now = accumulator(k);
     outcomes[k] = null;
-    pending[k] = pending[k].of(now);
+    pending[k] = pending[k].forAccumulator(now);
     return now;
   }
 
@@ -238,7 +238,7 @@ final class Delivery {
    */
   private NotAppended orDiskFull(int k, NotAppended refused) {
     return dataGroup(k)
-        .shortage()
+        .diskFullReason()
         .map(shortage -> new NotAppended(Reason.DISK_FULL, shortage))
         .orElse(refused);
   }
@@ -257,7 +257,7 @@ final class Delivery {
           CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
           false;
-      case Unknown unknown -> shares.get(k).claim().orElse(null) instanceof SequenceDedupToken;
+      case Unknown unknown -> shares.get(k).dedupToken().orElse(null) instanceof SequenceDedupToken;
       case NotAppended notAppended ->
           switch (notAppended.reason()) {
             case NO_LEADER, TERM_CHANGED -> true;

@@ -154,7 +154,8 @@ final class IdDelivery {
         EventRules.compression(target.topic()),
         partition.unsent.stream().map(each -> each.event).toList(),
         nowMs,
-        new PartitionAppend.Condition.Claimed(new IdDedupToken(target.cluster().mostIds(), ids)),
+        new PartitionAppend.Condition.Deduplicated(
+            new IdDedupToken(target.cluster().maxDedupIds(), ids)),
         deadlineNanos);
   }
 

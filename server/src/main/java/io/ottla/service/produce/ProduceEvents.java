@@ -159,7 +159,7 @@ public final class ProduceEvents {
       Condition condition =
           after == null
               ? NO_CONDITION
-              : new Condition.Claimed(
+              : new Condition.Deduplicated(
                   new SequenceDedupToken(
                       ProducerKey.ofHttp(producer.get().producerId()),
                       producer.get().sequence(),
@@ -413,7 +413,7 @@ public final class ProduceEvents {
     }
 
     private boolean has(int k, SequenceProgress progress) {
-      return sent.get(k).claim().orElseThrow() instanceof SequenceDedupToken claim
+      return sent.get(k).dedupToken().orElseThrow() instanceof SequenceDedupToken claim
           && progress.mark().equals(claim.after());
     }
 

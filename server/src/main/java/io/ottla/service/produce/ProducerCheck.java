@@ -35,11 +35,11 @@ final class ProducerCheck {
       return Optional.empty();
     }
     boolean elsewhere =
-        directory.clusterOfId(id).filter(other -> other.id().equals(cluster.id())).isEmpty();
+        directory.clusterForClientId(id).filter(other -> other.id().equals(cluster.id())).isEmpty();
     if (elsewhere) {
       return Optional.of(unknown(cluster, id));
     }
-    if (!cluster.provesView()) {
+    if (!cluster.awaitCurrentView()) {
       return Optional.of(
           ServiceError.of(ErrorCode.NOT_READY, "cluster " + cluster.name() + " is not ready")
               .retrySoon()
@@ -66,7 +66,7 @@ final class ProducerCheck {
   static Optional<ServiceError> noRoom(
       ServingCluster cluster, Topic topic, List<PartitionAppend> shares) {
     for (int k = 0; k < shares.size(); k++) {
-      if (shares.get(k).claim().orElse(null) instanceof SequenceDedupToken claim
+      if (shares.get(k).dedupToken().orElse(null) instanceof SequenceDedupToken claim
           && !hasRoom(cluster, topic, shares.get(k).partition(), claim)) {
         return Optional.of(
             ServiceError.of(
@@ -84,7 +84,7 @@ final class ProducerCheck {
       ServingCluster cluster, Topic topic, int partition, SequenceDedupToken claim) {
     return cluster
         .dataGroup(topic, partition)
-        .ledHere()
+        .localLeader()
         .map(led -> led.hasCapacityFor(topic.id(), partition, claim.producer()))
         .orElse(true);
   }

@@ -84,7 +84,7 @@ public final class TransactionEvents {
           new DataCommand.Append(
               id.topicId(),
               id.partition(),
-              cluster.dataGroup(topic, id.partition()).accumulator().build(payload),
+              cluster.dataGroup(topic, id.partition()).accumulator().buildBatch(payload),
               Optional.empty(),
               PartitionAppend.delaysOf(payload.events()));
       appends.put(id, append);
@@ -134,7 +134,7 @@ public final class TransactionEvents {
         return ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "a topic was deleted meanwhile");
       }
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(id.partition()));
-      Optional<String> shortage = group.shortage();
+      Optional<String> shortage = group.diskFullReason();
       if (shortage.isPresent()) {
         return ServiceResult.rejected(ServiceError.diskFull(shortage.get()));
       }

@@ -44,16 +44,17 @@ public record QueuePartition(
   /** Asks the state; empty while no leader has it. */
   public <T> Optional<T> look(QueueQuery<T> question) {
     LeaderReplica led =
-        question.isHint() || !cluster.isSpread() ? group().ledHere().orElse(null) : null;
+        question.isHint() || !cluster.isMultiNode() ? group().localLeader().orElse(null) : null;
     return led != null
-        ? led.queryQueue(key, rules, cluster.clock().millis(), question::of)
+        ? led.queryQueue(key, rules, cluster.clock().millis(), question::execute)
         : ask(List.of(key), question).getFirst();
   }
 
   /** Asks this partition's leader for the states of several partitions of its group. */
   <T> List<Optional<T>> ask(List<QueueKey> keys, QueueQuery<T> question) {
     return group()
-        .ask(new LeaderQuery.AboutQueue<>(keys, rules, cluster.clock().millis(), question))
+        .queryLeader(
+            new LeaderQuery.QueuePartitionsQuery<>(keys, rules, cluster.clock().millis(), question))
         .orElseGet(() -> Collections.nCopies(keys.size(), Optional.empty()));
   }
 
@@ -81,7 +82,7 @@ public record QueuePartition(
    */
   PartitionReader reader(long offset) throws IOException {
     return group()
-        .ledHere()
+        .localLeader()
         .map(LeaderReplica::reader)
         .or(
             () ->
@@ -112,7 +113,7 @@ public record QueuePartition(
   ServiceResult<AckAndTakeResult> work(AckAndTake work, boolean isLeaseOwn) {
     var attempt = new AtomicReference<>(work);
     var later = new AckAndTake(rules, work.lease(), work.maxEvents(), isLeaseOwn, work.acks());
-    return LeaderRetry.acrossCoordinators(
+    return LeaderRetry.callAcrossCoordinators(
         cluster,
         () ->
             submit(attempt.getAndSet(later))

@@ -58,7 +58,7 @@ public final class QueueReader {
     for (int i = from; i < queue.partitions().size() && reading.stop == null; i++) {
       QueuePartition partition = queue.partitions().get(i);
       long first = i == from ? offset : 0;
-      Optional<List<DeliveryRange>> runs = partition.look(new QueueQuery.DeadFrom(first));
+      Optional<List<DeliveryRange>> runs = partition.look(new QueueQuery.DeadLettersFrom(first));
       if (runs.isEmpty()) {
         return ServiceResult.rejected(partition.unavailable());
       }

@@ -57,7 +57,7 @@ public final class Queues {
   /** Returns the queues that this node knows in a cluster. */
   public List<ServedQueue> in(ServingCluster cluster) {
     return cluster.view().queues().stream()
-        .filter(queue -> directory.permit().coversGroup(cluster.name(), queue.name()))
+        .filter(queue -> directory.authorization().allowsGroup(cluster.name(), queue.name()))
         .map(queue -> served(cluster, queue))
         .toList();
   }
@@ -76,12 +76,12 @@ public final class Queues {
   private ServiceResult<ServedQueue> findAmong(
       List<ServingCluster> all, Optional<String> cluster, String name) {
     boolean isKnown =
-        all.stream().anyMatch(one -> one.isSpread() && one.view().queue(name).isPresent());
+        all.stream().anyMatch(one -> one.isMultiNode() && one.view().queue(name).isPresent());
     var having =
         all.stream()
             .filter(
                 one ->
-                    !one.knows(view -> isKnown || view.queue(name).isPresent())
+                    !one.canResolve(view -> isKnown || view.queue(name).isPresent())
                         || one.view().queue(name).isPresent())
             .toList();
     return having.size() == 1
@@ -91,7 +91,7 @@ public final class Queues {
 
   /** Finds a queue. The caller gets only the topics that its rights cover, and must have one. */
   public ServiceResult<ServedQueue> find(ServingCluster cluster, String name) {
-    boolean isCertain = cluster.knows(view -> view.queue(name).isPresent());
+    boolean isCertain = cluster.canResolve(view -> view.queue(name).isPresent());
     Optional<ServedQueue> found = cluster.view().queue(name).map(queue -> served(cluster, queue));
     Optional<ServiceError> forbidden =
         forbidden(
@@ -114,18 +114,18 @@ public final class Queues {
 
   private Optional<ServiceError> forbidden(
       ServingCluster cluster, String name, List<String> topics) {
-    AuthorizationContext permit = directory.permit();
+    AuthorizationContext permit = directory.authorization();
     return permit
-        .refusalOfGroup(cluster.name(), name)
-        .or(() -> permit.refusalOfTopics(cluster.name(), topics, name));
+        .checkGroup(cluster.name(), name)
+        .or(() -> permit.checkTopics(cluster.name(), topics, name));
   }
 
   private ServedQueue served(ServingCluster cluster, Queue queue) {
-    AuthorizationContext permit = directory.permit();
+    AuthorizationContext permit = directory.authorization();
     return ServedQueue.of(
         cluster,
         queue,
-        one -> permit.coversTopicIn(cluster.name(), one.topic().name(), queue.name()));
+        one -> permit.allowsTopicInGroup(cluster.name(), one.topic().name(), queue.name()));
   }
 
   static <T> ServiceResult<T> notFound(String name) {
@@ -235,7 +235,7 @@ public final class Queues {
   private static ServiceResult<Boolean> replace(
       ServingCluster cluster, Optional<Queue> before, Optional<Queue> after) {
     String name = before.or(() -> after).orElseThrow().name();
-    return before.equals(after) && cluster.viewIsCurrent()
+    return before.equals(after) && cluster.isViewCurrent()
         ? ServiceResult.ok(true)
         : cluster
             .submit(new MetadataCommand.ReplaceQueue(name, before, after), TIMEOUT)
@@ -257,7 +257,7 @@ public final class Queues {
       return Optional.of(tooMany());
     }
     return GroupCoordinators.dataGroupOf(cluster, name)
-        .ask(new LeaderQuery.ConsumerGroups())
+        .queryLeader(new LeaderQuery.ConsumerGroups())
         .flatMap(groups -> groups.group(name))
         .map(_ -> ServiceError.of(ErrorCode.GROUP_PROTOCOL, name + " is a consumer group"));
   }
@@ -274,7 +274,8 @@ public final class Queues {
         ? ServiceResult.ok(queue)
         : directory
             .topic(Optional.of(cluster.name()), name)
-            .then(found -> LeaderRetry.in(cluster, () -> withTopic(cluster, queue, found.topic())));
+            .then(
+                found -> LeaderRetry.call(cluster, () -> withTopic(cluster, queue, found.topic())));
   }
 
   private static ServiceResult<Queue> withTopic(ServingCluster cluster, Queue queue, Topic topic) {

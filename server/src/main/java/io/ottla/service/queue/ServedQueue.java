@@ -99,7 +99,7 @@ public record ServedQueue(
 
   /** Waits some seconds until each partition has a leader that knows the queue. */
   public ServiceResult<ServedQueue> whenReady() {
-    return LeaderRetry.in(cluster, () -> lookAtAll(new QueueQuery.UntilDueMs()))
+    return LeaderRetry.call(cluster, () -> lookAtAll(new QueueQuery.UntilDueMs()))
         .then(_ -> ServiceResult.ok(this));
   }
 
@@ -129,7 +129,7 @@ public record ServedQueue(
   <T> Function<QueuePartition, Optional<T>> look(QueueQuery<T> question) {
     Map<QueueKey, Optional<T>> answers = new HashMap<>();
     return partition -> {
-      if (!cluster.isSpread() || (question.isHint() && !partition.group().isLedElsewhere())) {
+      if (!cluster.isMultiNode() || (question.isHint() && !partition.group().hasRemoteLeader())) {
         return partition.look(question);
       }
       if (!answers.containsKey(partition.key())) {

@@ -21,19 +21,19 @@ public record DescribeTransactions(TopicDirectory directory) {
 
   /** Returns whether the caller may see an id, whatever it writes to. */
   public boolean shows(ServingCluster cluster, String name) {
-    return directory.permit().isUnlimited()
-        || directory.permit().rights().allowsTransactionalId(cluster.name(), name);
+    return directory.authorization().isUnlimited()
+        || directory.authorization().permissions().allowsTransactionalId(cluster.name(), name);
   }
 
   /** Returns the open transactions whose ids or topics the caller may see, the oldest first. */
   public List<TransactionDescription> open(ServingCluster cluster) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
-            .filter(_ -> cluster.allowsTransactions())
-            .flatMap(group -> group.ask(new ReportTransactions(false)).stream())
+            .filter(_ -> cluster.transactionsEnabled())
+            .flatMap(group -> group.queryLeader(new ReportTransactions(false)).stream())
             .toList();
     return reports.stream()
-        .flatMap(report -> report.coordinated().stream())
+        .flatMap(report -> report.coordinatedIds().stream())
         .sorted(Comparator.comparingLong(TransactionalId::phaseStartMs))
         .map(
             id ->
@@ -53,7 +53,7 @@ public record DescribeTransactions(TopicDirectory directory) {
   private List<HeldPartition> partitions(
       ServingCluster cluster, List<TransactionReport> reports, long producerId) {
     return reports.stream()
-        .flatMap(report -> report.writes().getOrDefault(producerId, List.of()).stream())
+        .flatMap(report -> report.firstWrites().getOrDefault(producerId, List.of()).stream())
         .distinct()
         .flatMap(
             write ->
@@ -63,7 +63,7 @@ public record DescribeTransactions(TopicDirectory directory) {
                     .map(
                         topic -> new HeldPartition(topic.name(), write.partition(), write.offset()))
                     .stream())
-        .filter(held -> directory.permit().coversTopic(cluster.name(), held.topic()))
+        .filter(held -> directory.authorization().allowsTopic(cluster.name(), held.topic()))
         .sorted(
             Comparator.comparing(HeldPartition::topic).thenComparingInt(HeldPartition::partition))
         .toList();

@@ -119,7 +119,7 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
     Optional<OpenTransaction> open =
         cluster
             .dataGroup(group)
-            .ledHere()
+            .localLeader()
             .flatMap(
                 leader -> leader.transactions().openTransactions().find(producer.producerId()));
     if (open.isPresent() && open.get().producer().equals(producer)) {
@@ -142,7 +142,7 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
   /** Aborts an open transaction for an operator, and fences its producer. */
   public ServiceResult<Done> abort(ServingCluster cluster, String name) {
     TransactionCoordinator home = homes.of(cluster, name);
-    return LeaderRetry.in(cluster, () -> forceAbort(home, name))
+    return LeaderRetry.call(cluster, () -> forceAbort(home, name))
         .then(result -> awaitAbort(home, name, result));
   }
 
@@ -179,7 +179,7 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
           ErrorCode.INVALID_REQUEST, "a transactional id has 1 to 249 printable characters");
     }
     return cluster
-        .allowTransactions()
+        .enableTransactions()
         .<ServiceResult<TransactionCoordinator>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(homes.of(cluster, name)));
   }

@@ -70,7 +70,7 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
     for (DataGroup group : cluster.dataGroups()) {
       Optional<Leadership> leader = group.leader();
       group
-          .ledHere()
+          .localLeader()
           .filter(_ -> leader.isPresent() && leader.equals(group.leader()))
           .ifPresent(
               led ->

@@ -67,7 +67,7 @@ final class OutboxSender {
       upTo = wanted.lastKey();
     }
     TransactionOutbox promises =
-        home.ledHere().map(led -> led.transactions().outbox()).orElse(null);
+        home.localLeader().map(led -> led.transactions().outbox()).orElse(null);
     if (promises == null) {
       return answer(upTo, false);
     }

@@ -140,7 +140,7 @@ public final class PublishAndCommit {
         Stream.concat(
                 parts.stream().map(part -> cluster.dataGroup(part.group())),
                 cluster.dataGroups().stream())
-            .filter(group -> group.ledHere().isPresent())
+            .filter(group -> group.localLeader().isPresent())
             .findFirst()
             .orElse(cluster.dataGroup(parts.getFirst().group())));
   }
@@ -240,7 +240,7 @@ public final class PublishAndCommit {
     return produce
         .prepare(cluster, request.events(), request.producer())
         .map(events -> new PreparedTransaction(cluster, request, strategy, events, startNanos))
-        .then(prepared -> LeaderRetry.in(cluster, () -> attempt(prepared)));
+        .then(prepared -> LeaderRetry.call(cluster, () -> attempt(prepared)));
   }
 
   /** The inputs that stay the same when a transaction is retried after a leader change. */
@@ -316,13 +316,17 @@ public final class PublishAndCommit {
               .retrySoon());
     }
     Optional<ServiceError> error =
-        coordinator.group().shortage().map(ServiceError::diskFull).or(cluster::allowTransactions);
+        coordinator
+            .group()
+            .diskFullReason()
+            .map(ServiceError::diskFull)
+            .or(cluster::enableTransactions);
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
   }
 
   private static ServiceResult<HomeVerdict> decide(
       TransactionCoordinator home, CommitTransaction promise) {
-    return promise.sizeBytes() > AccumulatorLimits.MAX_SHARE_BYTES
+    return promise.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES
         ? tooLarge()
         : home.decide(promise).map(ruled -> new HomeVerdict(ruled.result(), Optional.empty()));
   }
@@ -332,7 +336,7 @@ public final class PublishAndCommit {
       CommitTransaction transaction,
       PlannedCommit plan,
       long commitBytes) {
-    if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_SHARE_BYTES
+    if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_APPEND_BYTES
         || commitBytes > CoordinatorRuntime.MOST_RECORD_BYTES) {
       return tooLarge();
     }
@@ -376,7 +380,7 @@ public final class PublishAndCommit {
     Optional<TransactionResult> current =
         coordinator
             .group()
-            .ledHere()
+            .localLeader()
             .map(leader -> leader.transactions().checkCommit(transaction.dedupToken(), 0));
     return current.equals(Optional.of(TransactionResult.DUPLICATE))
         ? new HomeVerdict(TransactionResult.DUPLICATE, Optional.empty())
@@ -385,7 +389,7 @@ public final class PublishAndCommit {
 
   private static boolean commitsByItself(TransactionCoordinator home, FoundConsumer found) {
     return home.group()
-        .ledHere()
+        .localLeader()
         .flatMap(led -> led.groups().group(found.consumer().group()))
         .flatMap(group -> group.member(found.memberId()))
         .filter(member -> member.subscription().autoCommit())

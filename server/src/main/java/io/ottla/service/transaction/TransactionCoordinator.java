@@ -79,7 +79,7 @@ final class TransactionCoordinator {
   /** Returns the leader's state, or a refusal that names the node which has it. */
   ServiceResult<DataGroupTransactions> state() {
     return group
-        .ledHere()
+        .localLeader()
         .map(led -> ServiceResult.ok(led.transactions()))
         .orElseGet(this::noLeader);
   }
@@ -93,7 +93,7 @@ final class TransactionCoordinator {
   }
 
   Optional<TransactionalId> find(String name) {
-    return group.ledHere().flatMap(led -> led.transactions().table().find(name));
+    return group.localLeader().flatMap(led -> led.transactions().table().find(name));
   }
 
   /** Submits a promise or a step, at whichever node leads. */
@@ -138,7 +138,7 @@ final class TransactionCoordinator {
    */
   boolean keep(Collection<Integer> groups, long deadlineNanos) {
     TransactionOutbox promises =
-        group.ledHere().map(led -> led.transactions().outbox()).orElse(null);
+        group.localLeader().map(led -> led.transactions().outbox()).orElse(null);
     if (promises == null) {
       return false;
     }

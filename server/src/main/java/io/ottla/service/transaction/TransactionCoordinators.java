@@ -68,7 +68,8 @@ public final class TransactionCoordinators implements AutoCloseable {
         searched.add(cluster);
       }
       for (DataGroup group : cluster.dataGroups()) {
-        DataGroupTransactions state = group.ledHere().map(LeaderReplica::transactions).orElse(null);
+        DataGroupTransactions state =
+            group.localLeader().map(LeaderReplica::transactions).orElse(null);
         if (state != null
             && state.isUsed()
             && of(cluster, group).tick(state, group.leader().map(Leadership::term).orElse(0L))) {

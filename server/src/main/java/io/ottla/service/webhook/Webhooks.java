@@ -3,7 +3,7 @@ package io.ottla.service.webhook;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.annotation.JsonTypeName;
-import io.ottla.cluster.api.PeerQueries.NodeQuestion;
+import io.ottla.cluster.api.PeerQueries.NodeQuery;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.concurrent.Loop;
@@ -54,7 +54,7 @@ public final class Webhooks implements AutoCloseable {
   }
 
   @JsonTypeName("webhook_sender_state")
-  private record AskSender(UUID webhook) implements NodeQuestion<SenderState> {}
+  private record AskSender(UUID webhook) implements NodeQuery<SenderState> {}
 
   private record SenderState(boolean isDown, List<TargetAnswer> answers) {}
 
@@ -68,11 +68,12 @@ public final class Webhooks implements AutoCloseable {
   private Stream<SenderState> states(ServedQueue queue) {
     UUID id = queue.queue().id();
     return Stream.concat(
-        Stream.of(stateOf(id)), directory.otherNodes().askAll(new AskSender(id)).values().stream());
+        Stream.of(stateOf(id)),
+        directory.peerQueries().queryAll(new AskSender(id)).values().stream());
   }
 
   public void start() {
-    directory.otherNodes().answer(AskSender.class, asked -> stateOf(asked.webhook()));
+    directory.peerQueries().registerHandler(AskSender.class, asked -> stateOf(asked.webhook()));
     watch.start(Thread.ofVirtual());
   }
 
@@ -93,7 +94,7 @@ public final class Webhooks implements AutoCloseable {
         queue.queue().id(),
         id -> {
           WebhookSender sender =
-              new WebhookSender(this, queue.whole().only(one -> !one.group().isLedElsewhere()));
+              new WebhookSender(this, queue.whole().only(one -> !one.group().hasRemoteLeader()));
           Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> turn(id, sender)).start();
           return sender;
         });

@@ -15,25 +15,26 @@ public interface FakeDataGroup extends DataGroup {
   }
 
   @Override
-  default OptionalInt leadingNode() {
+  default OptionalInt leaderNode() {
     return OptionalInt.empty();
   }
 
   @Override
-  default boolean isLedElsewhere() {
+  default boolean hasRemoteLeader() {
     return false;
   }
 
   @Override
-  default boolean provesLead() {
+  default boolean confirmLeadership() {
     return true;
   }
 
   @Override
-  default <T> Optional<T> ask(LeaderQuery<T> question) {
-    LeaderReplica led = !question.needsProof() || provesLead() ? ledHere().orElse(null) : null;
+  default <T> Optional<T> queryLeader(LeaderQuery<T> question) {
+    LeaderReplica led =
+        !question.needsReadBarrier() || confirmLeadership() ? localLeader().orElse(null) : null;
     try {
-      return led == null ? Optional.empty() : Optional.of(question.of(led));
+      return led == null ? Optional.empty() : Optional.of(question.execute(led));
     } catch (IOException e) {
       return Optional.empty();
     }
@@ -45,12 +46,12 @@ public interface FakeDataGroup extends DataGroup {
   }
 
   @Override
-  default Optional<PartitionReader> provenReader(long sinceNanos) {
+  default Optional<PartitionReader> tryLeaderReader(long sinceNanos) {
     return leaderReader();
   }
 
   @Override
-  default Optional<String> shortage() {
+  default Optional<String> diskFullReason() {
     return Optional.empty();
   }
 }

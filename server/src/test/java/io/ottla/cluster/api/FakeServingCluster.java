@@ -11,32 +11,32 @@ import java.util.function.Predicate;
 /** A base for test doubles, with the behaviour of a single node. */
 public interface FakeServingCluster extends ServingCluster {
   @Override
-  default boolean knows(Predicate<ClusterView> has) {
-    return has.test(view()) || provesView();
+  default boolean canResolve(Predicate<ClusterView> has) {
+    return has.test(view()) || awaitCurrentView();
   }
 
   @Override
-  default boolean provesView() {
-    return viewIsCurrent();
+  default boolean awaitCurrentView() {
+    return isViewCurrent();
   }
 
   @Override
-  default boolean provesLeaders(Duration age) throws InterruptedException {
+  default boolean confirmLeaders(Duration age) throws InterruptedException {
     return true;
   }
 
   @Override
-  default boolean isSpread() {
+  default boolean isMultiNode() {
     return false;
   }
 
   @Override
-  default boolean isAdministeredHere() {
+  default boolean isController() {
     return true;
   }
 
   @Override
-  default int dataGroupsHere() {
+  default int localDataGroupCount() {
     return dataGroups().size();
   }
 
@@ -46,7 +46,7 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default int coordinators() {
+  default int coordinatorCount() {
     return dataGroups().size();
   }
 
@@ -56,17 +56,17 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default Optional<KafkaEndpoints> entrances() {
+  default Optional<KafkaEndpoints> kafkaEndpoints() {
     return Optional.empty();
   }
 
   @Override
-  default boolean isRestoredHere() {
+  default boolean hasLocalRestore() {
     return false;
   }
 
   @Override
-  default GroupMemoryLimit groupRoom() {
+  default GroupMemoryLimit groupMemoryLimit() {
     return GroupMemoryLimit.UNLIMITED;
   }
 
@@ -76,12 +76,12 @@ public interface FakeServingCluster extends ServingCluster {
   }
 
   @Override
-  default boolean allowsTransactions() {
+  default boolean transactionsEnabled() {
     return true;
   }
 
   @Override
-  default Optional<ServiceError> allowTransactions() {
+  default Optional<ServiceError> enableTransactions() {
     return Optional.empty();
   }
 }

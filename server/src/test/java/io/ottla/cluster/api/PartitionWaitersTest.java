@@ -10,22 +10,22 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
 class PartitionWaitersTest {
-  private static final long LONG_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final UUID topic = UUID.randomUUID();
 
   @Test
-  void anAppendBetweenLookingAndWaitingIsNotMissed() throws InterruptedException {
+  void wakeupBetweenRegisterAndAwaitIsNotLost() throws InterruptedException {
     try (var waiter = waiters.register(List.of(new PartitionId(topic, 0)))) {
       waiters.wake(topic, 0);
 
-      assertThat(waiter.await(LONG_NANOS)).isTrue();
+      assertThat(waiter.await(TIMEOUT_NANOS)).isTrue();
     }
   }
 
   @Test
-  void anotherPartitionsAppendWakesNobody() throws InterruptedException {
+  void appendToOtherPartitionDoesNotWakeWaiter() throws InterruptedException {
     try (var waiter = waiters.register(List.of(new PartitionId(topic, 0)))) {
       waiters.wake(topic, 1);
       waiters.wake(UUID.randomUUID(), 0);
@@ -35,41 +35,43 @@ class PartitionWaitersTest {
   }
 
   @Test
-  void aWaiterOfSeveralPartitionsIsWokenByEach() throws InterruptedException {
+  void waiterIsWokenByAnyOfItsPartitions() throws InterruptedException {
     try (var waiter =
         waiters.register(List.of(new PartitionId(topic, 0), new PartitionId(topic, 1)))) {
       waiters.wake(topic, 1);
-      assertThat(waiter.await(LONG_NANOS)).isTrue();
+      assertThat(waiter.await(TIMEOUT_NANOS)).isTrue();
 
       waiters.wake(topic, 0);
-      assertThat(waiter.await(LONG_NANOS)).isTrue();
+      assertThat(waiter.await(TIMEOUT_NANOS)).isTrue();
       assertThat(waiter.await(0)).isFalse();
     }
   }
 
   @Test
-  void aWaitingThreadIsWokenByAChangeOfLeadership() throws InterruptedException {
+  void leadershipChangeWakesWaitingThread() throws InterruptedException {
     try (var waiter = waiters.register(List.of(new PartitionId(topic, 0)))) {
       Thread waker = Thread.ofVirtual().start(waiters::wakeAll);
 
-      assertThat(waiter.await(LONG_NANOS)).isTrue();
+      assertThat(waiter.await(TIMEOUT_NANOS)).isTrue();
       waker.join();
     }
   }
 
   @Test
-  void everyWaitEndsWhenTheProcessStops() throws InterruptedException {
+  void shutdownInterruptsCurrentAndLaterWaits() throws InterruptedException {
     try (var waiter = waiters.register(List.of(new PartitionId(topic, 0)))) {
-      Thread stopper = Thread.ofVirtual().start(waiters::end);
+      Thread stopper = Thread.ofVirtual().start(waiters::shutdown);
 
-      assertThatThrownBy(() -> waiter.await(LONG_NANOS)).isInstanceOf(InterruptedException.class);
-      assertThatThrownBy(() -> waiter.await(LONG_NANOS)).isInstanceOf(InterruptedException.class);
+      assertThatThrownBy(() -> waiter.await(TIMEOUT_NANOS))
+          .isInstanceOf(InterruptedException.class);
+      assertThatThrownBy(() -> waiter.await(TIMEOUT_NANOS))
+          .isInstanceOf(InterruptedException.class);
       stopper.join();
     }
   }
 
   @Test
-  void aClosedWaiterIsForgotten() throws InterruptedException {
+  void closedWaiterIsNotWoken() throws InterruptedException {
     var waiter = waiters.register(List.of(new PartitionId(topic, 0)));
     waiter.close();
 

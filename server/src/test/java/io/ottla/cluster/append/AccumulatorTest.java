@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 
 class AccumulatorTest {
   private static final UUID TOPIC = new UUID(7, 7);
-  private static final long SOON = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final AccumulatorLimits LIMITS =
       new AccumulatorLimits(
           64 * 1024, 128 * 1024, 256 * 1024, Duration.ofMillis(3), Duration.ofMillis(50));
@@ -37,8 +37,8 @@ class AccumulatorTest {
   @AutoClose private final Accumulator accumulator = Accumulator.start(group, LIMITS);
 
   @Test
-  void aLoneShareGoesAtOnce() {
-    PendingAppend pending = accumulator.append(share(0, "a", "b"));
+  void singleAppendIsProposedImmediately() {
+    PendingAppend pending = accumulator.append(appendOf(0, "a", "b"));
 
     group.next().succeed();
 
@@ -47,16 +47,16 @@ class AccumulatorTest {
   }
 
   @Test
-  void whatComesWhileARoundIsInFlightGoesTogether() {
-    PendingAppend first = accumulator.append(share(0, "first"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    PendingAppend second = accumulator.append(share(0, "second"));
-    PendingAppend third = accumulator.append(share(1, "third"));
-    PendingAppend fourth = accumulator.append(share(0, "fourth"));
+  void appendsQueuedDuringProposalAreBatchedIntoNextProposal() {
+    PendingAppend first = accumulator.append(appendOf(0, "first"));
+    ScriptedGroup.Submission inFlight = group.next();
+    PendingAppend second = accumulator.append(appendOf(0, "second"));
+    PendingAppend third = accumulator.append(appendOf(1, "third"));
+    PendingAppend fourth = accumulator.append(appendOf(0, "fourth"));
 
     assertThat(group.isIdle()).isTrue();
     inFlight.succeed();
-    ScriptedGroup.Submitted next = group.next();
+    ScriptedGroup.Submission next = group.next();
     assertThat(next.commands()).as("one batch per partition").hasSize(2);
     next.succeed();
 
@@ -67,13 +67,13 @@ class AccumulatorTest {
   }
 
   @Test
-  void aLargeShareKeepsItsOwnBatch() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    PendingAppend small = accumulator.append(share(0, "small"));
-    PendingAppend large = accumulator.append(share(0, "x".repeat(5000)));
+  void largeAppendKeepsItsOwnBatch() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
+    PendingAppend small = accumulator.append(appendOf(0, "small"));
+    PendingAppend large = accumulator.append(appendOf(0, "x".repeat(5000)));
     inFlight.succeed();
-    ScriptedGroup.Submitted next = group.next();
+    ScriptedGroup.Submission next = group.next();
 
     assertThat(next.commands()).hasSize(2);
     next.succeed();
@@ -83,41 +83,41 @@ class AccumulatorTest {
   }
 
   @Test
-  void aRoundIsFullAtItsBound() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
+  void proposalIsFilledUpToSizeLimit() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
     for (int i = 0; i < 8; i++) {
       accumulator.append(incompressible(0, 20_000));
     }
     inFlight.succeed();
 
-    ScriptedGroup.Submitted next = group.next();
+    ScriptedGroup.Submission next = group.next();
 
     assertThat(next.payload.remaining()).isBetween(60_000, 64 * 1024);
     next.succeed();
   }
 
   @Test
-  void aRoundOfWhichANewerLeaderKnowsNothingIsGivenUp() {
-    PendingAppend first = accumulator.append(share(0, "first"));
-    ScriptedGroup.Submitted lost = group.next();
+  void inFlightProposalIsAbandonedAsUnknownAfterLeaderChange() {
+    PendingAppend first = accumulator.append(appendOf(0, "first"));
+    ScriptedGroup.Submission lost = group.next();
 
-    group.lead(null);
-    group.lead(new Leadership(2, 2));
+    group.setLeadership(null);
+    group.setLeadership(new Leadership(2, 2));
 
     assertThat(first.await()).isInstanceOf(Unknown.class);
-    PendingAppend second = accumulator.append(share(0, "second"));
-    ScriptedGroup.Submitted next = group.next();
+    PendingAppend second = accumulator.append(appendOf(0, "second"));
+    ScriptedGroup.Submission next = group.next();
     assertThat(next.term).isEqualTo(2);
     next.succeed();
     assertThat(second.await()).isInstanceOf(Appended.class);
-    lost.loseTrack(false);
+    lost.completeAsUnknown(false);
   }
 
   @Test
-  void aShareThatFitsNoEntryIsRefusedAlone() {
+  void oversizedAppendIsRejectedWithoutAffectingOthers() {
     PendingAppend tooLarge = accumulator.append(incompressible(0, 129 * 1024));
-    PendingAppend compressible = accumulator.append(share(0, "y".repeat(200_000)));
+    PendingAppend compressible = accumulator.append(appendOf(0, "y".repeat(200_000)));
     group.next().succeed();
 
     assertThat(reasonOf(tooLarge)).isEqualTo(Reason.TOO_LARGE);
@@ -125,12 +125,12 @@ class AccumulatorTest {
   }
 
   @Test
-  void beyondTheBoundSharesAreRefusedAndNothingIsAppended() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
+  void rejectsAppendsWhileQueueIsFull() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
     List<PendingAppend> queued = new ArrayList<>();
     PendingAppend newest = accumulator.append(incompressible(0, 20_000));
-    while (!newest.isSettled()) {
+    while (!newest.isDone()) {
       queued.add(newest);
       newest = accumulator.append(incompressible(0, 20_000));
     }
@@ -140,7 +140,7 @@ class AccumulatorTest {
     inFlight.succeed();
     int appended = 0;
     while (appended < queued.size()) {
-      ScriptedGroup.Submitted next = group.next();
+      ScriptedGroup.Submission next = group.next();
       appended += next.commands().size();
       next.succeed();
     }
@@ -150,19 +150,19 @@ class AccumulatorTest {
   }
 
   @Test
-  void finishedBatchesGoAsTheyAreAndEachAlone() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
+  void prebuiltBatchesAreProposedUnchangedAndUnmerged() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
     List<ByteBuffer> batches = new ArrayList<>();
     List<PendingAppend> pending = new ArrayList<>();
     for (String value : List.of("a", "b", "c")) {
       ByteBuffer batch = KafkaBatches.batch(5, 0, batches.size(), value);
       batches.add(batch);
-      pending.add(accumulator.append(finished(batch, SOON)));
+      pending.add(accumulator.append(prebuilt(batch, TIMEOUT_NANOS)));
     }
-    PendingAppend beside = accumulator.append(share(0, "beside"));
+    PendingAppend plain = accumulator.append(appendOf(0, "beside"));
     inFlight.succeed();
-    ScriptedGroup.Submitted next = group.next();
+    ScriptedGroup.Submission next = group.next();
 
     assertThat(next.commands().stream().limit(3))
         .containsExactlyElementsOf(
@@ -174,14 +174,16 @@ class AccumulatorTest {
                 .toList());
     next.succeed();
     assertThat(pending.getLast().await()).isEqualTo(new Appended(3));
-    assertThat(beside.await()).isEqualTo(new Appended(4));
+    assertThat(plain.await()).isEqualTo(new Appended(4));
   }
 
-  /** One thread after the other fills the queue, and the others wait for their turn. */
+  /**
+   * The threads start one at a time. The first ones fill the queue, and the rest block in order.
+   */
   @Test
-  void whoWaitsForRoomGetsItInTurnAndLeavesSomeToOthers() throws Exception {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
+  void blockingEnqueueIsFifoAndLeavesCapacityForNonBlockingAppends() throws Exception {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
       PendingAppend large = accumulator.prepare(incompressible(0, 20_000 + i));
@@ -190,7 +192,8 @@ class AccumulatorTest {
               .start(
                   () -> {
                     try {
-                      accumulator.enqueueInTurn(List.of(large), System.nanoTime() + SOON);
+                      accumulator.enqueueBlocking(
+                          List.of(large), System.nanoTime() + TIMEOUT_NANOS);
                     } catch (InterruptedException e) {
                       throw new AssertionError(e);
                     }
@@ -201,85 +204,85 @@ class AccumulatorTest {
     }
 
     assertThat(threads.stream().filter(thread -> !thread.isAlive()))
-        .as("three quarters of the room")
+        .as("appends that fit into three quarters of the queue capacity")
         .hasSize(192 * 1024 / 20_300);
-    PendingAppend impatient = accumulator.append(incompressible(1, 20_000));
-    assertThat(impatient.isSettled()).isFalse();
+    PendingAppend nonBlocking = accumulator.append(incompressible(1, 20_000));
+    assertThat(nonBlocking.isDone()).isFalse();
     inFlight.succeed();
     while (group.values.getOrDefault(new PartitionId(TOPIC, 0), List.of()).size() < 21) {
       group.next().succeed();
     }
     assertThat(group.values.get(new PartitionId(TOPIC, 0)).stream().skip(1).map(String::length))
         .isSorted();
-    assertThat(impatient.await()).isEqualTo(new Appended(0));
+    assertThat(nonBlocking.await()).isEqualTo(new Appended(0));
   }
 
   @Test
-  void whoWaitsForRoomIsRefusedAtTheDeadlineAndWhenClosed() throws Exception {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    while (!accumulator.append(incompressible(0, 20_000)).isSettled()) {}
+  void blockingEnqueueIsRejectedAtDeadlineAndOnClose() throws Exception {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
+    while (!accumulator.append(incompressible(0, 20_000)).isDone()) {}
     ByteBuffer batch = KafkaBatches.batch(5, 0, 0, "late");
 
-    PendingAppend late = accumulator.prepare(finished(batch, SOON));
-    accumulator.enqueueInTurn(List.of(late), System.nanoTime() + 5_000_000);
+    PendingAppend late = accumulator.prepare(prebuilt(batch, TIMEOUT_NANOS));
+    accumulator.enqueueBlocking(List.of(late), System.nanoTime() + 5_000_000);
     assertThat(reasonOf(late)).isEqualTo(Reason.OVERLOADED);
-    PendingAppend waiting = accumulator.prepare(finished(batch, SOON));
-    Thread closing = Thread.ofVirtual().start(accumulator::close);
-    accumulator.enqueueInTurn(List.of(waiting), System.nanoTime() + SOON);
+    PendingAppend waiting = accumulator.prepare(prebuilt(batch, TIMEOUT_NANOS));
+    Thread closer = Thread.ofVirtual().start(accumulator::close);
+    accumulator.enqueueBlocking(List.of(waiting), System.nanoTime() + TIMEOUT_NANOS);
 
     assertThat(reasonOf(waiting)).isEqualTo(Reason.CLOSED);
-    closing.join();
+    closer.join();
     inFlight.succeed();
   }
 
-  private static PartitionAppend finished(ByteBuffer batch, long nanosLeft) {
+  private static PartitionAppend prebuilt(ByteBuffer batch, long timeoutNanos) {
     return new PartitionAppend(
         TOPIC,
         0,
-        new PartitionAppend.Finished(batch),
-        new PartitionAppend.Condition.Claimed(new DedupToken.OfBatch()),
-        System.nanoTime() + nanosLeft);
+        new PartitionAppend.PrebuiltBatch(batch),
+        new PartitionAppend.Condition.Deduplicated(new DedupToken.OfBatch()),
+        System.nanoTime() + timeoutNanos);
   }
 
   @Test
-  void aQueuedShareIsWithdrawnAtItsDeadlineAndOneInFlightIsUnknown() {
-    PendingAppend sent = accumulator.append(share(0, 0, "sent"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    PendingAppend withdrawn = accumulator.append(share(0, 0, "withdrawn"));
+  void deadlineWithdrawsQueuedAppendAndLeavesInFlightAppendUnknown() {
+    PendingAppend sent = accumulator.append(appendOf(0, 0, "sent"));
+    ScriptedGroup.Submission inFlight = group.next();
+    PendingAppend withdrawn = accumulator.append(appendOf(0, 0, "withdrawn"));
 
     assertThat(sent.await()).isInstanceOf(Unknown.class);
     assertThat(reasonOf(withdrawn)).isEqualTo(Reason.TIMED_OUT);
     inFlight.succeed();
-    accumulator.append(share(0, "later"));
+    accumulator.append(appendOf(0, "later"));
     group.next().succeed();
     assertThat(group.values.get(new PartitionId(TOPIC, 0))).containsExactly("sent", "later");
   }
 
-  /** The threads have no timers of their own, and the watch that wakes them sleeps in between. */
+  /** Waiting threads rely on a shared deadline timer, which sleeps while it has no work. */
   @Test
-  void distantDeadlinesAreKept() {
-    for (boolean sleepsBefore : new boolean[] {false, true}) {
-      if (sleepsBefore) {
-        Awaitility.await().until(accumulator.deadlines()::isAsleep);
+  void longDeadlinesExpireWhetherOrNotTimerWasIdle() {
+    for (boolean timerIdle : new boolean[] {false, true}) {
+      if (timerIdle) {
+        Awaitility.await().until(accumulator.deadlineTimer()::isAsleep);
       }
-      PendingAppend sent = accumulator.append(share(0, 300_000_000L, "sent"));
-      ScriptedGroup.Submitted inFlight = group.next();
-      PendingAppend queued = accumulator.append(share(0, 600_000_000L, "queued"));
+      PendingAppend sent = accumulator.append(appendOf(0, 300_000_000L, "sent"));
+      ScriptedGroup.Submission inFlight = group.next();
+      PendingAppend queued = accumulator.append(appendOf(0, 600_000_000L, "queued"));
 
       assertThat(sent.await()).isInstanceOf(Unknown.class);
-      assertThat(System.nanoTime() - sent.share().deadlineNanos()).isNotNegative();
+      assertThat(System.nanoTime() - sent.request().deadlineNanos()).isNotNegative();
       assertThat(reasonOf(queued)).isEqualTo(Reason.TIMED_OUT);
-      assertThat(System.nanoTime() - queued.share().deadlineNanos()).isNotNegative();
+      assertThat(System.nanoTime() - queued.request().deadlineNanos()).isNotNegative();
       inFlight.succeed();
     }
   }
 
   @Test
-  void anInterruptEndsTheWaitWithTheTruth() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    PendingAppend queued = accumulator.append(share(0, "queued"));
+  void interruptWithdrawsQueuedAppendAndKeepsInterruptFlag() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
+    PendingAppend queued = accumulator.append(appendOf(0, "queued"));
 
     Thread.currentThread().interrupt();
 
@@ -289,14 +292,14 @@ class AccumulatorTest {
   }
 
   @Test
-  void withoutALeaderNothingIsSentAndTheSameShareMayBeSentLater() {
-    group.lead(null);
-    PendingAppend pending = accumulator.append(share(0, "patient"));
+  void appendIsRejectedWithoutLeaderAndCanBeRetried() {
+    group.setLeadership(null);
+    PendingAppend pending = accumulator.append(appendOf(0, "patient"));
     assertThat(reasonOf(pending)).isEqualTo(Reason.NO_LEADER);
 
-    group.lead(new Leadership(2, 5));
+    group.setLeadership(new Leadership(2, 5));
     accumulator.enqueue(List.of(pending));
-    ScriptedGroup.Submitted entry = group.next();
+    ScriptedGroup.Submission entry = group.next();
     entry.succeed();
 
     assertThat(entry.term).isEqualTo(5);
@@ -304,56 +307,58 @@ class AccumulatorTest {
   }
 
   @Test
-  void aShareIsRefusedUnderAnotherTermThanItRequires() {
-    group.lead(new Leadership(2, 5));
-    PendingAppend old =
-        accumulator.append(share(0, new PartitionAppend.Condition.Term(4), SOON, "old"));
+  void rejectsAppendThatRequiresDifferentTerm() {
+    group.setLeadership(new Leadership(2, 5));
+    PendingAppend stale =
+        accumulator.append(
+            appendOf(0, new PartitionAppend.Condition.Term(4), TIMEOUT_NANOS, "old"));
     PendingAppend current =
-        accumulator.append(share(0, new PartitionAppend.Condition.Term(5), SOON, "current"));
+        accumulator.append(
+            appendOf(0, new PartitionAppend.Condition.Term(5), TIMEOUT_NANOS, "current"));
     group.next().succeed();
 
-    assertThat(reasonOf(old)).isEqualTo(Reason.TERM_CHANGED);
+    assertThat(reasonOf(stale)).isEqualTo(Reason.TERM_CHANGED);
     assertThat(current.await()).isEqualTo(new Appended(0));
   }
 
   @Test
-  void aMissingPartitionFailsItsOwnSharesOnly() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    group.missing.add(7);
-    PendingAppend missing = accumulator.append(share(7, "missing"));
-    PendingAppend there = accumulator.append(share(1, "there"));
+  void missingPartitionFailsOnlyItsOwnAppends() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
+    group.missingPartitions.add(7);
+    PendingAppend missing = accumulator.append(appendOf(7, "missing"));
+    PendingAppend existing = accumulator.append(appendOf(1, "there"));
     inFlight.succeed();
     group.next().succeed();
 
     assertThat(reasonOf(missing)).isEqualTo(Reason.NO_SUCH_PARTITION);
-    assertThat(there.await()).isEqualTo(new Appended(0));
+    assertThat(existing.await()).isEqualTo(new Appended(0));
   }
 
   @Test
-  void controlCommandsAreAnsweredTogether() {
-    accumulator.append(share(0, "in the way"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    PendingAppend share = accumulator.append(share(0, "beside"));
-    var outcome =
+  void controlCommandsCompleteWithSingleResult() {
+    accumulator.append(appendOf(0, "in the way"));
+    ScriptedGroup.Submission inFlight = group.next();
+    PendingAppend append = accumulator.append(appendOf(0, "beside"));
+    var result =
         accumulator.submit(
             List.of(
                 new DataCommand.DropPartition(TOPIC, 4), new DataCommand.TrimFront(TOPIC, 5, 1)));
     inFlight.succeed();
     group.next().succeed();
 
-    assertThat(outcome.join()).isEqualTo(CommandResult.DONE);
-    assertThat(share.await()).isEqualTo(new Appended(1));
+    assertThat(result.join()).isEqualTo(CommandResult.DONE);
+    assertThat(append.await()).isEqualTo(new Appended(1));
   }
 
   @Test
-  void closingRefusesWhatIsQueuedAndAnswersWhatIsInFlight() {
-    PendingAppend sent = accumulator.append(share(0, "sent"));
-    ScriptedGroup.Submitted inFlight = group.next();
-    PendingAppend queued = accumulator.append(share(0, "queued"));
+  void closeRejectsQueuedAppendsAndCompletesInFlightAppends() {
+    PendingAppend sent = accumulator.append(appendOf(0, "sent"));
+    ScriptedGroup.Submission inFlight = group.next();
+    PendingAppend queued = accumulator.append(appendOf(0, "queued"));
 
     accumulator.close();
-    PendingAppend late = accumulator.append(share(0, "late"));
+    PendingAppend late = accumulator.append(appendOf(0, "late"));
     inFlight.succeed();
 
     assertThat(sent.await()).isEqualTo(new Appended(0));
@@ -362,9 +367,12 @@ class AccumulatorTest {
     assertThat(group.values.get(new PartitionId(TOPIC, 0))).containsExactly("sent");
   }
 
-  /** Many callers against random outcomes: each learns the truth, and one round is in flight. */
+  /**
+   * With many callers and random outcomes, every result is accurate and only one proposal is in
+   * flight at a time.
+   */
   @Test
-  void everyCallerLearnsTheTruthUnderRandomOutcomes() throws InterruptedException {
+  void resultsMatchLogUnderRandomProposalOutcomes() throws InterruptedException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     List<Caller> callers = new ArrayList<>();
     for (int i = 0; i < 64; i++) {
@@ -374,37 +382,39 @@ class AccumulatorTest {
     for (Caller caller : callers) {
       threads.add(Thread.ofVirtual().start(caller));
     }
-    int rounds = 0;
+    int proposals = 0;
     Random random = new Random(seed);
     while (threads.stream().anyMatch(Thread::isAlive)) {
-      ScriptedGroup.Submitted next = group.nextWithin(20);
+      ScriptedGroup.Submission next = group.poll(20);
       if (next == null) {
         continue;
       }
-      rounds++;
+      proposals++;
       assertThat(group.inFlight.get()).as("seed %d", seed).isEqualTo(1);
       switch (random.nextInt(6)) {
-        case 0 -> next.refuse();
-        case 1 -> next.loseTrack(random.nextBoolean());
+        case 0 -> next.reject();
+        case 1 -> next.completeAsUnknown(random.nextBoolean());
         default -> next.succeed();
       }
     }
 
     for (Caller caller : callers) {
-      caller.check(seed);
+      caller.verify(seed);
     }
-    assertThat(rounds).as("rounds are shared; seed %d", seed).isLessThan(64 * Caller.SHARES / 2);
+    assertThat(proposals)
+        .as("appends are batched into fewer proposals; seed %d", seed)
+        .isLessThan(64 * Caller.APPENDS / 2);
   }
 
-  /** One caller: a share after the other; remembers what it was told. */
+  /** Submits appends sequentially and records their results. */
   private final class Caller implements Runnable {
-    static final int SHARES = 60;
+    static final int APPENDS = 60;
 
-    private record Told(int partition, List<String> values, CommandResult outcome) {}
+    private record Attempt(int partition, List<String> values, CommandResult result) {}
 
     private final String name;
     private final Random random;
-    private final List<Told> told = new ArrayList<>();
+    private final List<Attempt> attempts = new ArrayList<>();
 
     Caller(String name, Random random) {
       this.name = name;
@@ -413,7 +423,7 @@ class AccumulatorTest {
 
     @Override
     public void run() {
-      for (int i = 0; i < SHARES; i++) {
+      for (int i = 0; i < APPENDS; i++) {
         String[] values = new String[1 + random.nextInt(4)];
         for (int v = 0; v < values.length; v++) {
           values[v] = name + "-" + i + "-" + v;
@@ -422,33 +432,35 @@ class AccumulatorTest {
           }
         }
         int partition = random.nextInt(3);
-        CommandResult outcome = accumulator.append(share(partition, values)).await();
-        told.add(new Told(partition, List.of(values), outcome));
+        CommandResult result = accumulator.append(appendOf(partition, values)).await();
+        attempts.add(new Attempt(partition, List.of(values), result));
       }
     }
 
-    void check(long seed) {
-      long[] last = {-1, -1, -1};
-      for (Told one : told) {
-        List<String> log = group.values.get(new PartitionId(TOPIC, one.partition()));
-        switch (one.outcome()) {
-          case CommandResult.Done _ -> throw new AssertionError("not the outcome of an append");
+    void verify(long seed) {
+      long[] lastOffsets = {-1, -1, -1};
+      for (Attempt attempt : attempts) {
+        List<String> log = group.values.get(new PartitionId(TOPIC, attempt.partition()));
+        switch (attempt.result()) {
+          case CommandResult.Done _ -> throw new AssertionError("unexpected result for an append");
           case Appended(long baseOffset, _) -> {
             int from = (int) baseOffset;
-            assertThat(log.subList(from, from + one.values().size()))
+            assertThat(log.subList(from, from + attempt.values().size()))
                 .as("seed %d", seed)
-                .isEqualTo(one.values());
-            assertThat(baseOffset).as("seed %d", seed).isGreaterThan(last[one.partition()]);
-            last[one.partition()] = baseOffset;
+                .isEqualTo(attempt.values());
+            assertThat(baseOffset)
+                .as("seed %d", seed)
+                .isGreaterThan(lastOffsets[attempt.partition()]);
+            lastOffsets[attempt.partition()] = baseOffset;
           }
           case NotAppended notAppended ->
-              assertThat(log).as("seed %d", seed).doesNotContainAnyElementsOf(one.values());
+              assertThat(log).as("seed %d", seed).doesNotContainAnyElementsOf(attempt.values());
           case CommandResult.SequenceExists _,
               CommandResult.IdsChecked _,
               CommandResult.QueueOutcome _,
               CommandResult.TransactionOutcome _,
               CommandResult.Duplicate _ ->
-              throw new AssertionError("nothing was claimed");
+              throw new AssertionError("unexpected result for an append without a dedup token");
           case Unknown unknown -> {}
         }
       }
@@ -460,22 +472,22 @@ class AccumulatorTest {
     return ((NotAppended) pending.await()).reason();
   }
 
-  private static PartitionAppend share(int partition, String... values) {
-    return share(partition, new PartitionAppend.Condition.None(), SOON, values);
+  private static PartitionAppend appendOf(int partition, String... values) {
+    return appendOf(partition, new PartitionAppend.Condition.None(), TIMEOUT_NANOS, values);
   }
 
-  private static PartitionAppend share(int partition, long nanosLeft, String... values) {
-    return share(partition, new PartitionAppend.Condition.None(), nanosLeft, values);
+  private static PartitionAppend appendOf(int partition, long timeoutNanos, String... values) {
+    return appendOf(partition, new PartitionAppend.Condition.None(), timeoutNanos, values);
   }
 
-  private static PartitionAppend share(
-      int partition, PartitionAppend.Condition condition, long nanosLeft, String... values) {
+  private static PartitionAppend appendOf(
+      int partition, PartitionAppend.Condition condition, long timeoutNanos, String... values) {
     List<Event> events = new ArrayList<>();
     for (String value : values) {
       events.add(event(value.getBytes(StandardCharsets.UTF_8)));
     }
     return new PartitionAppend(
-        TOPIC, partition, Compression.LZ4, events, 1, condition, System.nanoTime() + nanosLeft);
+        TOPIC, partition, Compression.LZ4, events, 1, condition, System.nanoTime() + timeoutNanos);
   }
 
   private static PartitionAppend incompressible(int partition, int sizeBytes) {
@@ -491,7 +503,7 @@ class AccumulatorTest {
         List.of(event(value)),
         1,
         new PartitionAppend.Condition.None(),
-        System.nanoTime() + SOON);
+        System.nanoTime() + TIMEOUT_NANOS);
   }
 
   private static Event event(byte[] value) {

@@ -8,50 +8,50 @@ class LingerTest {
   private final Linger linger = new Linger();
 
   @Test
-  void aLoneCallerNeverWaits() {
+  void singleCallerNeverLingers() {
     for (int i = 0; i < 100; i++) {
-      assertThat(linger.target()).isEqualTo(1);
-      linger.roundDone(1, 0);
+      assertThat(linger.targetCount()).isEqualTo(1);
+      linger.onProposalCompleted(1, 0);
     }
   }
 
   @Test
-  void underLoadARoundWaitsForMostOfTheCallers() {
+  void lingersForMajorityOfCallersUnderLoad() {
     for (int i = 0; i < 30; i++) {
-      linger.roundDone(20, 44);
+      linger.onProposalCompleted(20, 44);
     }
 
-    assertThat(linger.target()).isBetween(40, 60);
+    assertThat(linger.targetCount()).isBetween(40, 60);
   }
 
   @Test
-  void twoCallersThatMeetByChanceDoNotWaitForEachOther() {
+  void twoOverlappingCallersDoNotLinger() {
     for (int i = 0; i < 30; i++) {
-      linger.roundDone(1, 1);
+      linger.onProposalCompleted(1, 1);
     }
 
-    assertThat(linger.target()).isEqualTo(1);
+    assertThat(linger.targetCount()).isEqualTo(1);
   }
 
   @Test
-  void aRoundWaitsForAllRequestsThatOneProducerHasUnderWay() {
+  void lingersForAllInFlightRequestsOfOneProducer() {
     for (int i = 0; i < 30; i++) {
-      linger.roundDone(3, 2);
+      linger.onProposalCompleted(3, 2);
     }
 
-    assertThat(linger.target()).isEqualTo(5);
+    assertThat(linger.targetCount()).isEqualTo(5);
   }
 
   @Test
-  void itForgetsCallersThatWentAway() {
+  void targetDecaysWhenLoadDrops() {
     for (int i = 0; i < 30; i++) {
-      linger.roundDone(256, 0);
+      linger.onProposalCompleted(256, 0);
     }
 
     for (int i = 0; i < 30; i++) {
-      linger.roundDone(1, 0);
+      linger.onProposalCompleted(1, 0);
     }
 
-    assertThat(linger.target()).isEqualTo(1);
+    assertThat(linger.targetCount()).isEqualTo(1);
   }
 }

@@ -28,23 +28,26 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A group whose outcomes the test decides; what is applied goes to lists of values. */
+/**
+ * A fake replication group in which the test decides the outcome of each proposal. Applied record
+ * values are collected in one list per partition.
+ */
 public final class ScriptedGroup implements ReplicationGroup {
   public final Map<PartitionId, List<String>> values = new ConcurrentHashMap<>();
-  public final Set<Integer> missing = ConcurrentHashMap.newKeySet();
+  public final Set<Integer> missingPartitions = ConcurrentHashMap.newKeySet();
   private final Map<List<Object>, SequenceProgress> sequences = new ConcurrentHashMap<>();
   final AtomicInteger inFlight = new AtomicInteger();
-  private final BlockingQueue<Submitted> submitted = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Submission> submissions = new LinkedBlockingQueue<>();
   private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
   private volatile Optional<Leadership> leadership = Optional.of(new Leadership(1, 1));
 
-  /** An entry that waits for its outcome. */
-  public final class Submitted {
+  /** A submitted entry that the test has yet to complete. */
+  public final class Submission {
     public final long term;
     public final ByteBuffer payload;
     private final CompletableFuture<ProposalOutcome> outcome = new CompletableFuture<>();
 
-    private Submitted(long term, ByteBuffer payload) {
+    private Submission(long term, ByteBuffer payload) {
       this.term = term;
       this.payload = payload;
     }
@@ -62,11 +65,11 @@ public final class ScriptedGroup implements ReplicationGroup {
       complete(new ProposalOutcome.Applied(1, apply()));
     }
 
-    public void refuse() {
-      complete(new ProposalOutcome.NotAppended("refused by the test"));
+    public void reject() {
+      complete(new ProposalOutcome.NotAppended("rejected by the test"));
     }
 
-    public void loseTrack(boolean applied) {
+    public void completeAsUnknown(boolean applied) {
       if (applied) {
         apply();
       }
@@ -81,17 +84,17 @@ public final class ScriptedGroup implements ReplicationGroup {
     private List<CommandResult> apply() {
       List<CommandResult> results = new ArrayList<>();
       for (DataCommand command : commands()) {
-        results.add(applyTo(command));
+        results.add(applyCommand(command));
       }
       return results;
     }
   }
 
-  private CommandResult applyTo(DataCommand command) {
+  private CommandResult applyCommand(DataCommand command) {
     if (!(command instanceof DataCommand.Append append)) {
       return CommandResult.DONE;
     }
-    if (missing.contains(append.partition())) {
+    if (missingPartitions.contains(append.partition())) {
       return CommandResult.NO_SUCH_PARTITION;
     }
     List<String> log =
@@ -101,10 +104,10 @@ public final class ScriptedGroup implements ReplicationGroup {
     try {
       RecordBatch batch = RecordBatch.wrap(append.batch());
       batch.verifyChecksum();
-      if (append.dedupToken().orElse(null) instanceof SequenceDedupToken claim) {
-        CommandResult known = claim(append, claim, baseOffset, batch.recordCount());
-        if (known != null) {
-          return known;
+      if (append.dedupToken().orElse(null) instanceof SequenceDedupToken token) {
+        CommandResult duplicate = deduplicate(append, token, baseOffset, batch.recordCount());
+        if (duplicate != null) {
+          return duplicate;
         }
       }
       for (StoredRecord record : batch.records()) {
@@ -116,36 +119,39 @@ public final class ScriptedGroup implements ReplicationGroup {
     return new CommandResult.Appended(baseOffset);
   }
 
-  /** Null if the claim is good; it is remembered then. */
-  private CommandResult claim(
-      DataCommand.Append append, SequenceDedupToken claim, long baseOffset, int count) {
-    List<Object> sequence =
-        List.of(append.topicId(), append.partition(), claim.producer(), claim.sequence());
-    SequenceProgress before = sequences.get(sequence);
-    Mark now = before == null ? Mark.START : before.mark();
-    if (!now.equals(claim.before())) {
-      return new CommandResult.SequenceExists(before);
+  /**
+   * Records the token and returns null if it continues its sequence. Otherwise returns the progress
+   * recorded so far.
+   */
+  private CommandResult deduplicate(
+      DataCommand.Append append, SequenceDedupToken token, long baseOffset, int count) {
+    List<Object> key =
+        List.of(append.topicId(), append.partition(), token.producer(), token.sequence());
+    SequenceProgress previous = sequences.get(key);
+    Mark currentMark = previous == null ? Mark.START : previous.mark();
+    if (!currentMark.equals(token.before())) {
+      return new CommandResult.SequenceExists(previous);
     }
     sequences.put(
-        sequence,
+        key,
         new SequenceProgress(
-            claim.after(),
-            before == null ? baseOffset : before.firstOffset(),
+            token.after(),
+            previous == null ? baseOffset : previous.firstOffset(),
             baseOffset + count - 1,
-            count + (before == null ? 0 : before.count()),
-            before == null ? claim.timestampMs() : before.timestampMs()));
+            count + (previous == null ? 0 : previous.count()),
+            previous == null ? token.timestampMs() : previous.timestampMs()));
     return null;
   }
 
-  public void lead(Leadership newLeadership) {
+  public void setLeadership(Leadership newLeadership) {
     leadership = Optional.ofNullable(newLeadership);
     listeners.forEach(Runnable::run);
   }
 
-  /** The next entry; fails if none comes. */
-  public Submitted next() {
+  /** Returns the next submission, and fails if none arrives within 10 seconds. */
+  public Submission next() {
     try {
-      Submitted next = submitted.poll(10, TimeUnit.SECONDS);
+      Submission next = submissions.poll(10, TimeUnit.SECONDS);
       if (next == null) {
         throw new AssertionError("no entry was submitted");
       }
@@ -155,13 +161,13 @@ public final class ScriptedGroup implements ReplicationGroup {
     }
   }
 
-  /** The next entry, or null after a while. */
-  public Submitted nextWithin(long millis) throws InterruptedException {
-    return submitted.poll(millis, TimeUnit.MILLISECONDS);
+  /** Returns the next submission, or null on timeout. */
+  public Submission poll(long timeoutMillis) throws InterruptedException {
+    return submissions.poll(timeoutMillis, TimeUnit.MILLISECONDS);
   }
 
   public boolean isIdle() {
-    return submitted.isEmpty();
+    return submissions.isEmpty();
   }
 
   @Override
@@ -177,8 +183,8 @@ public final class ScriptedGroup implements ReplicationGroup {
   @Override
   public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
     inFlight.incrementAndGet();
-    Submitted entry = new Submitted(term, payload);
-    submitted.add(entry);
+    Submission entry = new Submission(term, payload);
+    submissions.add(entry);
     return entry.outcome;
   }
 

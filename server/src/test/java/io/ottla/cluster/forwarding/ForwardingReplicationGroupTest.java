@@ -2,8 +2,8 @@ package io.ottla.cluster.forwarding;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.membership.BrokersStatus.ClusterWord;
-import io.ottla.cluster.membership.BrokersStatus.LeadWord;
+import io.ottla.cluster.membership.BrokersStatus.ClusterStatus;
+import io.ottla.cluster.membership.BrokersStatus.LeaderStatus;
 import io.ottla.cluster.membership.PeerTransport;
 import io.ottla.replication.api.ReplicationGroup;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
@@ -40,13 +40,13 @@ class ForwardingReplicationGroupTest {
     local.elect(1);
 
     assertThat(submit(1)).isEqualTo(APPLIED);
-    assertThat(group.leadingNode()).hasValue(1);
+    assertThat(group.leaderNode()).hasValue(1);
     assertThat(peers.attempts).isEmpty();
   }
 
   @Test
   void aProposalForAnUnreachableLeaderIsTriedOnceAndNotAppended() throws Exception {
-    group.hear(Map.of(2, leader(2, 1)));
+    group.onStatuses(Map.of(2, leader(2, 1)));
 
     assertThat(submit(1)).isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(peers.attempts).containsExactly("2/leader");
@@ -54,7 +54,7 @@ class ForwardingReplicationGroupTest {
 
   @Test
   void aProposalOfAnOlderTermIsNotForwarded() throws Exception {
-    group.hear(Map.of(2, leader(2, 2)));
+    group.onStatuses(Map.of(2, leader(2, 2)));
 
     assertThat(submit(1)).isInstanceOf(ProposalOutcome.NotAppended.class);
     assertThat(peers.attempts).isEmpty();
@@ -62,42 +62,42 @@ class ForwardingReplicationGroupTest {
 
   @Test
   void theHighestReportedTermWinsInEitherOrder() {
-    group.hear(new TreeMap<>(Map.of(2, leader(2, 2), 3, leader(3, 1))));
-    assertThat(group.leadingNode()).hasValue(2);
+    group.onStatuses(new TreeMap<>(Map.of(2, leader(2, 2), 3, leader(3, 1))));
+    assertThat(group.leaderNode()).hasValue(2);
 
-    group.hear(new TreeMap<>(Map.of(2, leader(2, 3), 3, leader(3, 4))));
-    assertThat(group.leadingNode()).hasValue(3);
+    group.onStatuses(new TreeMap<>(Map.of(2, leader(2, 3), 3, leader(3, 4))));
+    assertThat(group.leaderNode()).hasValue(3);
   }
 
   @Test
   void olderLeadersStayFencedWhenTheNewestStopsReporting() {
     local.elect(1);
-    group.hear(Map.of(3, leader(3, 3)));
+    group.onStatuses(Map.of(3, leader(3, 3)));
 
-    group.hear(Map.of(2, leader(2, 2)));
+    group.onStatuses(Map.of(2, leader(2, 2)));
 
     assertThat(group.leadership()).isEmpty();
-    assertThat(group.provesLead(0, true)).isFalse();
+    assertThat(group.confirmLeadership(0, true)).isFalse();
   }
 
   @Test
   void aNewerLocalLeaderReplacesARemoteOne() {
-    group.hear(Map.of(2, leader(2, 1)));
+    group.onStatuses(Map.of(2, leader(2, 1)));
 
     local.elect(2);
-    group.hear(Map.of(2, leader(2, 1)));
+    group.onStatuses(Map.of(2, leader(2, 1)));
 
     assertThat(group.leadership()).contains(new Leadership(1, 2));
-    assertThat(group.isLedElsewhere()).isFalse();
+    assertThat(group.hasRemoteLeader()).isFalse();
   }
 
   @Test
   void localLeadershipIsConfirmedOnlyByAQuorum() {
     local.elect(1);
-    assertThat(group.provesLead(0, true)).isTrue();
+    assertThat(group.confirmLeadership(0, true)).isTrue();
 
     check = (_, _) -> false;
-    assertThat(group.provesLead(0, true)).isFalse();
+    assertThat(group.confirmLeadership(0, true)).isFalse();
   }
 
   @Test
@@ -105,11 +105,11 @@ class ForwardingReplicationGroupTest {
     local.elect(1);
     check =
         (_, _) -> {
-          group.hear(Map.of(2, leader(2, 2)));
+          group.onStatuses(Map.of(2, leader(2, 2)));
           return true;
         };
 
-    assertThat(group.provesLead(0, true)).isFalse();
+    assertThat(group.confirmLeadership(0, true)).isFalse();
   }
 
   @Test
@@ -117,7 +117,7 @@ class ForwardingReplicationGroupTest {
     var notified = new CountDownLatch(1);
     group.onLeadershipChange(notified::countDown);
 
-    group.hear(Map.of(2, leader(2, 1)));
+    group.onStatuses(Map.of(2, leader(2, 1)));
 
     assertThat(notified.await(30, TimeUnit.SECONDS)).isTrue();
   }
@@ -126,10 +126,10 @@ class ForwardingReplicationGroupTest {
     return group.submit(term, ByteBuffer.allocate(1)).get(30, TimeUnit.SECONDS);
   }
 
-  private static ClusterWord leader(int broker, long term) {
-    return new ClusterWord(
+  private static ClusterStatus leader(int broker, long term) {
+    return new ClusterStatus(
         Optional.empty(),
-        Map.of(GROUP, new LeadWord(broker, term, Optional.empty())),
+        Map.of(GROUP, new LeaderStatus(broker, term, Optional.empty())),
         Map.of(),
         Map.of());
   }

@@ -27,50 +27,54 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** The wire of appends, cut at each byte in turn. */
+/**
+ * Tests proposal forwarding through a proxy that closes the connection at each byte position in
+ * turn.
+ */
 class LeaderClientTest {
-  private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final ProposalOutcome APPLIED =
       new ProposalOutcome.Applied(
           -1, List.of(new CommandResult.Appended(7), CommandResult.SEQUENCE_GAP));
 
-  private final Queue<Integer> arrived = new ConcurrentLinkedQueue<>();
+  private final Queue<Integer> receivedProposals = new ConcurrentLinkedQueue<>();
 
   @Test
-  void aRoundArrivesOnceAtMostAndNeverIfItIsToldAsNotAppended() throws Exception {
+  void deliversProposalAtMostOnceAndNeverIfReportedAsNotAppended() throws Exception {
     List<ProposalOutcome> outcomes = new ArrayList<>();
-    try (PeerServer leader = PeerServer.start(new InetSocketAddress(HERE, 0), Optional.empty());
-        ServerSocket proxy = new ServerSocket(0, 50, HERE)) {
-      leader.register("s", new Leader());
+    try (PeerServer leader =
+            PeerServer.start(new InetSocketAddress(LOOPBACK, 0), Optional.empty());
+        ServerSocket proxy = new ServerSocket(0, 50, LOOPBACK)) {
+      leader.register("s", new FakeLeader());
       while (!outcomes.contains(APPLIED)) {
         AtomicInteger bytesLeft = new AtomicInteger(outcomes.size());
-        Thread.startVirtualThread(() -> carry(proxy, leader.address(), bytesLeft));
-        var line =
+        Thread.startVirtualThread(() -> proxyConnection(proxy, leader.address(), bytesLeft));
+        var client =
             new LeaderClient(
                 2,
                 new Leadership(2, 1),
                 () ->
                     PeerConnection.open(
-                        new InetSocketAddress(HERE, proxy.getLocalPort()),
+                        new InetSocketAddress(LOOPBACK, proxy.getLocalPort()),
                         Optional.empty(),
                         "s",
                         Duration.ofSeconds(20)));
-        outcomes.add(line.submit(ByteBuffer.allocate(4).putInt(0, outcomes.size())));
-        line.end();
-        assertThat(line.submit(ByteBuffer.allocate(4)))
+        outcomes.add(client.submit(ByteBuffer.allocate(4).putInt(0, outcomes.size())));
+        client.close();
+        assertThat(client.submit(ByteBuffer.allocate(4)))
             .isInstanceOf(ProposalOutcome.NotAppended.class);
       }
     }
-    assertThat(arrived)
+    assertThat(receivedProposals)
         .doesNotHaveDuplicates()
         .hasSizeGreaterThan(100)
-        .noneMatch(round -> outcomes.get(round) instanceof ProposalOutcome.NotAppended);
+        .noneMatch(proposal -> outcomes.get(proposal) instanceof ProposalOutcome.NotAppended);
     assertThat(outcomes)
         .hasAtLeastOneElementOfType(ProposalOutcome.NotAppended.class)
         .hasAtLeastOneElementOfType(ProposalOutcome.Unknown.class);
   }
 
-  private final class Leader implements PeerService {
+  private final class FakeLeader implements PeerService {
     @Override
     public int maxRequestBytes() {
       return 100;
@@ -79,17 +83,19 @@ class LeaderClientTest {
     @Override
     public ConnectionHandler newHandler() {
       return request -> {
-        arrived.add(request.body().getInt(Long.BYTES));
-        return Frame.of(request.kind(), RpcCodec.encodeResponse(LeaderRpc.RoundAnswer.of(APPLIED)));
+        receivedProposals.add(request.body().getInt(Long.BYTES));
+        return Frame.of(
+            request.kind(), RpcCodec.encodeResponse(LeaderRpc.ProposalResponse.of(APPLIED)));
       };
     }
   }
 
-  private static void carry(ServerSocket proxy, InetSocketAddress leader, AtomicInteger bytesLeft) {
-    try (Socket near = proxy.accept();
-        Socket far = new Socket(HERE, leader.getPort())) {
-      Thread.startVirtualThread(() -> copy(far, near, bytesLeft));
-      copy(near, far, bytesLeft);
+  private static void proxyConnection(
+      ServerSocket proxy, InetSocketAddress leader, AtomicInteger bytesLeft) {
+    try (Socket clientSocket = proxy.accept();
+        Socket leaderSocket = new Socket(LOOPBACK, leader.getPort())) {
+      Thread.startVirtualThread(() -> copy(leaderSocket, clientSocket, bytesLeft));
+      copy(clientSocket, leaderSocket, bytesLeft);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -108,7 +114,8 @@ class LeaderClientTest {
           return;
         }
       }
-    } catch (IOException e) { // The other direction was cut.
+      // Expected: the thread that copies the other direction closed the sockets.
+    } catch (IOException e) {
     }
   }
 }

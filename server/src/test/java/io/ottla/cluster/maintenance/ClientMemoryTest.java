@@ -1,6 +1,6 @@
 package io.ottla.cluster.maintenance;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -10,7 +10,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.runtime.BrokerSettings;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.CountedGroup;
+import io.ottla.cluster.runtime.CountingDataGroup;
 import io.ottla.cluster.runtime.Deployment;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
@@ -56,14 +56,19 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server whose clients have filled the memory that is theirs: neighbours are served. */
+/**
+ * Tests the memory limits for producers, consumers and partitions. At a limit, new ones are
+ * rejected and existing ones keep working.
+ */
 @Tag("slow")
 class ClientMemoryTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final long PLENTY = 1L << 30;
+  private static final long AMPLE_BYTES = 1L << 30;
 
-  /** With no room but for the brokers of one cluster: none is lent to producers. */
-  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(PLENTY).withBrokers(3);
+  /**
+   * A budget for exactly one cluster's brokers, so producers cannot borrow unused broker memory.
+   */
+  private static final MemoryBudget MEMORY = MemoryBudget.ofHeap(AMPLE_BYTES).withBrokers(3);
 
   @TempDir Path data;
 
@@ -71,25 +76,25 @@ class ClientMemoryTest {
   private final InstantSource clock = new TestTime(nowMs::get);
 
   @Test
-  void aProducerTooManyIsRefusedUntilUnusedOnesAreForgotten() throws IOException {
-    try (var deployment = open(MEMORY.withProducers(PLENTY, 4))) {
+  void rejectsProducerOverLimitUntilUnusedProducersExpire() throws IOException {
+    try (var deployment = open(MEMORY.withProducers(AMPLE_BYTES, 4))) {
       List<Long> producers = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         producers.add(value(register(deployment)).id());
       }
       value(publish(deployment, producers.getFirst(), 1, "used"));
 
-      ServiceError refusal = refusal(register(deployment));
+      ServiceError error = error(register(deployment));
 
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
-      assertThat(refusal.code().retriable()).isTrue();
-      assertThat(refusal.appended()).contains(Appended.NO);
-      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
+      assertThat(error.code().retriable()).isTrue();
+      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
       value(publish(deployment, producers.get(1), 1, "there before"));
 
-      nowMs.addAndGet(ProducerExpiry.UNUSED.toMillis() + 1);
-      TestDeployment.untilDone(
-          () -> cluster(deployment).upkeep().producerExpiry().sweep(),
+      nowMs.addAndGet(ProducerExpiry.UNUSED_TIMEOUT.toMillis() + 1);
+      TestDeployment.repeatUntil(
+          () -> cluster(deployment).maintenance().producerExpiry().sweep(),
           () -> cluster(deployment).view().producers().size() == 2);
       value(register(deployment));
       value(publish(deployment, producers.getFirst(), 1, "used"));
@@ -97,102 +102,102 @@ class ClientMemoryTest {
   }
 
   @Test
-  void aProducerThatBeginsWithAPartitionIsRefusedWhileMemoryIsFullAndOthersGoOn()
-      throws IOException {
+  void fullMemoryRejectsNewProducerStateButServesExistingProducers() throws IOException {
     try (var deployment = open(MEMORY.withProducers(6_000, 1_000))) {
       ProducerMemory memory = cluster(deployment).producerMemory();
       List<Long> accepted = new ArrayList<>();
-      ServiceResult<ProduceResult> answer = null;
-      long last = -1;
-      while (!(answer instanceof ServiceResult.Rejected<ProduceResult>) && accepted.size() < 100) {
-        last = value(register(deployment)).id();
-        answer = publish(deployment, last, 1, "first");
-        accepted.add(last);
+      ServiceResult<ProduceResult> result = null;
+      long lastProducer = -1;
+      while (!(result instanceof ServiceResult.Rejected<ProduceResult>) && accepted.size() < 100) {
+        lastProducer = value(register(deployment)).id();
+        result = publish(deployment, lastProducer, 1, "first");
+        accepted.add(lastProducer);
       }
 
-      ServiceError refusal = refusal(answer);
-      accepted.remove(last);
+      ServiceError error = error(result);
+      accepted.remove(lastProducer);
       assertThat(accepted).hasSizeGreaterThan(3);
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
-      assertThat(refusal.appended()).contains(Appended.NO);
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PRODUCERS);
+      assertThat(error.appended()).contains(Appended.NO);
       assertThat(memory.isFull()).isTrue();
       for (long producer : accepted) {
         value(publish(deployment, producer, 2, "goes on"));
         value(publish(deployment, producer, 1, "first"));
       }
-      value(publishWithout(deployment));
+      value(publishWithoutSequence(deployment));
 
-      nowMs.addAndGet(ProducerExpiry.IDLE.toMillis() + 1);
-      long again = value(register(deployment)).id();
-      TestDeployment.untilDone(
-          () -> cluster(deployment).upkeep().producerExpiry().sweep(),
+      nowMs.addAndGet(ProducerExpiry.IDLE_TIMEOUT.toMillis() + 1);
+      long newProducer = value(register(deployment)).id();
+      TestDeployment.repeatUntil(
+          () -> cluster(deployment).maintenance().producerExpiry().sweep(),
           () ->
-              publish(deployment, again, 1, "room again")
+              publish(deployment, newProducer, 1, "room again")
                   instanceof ServiceResult.Ok<ProduceResult>);
-      assertThat(refusal(publish(deployment, last, 1, "first")).code())
+      assertThat(error(publish(deployment, lastProducer, 1, "first")).code())
           .isEqualTo(ErrorCode.PRODUCER_EXPIRED);
     }
   }
 
   @Test
-  void whileMemoryIsShortOldSequencesAreForgottenAndNothingIsDoubled() throws IOException {
+  void memoryPressureEvictsOldSequencesWithoutCausingDuplicates() throws IOException {
     try (var deployment = open(MEMORY.withProducers(9_000, 1_000))) {
       Cluster cluster = cluster(deployment);
-      long idle = value(register(deployment)).id();
-      long busy = value(register(deployment)).id();
+      long idleProducer = value(register(deployment)).id();
+      long busyProducer = value(register(deployment)).id();
       for (long sequence = 0; sequence < 60; sequence++) {
-        value(publish(deployment, idle, sequence, "v" + sequence));
+        value(publish(deployment, idleProducer, sequence, "v" + sequence));
       }
-      nowMs.addAndGet(ProducerStateEviction.IDLE.toMillis() + 1);
-      value(publish(deployment, busy, 0, "v"));
+      nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
+      value(publish(deployment, busyProducer, 0, "v"));
       for (long sequence = 1; !cluster.producerMemory().isUnderPressure(); sequence++) {
-        value(publish(deployment, busy, sequence, "v" + sequence));
+        value(publish(deployment, busyProducer, sequence, "v" + sequence));
       }
-      long held = cluster.producerMemory().usedBytes();
-      ProduceResult newest = value(publish(deployment, idle, 59, "v59"));
-      nowMs.addAndGet(ProducerStateEviction.IDLE.toMillis() + 1);
-      value(publish(deployment, busy, 0, "v"));
+      long bytesBefore = cluster.producerMemory().usedBytes();
+      ProduceResult newest = value(publish(deployment, idleProducer, 59, "v59"));
+      nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
+      value(publish(deployment, busyProducer, 0, "v"));
 
-      TestDeployment.untilDone(
+      TestDeployment.repeatUntil(
           () -> new ProducerStateEviction(cluster, cluster.producerMemory(), clock).sweep(),
-          () -> cluster.producerMemory().usedBytes() < held);
+          () -> cluster.producerMemory().usedBytes() < bytesBefore);
 
-      assertThat(value(publish(deployment, idle, 59, "v59"))).isEqualTo(newest);
-      ServiceError old = refusal(publish(deployment, idle, 3, "v3"));
-      assertThat(old.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
-      assertThat(old.appended()).contains(Appended.UNKNOWN);
-      value(publish(deployment, busy, 0, "v"));
+      assertThat(value(publish(deployment, idleProducer, 59, "v59"))).isEqualTo(newest);
+      ServiceError error = error(publish(deployment, idleProducer, 3, "v3"));
+      assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
+      assertThat(error.appended()).contains(Appended.UNKNOWN);
+      value(publish(deployment, busyProducer, 0, "v"));
     }
   }
 
   @Test
-  void producersMayTakeTheRoomOfBrokersThatAreNotThereWhichThenCannotBeMade() throws IOException {
+  void producersBorrowUnusedBrokerMemoryWhichBlocksClusterCreation() throws IOException {
     try (var deployment = open(MEMORY.withBrokers(4).withProducers(6_000, 1_000))) {
       deployment.createTopic("wide", 100);
-      Clusters create = new Clusters(deployment.deployment());
+      Clusters clusters = new Clusters(deployment.deployment());
       long first = value(register(deployment)).id();
-      ProduceResult kept = value(publishToAll(deployment, first));
+      ProduceResult firstResult = value(publishToAllPartitions(deployment, first));
       int producers = 1;
-      while (publishToAll(deployment, value(register(deployment)).id())
+      while (publishToAllPartitions(deployment, value(register(deployment)).id())
           instanceof ServiceResult.Ok<ProduceResult>) {
         producers++;
       }
 
-      ServiceError refusal = refusal(create.create(TestDeployment.clusterRequest("c2", 1)));
+      ServiceError error = error(clusters.create(TestDeployment.clusterRequest("c2", 1)));
 
       assertThat(producers).isBetween(150, 300);
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
-      assertThat(value(publishToAll(deployment, first))).isEqualTo(kept);
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
+      assertThat(value(publishToAllPartitions(deployment, first))).isEqualTo(firstResult);
 
-      nowMs.addAndGet(ProducerExpiry.IDLE.toMillis() + 1);
-      TestDeployment.untilDone(
-          () -> cluster(deployment).upkeep().producerExpiry().sweep(),
+      nowMs.addAndGet(ProducerExpiry.IDLE_TIMEOUT.toMillis() + 1);
+      TestDeployment.repeatUntil(
+          () -> cluster(deployment).maintenance().producerExpiry().sweep(),
           () -> cluster(deployment).producerMemory().usedBytes() == 0);
-      value(create.create(TestDeployment.clusterRequest("c2", 1)));
+      value(clusters.create(TestDeployment.clusterRequest("c2", 1)));
     }
   }
 
-  private ServiceResult<ProduceResult> publishToAll(TestDeployment deployment, long producer) {
+  private ServiceResult<ProduceResult> publishToAllPartitions(
+      TestDeployment deployment, long producer) {
     List<Event> events =
         IntStream.range(0, 100)
             .mapToObj(
@@ -211,20 +216,20 @@ class ClientMemoryTest {
   }
 
   @Test
-  void noEntryIsWrittenWhileNothingIsLeftToForget() throws IOException {
+  void evictionWritesNoEntryWhenNothingIsEvictable() throws IOException {
     try (var deployment = open(MEMORY.withProducers(6_000, 1_000))) {
       Cluster cluster = cluster(deployment);
       while (!cluster.producerMemory().isFull()) {
         value(publish(deployment, value(register(deployment)).id(), 1, "first"));
       }
-      nowMs.addAndGet(ProducerStateEviction.IDLE.toMillis() + 1);
+      nowMs.addAndGet(ProducerStateEviction.IDLE_THRESHOLD.toMillis() + 1);
       AtomicInteger entries = new AtomicInteger();
-      try (var group = new CountedGroup(cluster.dataGroups().getFirst(), entries)) {
-        ProducerStateEviction shortening =
+      try (var group = new CountingDataGroup(cluster.dataGroups().getFirst(), entries)) {
+        ProducerStateEviction eviction =
             new ProducerStateEviction(
-                with(List.of(group), cluster), cluster.producerMemory(), clock);
+                withDataGroups(List.of(group), cluster), cluster.producerMemory(), clock);
         for (int i = 0; i < 5; i++) {
-          shortening.sweep();
+          eviction.sweep();
         }
       }
 
@@ -233,8 +238,8 @@ class ClientMemoryTest {
     }
   }
 
-  /** That cluster with other data groups. */
-  private static ServingCluster with(List<DataGroup> groups, ServingCluster cluster) {
+  /** Returns a proxy of the cluster with its data groups replaced. */
+  private static ServingCluster withDataGroups(List<DataGroup> groups, ServingCluster cluster) {
     return (ServingCluster)
         Proxy.newProxyInstance(
             ServingCluster.class.getClassLoader(),
@@ -244,77 +249,79 @@ class ClientMemoryTest {
   }
 
   @Test
-  void aConsumerTooManyIsRefusedUntilOneLeaves() throws IOException {
-    try (var deployment = open(MEMORY.withConsumers(2, PLENTY));
+  void rejectsConsumerOverLimitUntilOneIsRemoved() throws IOException {
+    try (var deployment = open(MEMORY.withConsumers(2, AMPLE_BYTES));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
-      Consumers create = new Consumers(deployment.deployment(), coordinators);
-      long first = value(consumer(create)).consumerId();
-      value(consumer(create));
+      Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
+      long first = value(createConsumer(consumerService)).consumerId();
+      value(createConsumer(consumerService));
 
-      ServiceError refusal = refusal(consumer(create));
+      ServiceError error = error(createConsumer(consumerService));
 
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_CONSUMERS);
-      assertThat(refusal.code().retriable()).isTrue();
-      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-      value(publishWithout(deployment));
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CONSUMERS);
+      assertThat(error.code().retriable()).isTrue();
+      assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      value(publishWithoutSequence(deployment));
       value(cluster(deployment).submit(new MetadataCommand.UnregisterConsumer(first), TIMEOUT));
-      value(consumer(create));
+      value(createConsumer(consumerService));
     }
   }
 
   @Test
-  void aConsumerWhoseGroupHasNoRoomIsRefusedAndTheOthersGoOn() throws IOException {
+  void fullGroupMemoryRejectsNewConsumerButServesExistingOnes() throws IOException {
     try (var deployment = open(MEMORY.withConsumers(100, 20_000));
         var coordinators = GroupCoordinators.start(deployment.deployment())) {
-      Consumers create = new Consumers(deployment.deployment(), coordinators);
-      List<Long> consumers = new ArrayList<>();
-      ServiceResult<ConsumerMembership> answer = consumer(create);
-      while (answer instanceof ServiceResult.Ok<ConsumerMembership>(var member)
-          && consumers.size() < 50) {
-        consumers.add(member.consumerId());
-        answer = consumer(create);
+      Consumers consumerService = new Consumers(deployment.deployment(), coordinators);
+      List<Long> consumerIds = new ArrayList<>();
+      ServiceResult<ConsumerMembership> result = createConsumer(consumerService);
+      while (result instanceof ServiceResult.Ok<ConsumerMembership>(var member)
+          && consumerIds.size() < 50) {
+        consumerIds.add(member.consumerId());
+        result = createConsumer(consumerService);
       }
 
-      ServiceError refusal = refusal(answer);
+      ServiceError error = error(result);
 
-      assertThat(consumers).hasSizeBetween(2, 10);
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_GROUPS);
-      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-      Consumers heartbeat = new Consumers(deployment.deployment(), coordinators);
-      consumers.forEach(id -> value(heartbeat.heartbeat(id)));
+      assertThat(consumerIds).hasSizeBetween(2, 10);
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_GROUPS);
+      assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      Consumers heartbeatService = new Consumers(deployment.deployment(), coordinators);
+      consumerIds.forEach(id -> value(heartbeatService.heartbeat(id)));
       Awaitility.await()
-          .until(() -> cluster(deployment).view().consumers().size() == consumers.size());
-      value(new Consumers(deployment.deployment(), coordinators).delete(consumers.getFirst()));
-      value(consumer(create));
+          .until(() -> cluster(deployment).view().consumers().size() == consumerIds.size());
+      value(new Consumers(deployment.deployment(), coordinators).delete(consumerIds.getFirst()));
+      value(createConsumer(consumerService));
     }
   }
 
   @Test
-  void morePartitionsThanThereIsMemoryForAreRefusedUntilATopicIsGone() throws IOException {
-    // Three replicas of each: three of __consumer_offsets, one of t, and six more.
+  void rejectsPartitionsOverLimitUntilTopicIsDeleted() throws IOException {
+    // Ten partitions with three replicas each: three of __consumer_offsets, one of t, and six more.
     try (var deployment = open(MEMORY.withPartitionReplicas(3 * 10))) {
-      Topics create = new Topics(deployment.deployment());
-      value(create.create(TestDeployment.topicRequest("large", 5)));
+      Topics topics = new Topics(deployment.deployment());
+      value(topics.create(TestDeployment.topicRequest("large", 5)));
 
-      ServiceError refusal = refusal(create.create(TestDeployment.topicRequest("more", 2)));
+      ServiceError error = error(topics.create(TestDeployment.topicRequest("more", 2)));
 
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
-      assertThat(refusal.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-      assertThat(refusal(grow(deployment, 7)).code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
-      value(grow(deployment, 6));
-      value(publishWithout(deployment));
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
+      assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(error(increasePartitions(deployment, 7)).code())
+          .isEqualTo(ErrorCode.TOO_MANY_PARTITIONS);
+      value(increasePartitions(deployment, 6));
+      value(publishWithoutSequence(deployment));
       value(new Topics(deployment.deployment()).delete(Optional.empty(), "large"));
-      value(create.create(TestDeployment.topicRequest("more", 6)));
+      value(topics.create(TestDeployment.topicRequest("more", 6)));
     }
   }
 
-  private static ServiceResult<TopicDescription> grow(TestDeployment deployment, int partitions) {
+  private static ServiceResult<TopicDescription> increasePartitions(
+      TestDeployment deployment, int partitions) {
     return new Topics(deployment.deployment())
         .alter(Topics.TopicRequest.toPartitions(Optional.empty(), "large", partitions));
   }
 
-  private static ServiceResult<ConsumerMembership> consumer(Consumers create) {
-    return create.create(
+  private static ServiceResult<ConsumerMembership> createConsumer(Consumers consumerService) {
+    return consumerService.create(
         new Consumers.NewConsumer(
             Optional.empty(),
             Optional.empty(),
@@ -331,7 +338,7 @@ class ClientMemoryTest {
     return publish(deployment, text, Optional.of(new ProducerSequence(producer, sequence)));
   }
 
-  private ServiceResult<ProduceResult> publishWithout(TestDeployment deployment) {
+  private ServiceResult<ProduceResult> publishWithoutSequence(TestDeployment deployment) {
     return publish(deployment, "without a sequence", Optional.empty());
   }
 
@@ -344,10 +351,10 @@ class ClientMemoryTest {
   }
 
   private static Cluster cluster(TestDeployment deployment) {
-    return deployment.deployment().all().getFirst();
+    return deployment.deployment().onlineClusters().getFirst();
   }
 
-  private TestDeployment open(MemoryBudget limits) throws IOException {
+  private TestDeployment open(MemoryBudget budget) throws IOException {
     TestDeployment deployment =
         TestDeployment.open(
             new Deployment.Config(
@@ -362,7 +369,7 @@ class ClientMemoryTest {
                         50,
                         Duration.ofHours(1),
                         Duration.ofMillis(50))
-                    .with(limits)));
+                    .withMemory(budget)));
     deployment.createCluster("c1", 3);
     deployment.createTopic("t", 1);
     return deployment;

@@ -30,45 +30,45 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Events that are to stay for seven days, under a wall clock that is set meanwhile. */
+/** Tests seven-day retention and producer expiry while the wall clock jumps. */
 @Execution(ExecutionMode.CONCURRENT)
 @Timeout(120)
 class ClockJumpTest {
   private static final int EVENTS = 30;
-  private static final long EIGHT_DAYS = Duration.ofDays(8).toMillis();
-  private static final long YEAR = Duration.ofDays(365).toMillis();
+  private static final long EIGHT_DAYS_MS = Duration.ofDays(8).toMillis();
+  private static final long YEAR_MS = Duration.ofDays(365).toMillis();
 
   @TempDir Path data;
 
-  /** What has passed beside the real time. */
-  private final AtomicLong passedMs = new AtomicLong();
+  /** Simulated elapsed time, added to both the wall clock and the monotonic clock. */
+  private final AtomicLong elapsedMs = new AtomicLong();
 
-  /** How far the wall clock is off. */
-  private final AtomicLong errorMs = new AtomicLong();
+  /** Error of the wall clock. Does not affect the monotonic clock. */
+  private final AtomicLong skewMs = new AtomicLong();
 
-  private final class Time implements TimeSource {
+  private final class SkewedTime implements TimeSource {
     @Override
     public Instant instant() {
-      return Instant.ofEpochMilli(System.currentTimeMillis() + passedMs.get() + errorMs.get());
+      return Instant.ofEpochMilli(System.currentTimeMillis() + elapsedMs.get() + skewMs.get());
     }
 
     @Override
     public long nanoTime() {
-      return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(passedMs.get());
+      return System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(elapsedMs.get());
     }
   }
 
-  private final TimeSource time = new Time();
+  private final TimeSource time = new SkewedTime();
 
   private Deployment.Config config() {
-    Deployment.Config usual = TestDeployment.config(data);
+    Deployment.Config defaults = TestDeployment.config(data);
     return new Deployment.Config(
-        usual.dataDirectories(),
-        usual.address(),
-        usual.disk(),
+        defaults.dataDirectories(),
+        defaults.address(),
+        defaults.disk(),
         time,
-        usual.settings(),
-        usual.reserve());
+        defaults.settings(),
+        defaults.reserve());
   }
 
   private TestDeployment open() throws IOException {
@@ -94,14 +94,17 @@ class ClockJumpTest {
   }
 
   private static PartitionReader.Range range(TestDeployment deployment) {
-    Cluster cluster = deployment.deployment().all().getFirst();
+    Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     UUID topicId = cluster.view().topic("t").orElseThrow().id();
-    return TestDeployment.awaitLed(cluster.dataGroup(1)).reader().range(topicId, 0).orElseThrow();
+    return TestDeployment.awaitLeaderReplica(cluster.dataGroup(1))
+        .reader()
+        .range(topicId, 0)
+        .orElseThrow();
   }
 
-  /** After several looks of the sweeper at the time as it is. */
-  private static void assertAllThere(TestDeployment deployment) {
-    Cluster cluster = deployment.deployment().all().getFirst();
+  /** Runs several retention sweeps and asserts that no event was deleted. */
+  private static void assertAllRetained(TestDeployment deployment) {
+    Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     var sweeper = new RetentionSweeper(cluster, cluster.clock(), cluster.holds());
     for (int i = 0; i < 3; i++) {
       sweeper.sweep();
@@ -110,130 +113,130 @@ class ClockJumpTest {
     assertThat(range(deployment).endOffset()).isEqualTo(EVENTS);
   }
 
-  private static void awaitAllGone(TestDeployment deployment) {
+  private static void awaitAllDeleted(TestDeployment deployment) {
     await().atMost(Duration.ofSeconds(20)).until(() -> range(deployment).startOffset() == EVENTS);
   }
 
-  private void create(TestDeployment deployment) {
+  private void createClusterAndTopic(TestDeployment deployment) {
     deployment.createCluster("c1", 1);
     deployment.createTopic("t", 1);
   }
 
   @Test
-  void aJumpForwardDeletesNothingAndSevenDaysDo() throws IOException {
+  void eventsExpireByElapsedTimeAndNotByClockJump() throws IOException {
     try (var deployment = open()) {
-      create(deployment);
+      createClusterAndTopic(deployment);
       publish(deployment);
 
-      for (long jump : new long[] {EIGHT_DAYS, YEAR, -YEAR}) {
-        errorMs.set(jump);
-        assertAllThere(deployment);
-        errorMs.set(0);
-        assertAllThere(deployment);
+      for (long jumpMs : new long[] {EIGHT_DAYS_MS, YEAR_MS, -YEAR_MS}) {
+        skewMs.set(jumpMs);
+        assertAllRetained(deployment);
+        skewMs.set(0);
+        assertAllRetained(deployment);
       }
 
-      passedMs.addAndGet(EIGHT_DAYS);
-      awaitAllGone(deployment);
+      elapsedMs.addAndGet(EIGHT_DAYS_MS);
+      awaitAllDeleted(deployment);
     }
   }
 
   @Test
-  void whatWasAcknowledgedIn1970StaysItsSevenDays() throws IOException {
-    errorMs.set(-System.currentTimeMillis());
+  void eventsAckedWithClockAt1970AreRetainedForSevenDays() throws IOException {
+    skewMs.set(-System.currentTimeMillis());
     try (var deployment = open()) {
-      create(deployment);
+      createClusterAndTopic(deployment);
       publish(deployment);
-      errorMs.set(0);
+      skewMs.set(0);
 
-      assertAllThere(deployment);
-      passedMs.addAndGet(EIGHT_DAYS - Duration.ofDays(2).toMillis());
-      assertAllThere(deployment);
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(EIGHT_DAYS_MS - Duration.ofDays(2).toMillis());
+      assertAllRetained(deployment);
     }
     try (var deployment = open()) {
-      assertAllThere(deployment);
-      passedMs.addAndGet(Duration.ofDays(2).toMillis());
-      awaitAllGone(deployment);
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(Duration.ofDays(2).toMillis());
+      awaitAllDeleted(deployment);
     }
   }
 
   @Test
-  void whatWasAppendedWhileTheClockWasAheadGoesInItsTime() throws IOException {
+  void eventsAppendedWhileClockIsAheadExpireOnTime() throws IOException {
     try (var deployment = open()) {
-      create(deployment);
-      errorMs.set(YEAR);
+      createClusterAndTopic(deployment);
+      skewMs.set(YEAR_MS);
       publish(deployment);
-      errorMs.set(0);
+      skewMs.set(0);
 
-      passedMs.addAndGet(EIGHT_DAYS);
-      awaitAllGone(deployment);
+      elapsedMs.addAndGet(EIGHT_DAYS_MS);
+      awaitAllDeleted(deployment);
     }
   }
 
   @Test
-  void aLongTimeOffCountsWhenTheClockHasStoodByIt() throws IOException {
+  void longDowntimeCountsTowardsRetentionOnceClockIsStable() throws IOException {
     try (var deployment = open()) {
-      create(deployment);
-      publish(deployment);
-    }
-    passedMs.addAndGet(3 * EIGHT_DAYS);
-    try (var deployment = open()) {
-      assertAllThere(deployment);
-      passedMs.addAndGet(3 * EIGHT_DAYS / 100);
-      awaitAllGone(deployment);
-    }
-  }
-
-  @Test
-  void aStartInAWrongYearDeletesNothing() throws IOException {
-    try (var deployment = open()) {
-      create(deployment);
+      createClusterAndTopic(deployment);
       publish(deployment);
     }
-    errorMs.set(YEAR);
+    elapsedMs.addAndGet(3 * EIGHT_DAYS_MS);
     try (var deployment = open()) {
-      assertAllThere(deployment);
-      passedMs.addAndGet(Duration.ofMinutes(9).toMillis());
-      errorMs.set(0);
-      assertAllThere(deployment);
-      passedMs.addAndGet(Duration.ofDays(6).toMillis());
-      assertAllThere(deployment);
-      passedMs.addAndGet(Duration.ofDays(2).toMillis());
-      awaitAllGone(deployment);
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(3 * EIGHT_DAYS_MS / 100);
+      awaitAllDeleted(deployment);
     }
   }
 
   @Test
-  void withoutItsClockFileAClusterDeletesLater() throws IOException {
+  void startupWithClockInWrongYearDeletesNothing() throws IOException {
     try (var deployment = open()) {
-      create(deployment);
+      createClusterAndTopic(deployment);
+      publish(deployment);
+    }
+    skewMs.set(YEAR_MS);
+    try (var deployment = open()) {
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(Duration.ofMinutes(9).toMillis());
+      skewMs.set(0);
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(Duration.ofDays(6).toMillis());
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(Duration.ofDays(2).toMillis());
+      awaitAllDeleted(deployment);
+    }
+  }
+
+  @Test
+  void missingClockFileDelaysDeletion() throws IOException {
+    try (var deployment = open()) {
+      createClusterAndTopic(deployment);
       publish(deployment);
     }
     try (var files = Files.walk(data)) {
-      Path clock = files.filter(file -> file.endsWith("clock")).findFirst().orElseThrow();
-      Files.delete(clock);
+      Path clockFile = files.filter(file -> file.endsWith("clock")).findFirst().orElseThrow();
+      Files.delete(clockFile);
     }
-    passedMs.addAndGet(EIGHT_DAYS);
+    elapsedMs.addAndGet(EIGHT_DAYS_MS);
     try (var deployment = open()) {
-      assertAllThere(deployment);
-      passedMs.addAndGet(EIGHT_DAYS / 50);
-      awaitAllGone(deployment);
+      assertAllRetained(deployment);
+      elapsedMs.addAndGet(EIGHT_DAYS_MS / 50);
+      awaitAllDeleted(deployment);
     }
   }
 
   @Test
-  void producersAreForgottenAfterSevenDaysAndNotByAJump() throws IOException {
+  void producersExpireByElapsedTimeAndNotByClockJump() throws IOException {
     try (var deployment = open()) {
-      create(deployment);
+      createClusterAndTopic(deployment);
       value(new RegisterProducer(deployment.deployment()).register(Optional.of("c1"), "p"));
-      Cluster cluster = deployment.deployment().all().getFirst();
+      Cluster cluster = deployment.deployment().onlineClusters().getFirst();
 
-      errorMs.set(YEAR);
-      cluster.upkeep().producerExpiry().sweep();
-      errorMs.set(0);
+      skewMs.set(YEAR_MS);
+      cluster.maintenance().producerExpiry().sweep();
+      skewMs.set(0);
       assertThat(cluster.view().producers()).hasSize(1);
 
-      passedMs.addAndGet(EIGHT_DAYS);
-      cluster.upkeep().producerExpiry().sweep();
+      elapsedMs.addAndGet(EIGHT_DAYS_MS);
+      cluster.maintenance().producerExpiry().sweep();
       assertThat(cluster.view().producers()).isEmpty();
     }
   }

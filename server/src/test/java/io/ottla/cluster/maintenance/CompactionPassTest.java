@@ -38,180 +38,184 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Passes over one replica, against the table that all that was ever written makes. */
+/** Tests compaction passes over one replica against a model: the latest value of each key. */
 class CompactionPassTest {
   private static final UUID TOPIC = new UUID(1, 1);
   private static final Path BROKER = Path.of("/data/broker-1");
-  private static final int TOMBSTONES_STAY_MS = 1000;
-  private static final int ROOMY = 1 << 20;
+  private static final int TOMBSTONE_RETENTION_MS = 1000;
+  private static final int AMPLE_MEMORY_BYTES = 1 << 20;
 
-  private DataGroupStateMachine store;
+  private DataGroupStateMachine stateMachine;
   private PartitionReplica replica;
   private long index;
   private long nowMs;
   private long cleanOffset;
-  private int entries;
+  private int compactCommands;
 
-  /** Key → value of all that was ever written. */
-  private final Map<String, String> table = new HashMap<>();
+  /** The latest value of each key that has not been deleted. */
+  private final Map<String, String> expectedTable = new HashMap<>();
 
-  /** Offset → key of all that was ever written. */
-  private final TreeMap<Long, String> keys = new TreeMap<>();
+  /** The key of every appended record, by offset. */
+  private final TreeMap<Long, String> keysByOffset = new TreeMap<>();
 
   @BeforeEach
   void createPartition() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    store =
+    stateMachine =
         new DataGroupStateMachine(
             1,
             disk,
             PartitionDirectories.open(disk, BROKER),
             new OpenFileCache(5),
             PartitionListener.NONE);
-    store.restore(Optional.empty());
+    stateMachine.restore(Optional.empty());
     index = 0;
     nowMs = 0;
     cleanOffset = 0;
-    table.clear();
-    keys.clear();
+    expectedTable.clear();
+    keysByOffset.clear();
     apply(
         new DataCommand.CreatePartition(
             TOPIC, "t", 0, new PartitionConfig(600, Long.MAX_VALUE, -1, -1, true)));
-    replica = store.partition(TOPIC, 0).orElseThrow();
+    replica = stateMachine.partition(TOPIC, 0).orElseThrow();
   }
 
   @Test
-  void theLatestRecordOfEachKeyStaysAtItsOffset() throws IOException {
+  void retainsLatestRecordOfEachKeyAtItsOffset() throws IOException {
     for (int i = 0; i < 60; i++) {
       append("k" + i % 4, "v" + i);
     }
     roll();
-    long end = activeOffset();
+    long end = activeBaseOffset();
 
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
 
     assertThat(cleanOffset).isEqualTo(end);
     assertThat(readBelow(end).keySet()).containsExactly(56L, 57L, 58L, 59L);
-    assertThat(readTable()).isEqualTo(table);
+    assertThat(readTable()).isEqualTo(expectedTable);
   }
 
   @Test
-  void smallSegmentsBecomeOne() throws IOException {
+  void mergesSmallSegments() throws IOException {
     for (int i = 0; i < 60; i++) {
       append("k" + i % 4, "v" + i);
     }
     roll();
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
     assertThat(replica.segments()).hasSizeGreaterThan(5);
     append("k0", "again");
     fillAndRoll();
 
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
 
     SegmentSummary first = replica.segments().getFirst();
     assertThat(first.baseOffset()).isZero();
     assertThat(first.compactions()).isEqualTo(2);
     assertThat(replica.segments().get(1).baseOffset()).isGreaterThanOrEqualTo(56);
-    assertThat(readTable()).isEqualTo(table);
+    assertThat(readTable()).isEqualTo(expectedTable);
   }
 
   @Test
-  void whatIsCleanIsNotRewritten() throws IOException {
+  void doesNotRewriteCleanSegments() throws IOException {
     for (int i = 0; i < 60; i++) {
       append("k" + i, "v" + i);
     }
     roll();
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
     List<SegmentSummary> closed = closedSegments();
-    entries = 0;
+    compactCommands = 0;
 
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
     append("k0", "again");
     roll();
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
 
-    assertThat(entries).as("little is dirty").isZero();
+    assertThat(compactCommands).as("dirty ratio is below the threshold").isZero();
     assertThat(replica.segments().subList(0, closed.size())).isEqualTo(closed);
     fillAndRoll();
-    pass(ROOMY);
-    assertThat(entries).isPositive();
-    assertThat(replica.segments().get(1)).as("it loses nothing").isEqualTo(closed.get(1));
+    runPass(AMPLE_MEMORY_BYTES);
+    assertThat(compactCommands).isPositive();
+    assertThat(replica.segments().get(1))
+        .as("segment without obsolete records")
+        .isEqualTo(closed.get(1));
   }
 
   @Test
-  void aTombstoneHidesItsKeyUntilItIsOldAndThenBothAreGone() throws IOException {
+  void tombstoneRemovesOlderValueAndIsRetainedUntilItExpires() throws IOException {
     append("k", "old");
     append("other", "x");
     roll();
     append("k", null);
     roll();
 
-    pass(ROOMY);
-    assertThat(readBelow(activeOffset()).values()).contains("k=null").doesNotContain("k=old");
-    nowMs += TOMBSTONES_STAY_MS + 100;
+    runPass(AMPLE_MEMORY_BYTES);
+    assertThat(readBelow(activeBaseOffset()).values()).contains("k=null").doesNotContain("k=old");
+    nowMs += TOMBSTONE_RETENTION_MS + 100;
     fillAndRoll();
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
 
-    assertThat(readBelow(activeOffset()).values())
+    assertThat(readBelow(activeBaseOffset()).values())
         .contains("other=x")
         .noneMatch(record -> record.startsWith("k="));
   }
 
   @Test
-  void anOldTombstoneInTheFirstPassTakesTheOlderValueWithIt() throws IOException {
+  void firstPassRemovesExpiredTombstoneAndOlderValue() throws IOException {
     append("k", "old");
     roll();
     append("k", null);
     roll();
-    nowMs += TOMBSTONES_STAY_MS + 100;
+    nowMs += TOMBSTONE_RETENTION_MS + 100;
     append("later", "x");
 
-    pass(ROOMY);
+    runPass(AMPLE_MEMORY_BYTES);
 
-    assertThat(readTable()).isEqualTo(table).doesNotContainKey("k");
-    assertThat(readBelow(activeOffset()).values()).containsExactly("roll=x");
+    assertThat(readTable()).isEqualTo(expectedTable).doesNotContainKey("k");
+    assertThat(readBelow(activeBaseOffset()).values()).containsExactly("roll=x");
   }
 
   @Test
-  void tombstonesGrowOldHoweverOftenYoungerSegmentsAreJoined() throws IOException {
+  void tombstonesExpireDespiteRepeatedMergesWithNewerSegments() throws IOException {
     append("k", "old");
     append("k", null);
     roll();
     for (int i = 0; i < 60; i++) {
-      nowMs += TOMBSTONES_STAY_MS / 20;
+      nowMs += TOMBSTONE_RETENTION_MS / 20;
       append("busy", "v" + i);
       roll();
-      pass(ROOMY);
+      runPass(AMPLE_MEMORY_BYTES);
     }
 
-    assertThat(readBelow(activeOffset()).values()).doesNotContain("k=null");
+    assertThat(readBelow(activeBaseOffset()).values()).doesNotContain("k=null");
     assertThat(replica.segments()).hasSizeLessThan(10);
   }
 
   @Test
-  void randomHistoriesNeverShowAnotherTable() throws IOException {
+  void randomHistoriesPreserveLatestValues() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     for (int history = 0; history < 30; history++) {
       createPartition();
       try {
-        randomHistory(new Random(seed + history));
+        runRandomHistory(new Random(seed + history));
       } catch (IOException | RuntimeException | AssertionError e) {
         throw new AssertionError("seed %d".formatted(seed + history), e);
       }
     }
   }
 
-  private void randomHistory(Random random) throws IOException {
+  private void runRandomHistory(Random random) throws IOException {
     int keyCount = 1 + random.nextInt(30);
     for (int step = 0; step < 150; step++) {
       nowMs += random.nextInt(40);
       switch (random.nextInt(20)) {
         case 0, 1 -> {
-          int failing = random.nextBoolean() ? Integer.MAX_VALUE : random.nextInt(3);
-          pass(random.nextBoolean() ? ROOMY : 10 * LatestOffsets.SLOT_BYTES, failing);
-          checkClean();
+          int failAtCommand = random.nextBoolean() ? Integer.MAX_VALUE : random.nextInt(3);
+          runPass(
+              random.nextBoolean() ? AMPLE_MEMORY_BYTES : 10 * LatestOffsets.SLOT_BYTES,
+              failAtCommand);
+          assertCompacted();
         }
-        case 2 -> cleanOffset = 0; // another leader
+        case 2 -> cleanOffset = 0; // simulates a leader change
         case 3 -> roll();
         default ->
             append(
@@ -219,53 +223,61 @@ class CompactionPassTest {
                 random.nextInt(4) == 0 ? null : "v" + random.nextInt(1000));
       }
     }
-    nowMs += TOMBSTONES_STAY_MS + 1;
+    nowMs += TOMBSTONE_RETENTION_MS + 1;
     fillAndRoll();
     long before;
     do {
       before = cleanOffset;
-      pass(10 * LatestOffsets.SLOT_BYTES);
+      runPass(10 * LatestOffsets.SLOT_BYTES);
     } while (cleanOffset != before);
-    checkClean();
+    assertCompacted();
   }
 
-  /** No key has two records below the clean offset, and the latest of each is there. */
-  private void checkClean() throws IOException {
-    Map<Long, String> below = readBelow(cleanOffset);
-    Set<String> seen = new HashSet<>();
-    for (String record : below.values()) {
-      assertThat(seen.add(record.substring(0, record.indexOf('=')))).as(record).isTrue();
+  /**
+   * Asserts that each record below the clean offset is the only and latest one for its key in that
+   * range.
+   */
+  private void assertCompacted() throws IOException {
+    Map<Long, String> records = readBelow(cleanOffset);
+    Set<String> seenKeys = new HashSet<>();
+    for (String record : records.values()) {
+      assertThat(seenKeys.add(record.substring(0, record.indexOf('=')))).as(record).isTrue();
     }
-    Map<String, Long> latest = new HashMap<>();
-    keys.headMap(cleanOffset).forEach((offset, key) -> latest.put(key, offset));
-    for (long offset : below.keySet()) {
-      assertThat(latest).containsEntry(keys.get(offset), offset);
+    Map<String, Long> latestOffsets = new HashMap<>();
+    keysByOffset.headMap(cleanOffset).forEach((offset, key) -> latestOffsets.put(key, offset));
+    for (long offset : records.keySet()) {
+      assertThat(latestOffsets).containsEntry(keysByOffset.get(offset), offset);
     }
   }
 
-  private void pass(int memoryBytes) throws IOException {
-    pass(memoryBytes, Integer.MAX_VALUE);
+  private void runPass(int memoryBytes) throws IOException {
+    runPass(memoryBytes, Integer.MAX_VALUE);
   }
 
-  /** A pass whose entry of that number is not applied; after each entry the table is the same. */
-  private void pass(int memoryBytes, int failing) throws IOException {
+  /**
+   * Runs a compaction pass, and asserts after each applied command that the table is unchanged.
+   *
+   * @param failAtCommand zero-based index of the first command that is not applied
+   */
+  private void runPass(int memoryBytes, int failAtCommand) throws IOException {
     int[] count = {0};
     CompactionPass pass =
         new CompactionPass(
             new PartitionId(TOPIC, 0),
             replica.config().segmentBytes(),
-            store.reader(),
+            stateMachine.reader(),
             Compression.NONE,
-            new CompactionPass.PassLimits(at -> nowMs - at, TOMBSTONES_STAY_MS, memoryBytes),
-            command -> count[0]++ < failing && compact(command));
+            new CompactionPass.PassLimits(
+                timestampMs -> nowMs - timestampMs, TOMBSTONE_RETENTION_MS, memoryBytes),
+            command -> count[0]++ < failAtCommand && compact(command));
     cleanOffset = pass.run(cleanOffset);
   }
 
   private boolean compact(DataCommand.Compact command) {
     try {
-      entries++;
+      compactCommands++;
       assertThat(apply(command)).isEqualTo(CommandResult.DONE);
-      assertThat(readTable()).isEqualTo(table);
+      assertThat(readTable()).isEqualTo(expectedTable);
       return true;
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -275,24 +287,24 @@ class CompactionPassTest {
   private void append(String key, String value) throws IOException {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
     builder.append(nowMs, bytes(key), value == null ? null : bytes(value), List.of());
-    keys.put(replica.endOffset(), key);
+    keysByOffset.put(replica.endOffset(), key);
     if (value == null) {
-      table.remove(key);
+      expectedTable.remove(key);
     } else {
-      table.put(key, value);
+      expectedTable.put(key, value);
     }
     apply(new DataCommand.Append(TOPIC, 0, builder.build(), Optional.empty()));
   }
 
-  /** Closes the active segment. */
+  /** Rolls the active segment by appending one record. */
   private void roll() throws IOException {
     long segmentBytes = replica.config().segmentBytes();
-    configure(1);
+    setSegmentBytes(1);
     append("roll", "x");
-    configure(segmentBytes);
+    setSegmentBytes(segmentBytes);
   }
 
-  /** Enough new records that a pass is worth it. */
+  /** Appends enough dirty records to make the partition eligible for compaction, then rolls. */
   private void fillAndRoll() throws IOException {
     long bytes = replica.sizeBytes();
     for (int i = 0; replica.sizeBytes() < 3 * bytes + 200; i++) {
@@ -301,7 +313,7 @@ class CompactionPassTest {
     roll();
   }
 
-  private void configure(long segmentBytes) throws IOException {
+  private void setSegmentBytes(long segmentBytes) throws IOException {
     apply(
         new DataCommand.AlterPartition(
             TOPIC, 0, new PartitionConfig(segmentBytes, Long.MAX_VALUE, -1, -1, true)));
@@ -309,7 +321,7 @@ class CompactionPassTest {
 
   private CommandResult apply(DataCommand command) throws IOException {
     Entry entry = new Entry(++index, 1, nowMs, DataEntryCodec.encode(List.of(command)));
-    return store.apply(entry).getFirst();
+    return stateMachine.apply(entry).getFirst();
   }
 
   private List<SegmentSummary> closedSegments() {
@@ -317,22 +329,22 @@ class CompactionPassTest {
     return segments.subList(0, segments.size() - 1);
   }
 
-  private long activeOffset() {
+  private long activeBaseOffset() {
     return replica.segments().getLast().baseOffset();
   }
 
-  /** The table that a reader makes who reads everything. */
+  /** Reads the entire partition and returns the latest value of each key that is not deleted. */
   private Map<String, String> readTable() throws IOException {
-    Map<String, String> made = new HashMap<>();
+    Map<String, String> result = new HashMap<>();
     for (String record : readBelow(replica.endOffset()).values()) {
-      int at = record.indexOf('=');
+      int separator = record.indexOf('=');
       if (record.endsWith("=null")) {
-        made.remove(record.substring(0, at));
+        result.remove(record.substring(0, separator));
       } else {
-        made.put(record.substring(0, at), record.substring(at + 1));
+        result.put(record.substring(0, separator), record.substring(separator + 1));
       }
     }
-    return made;
+    return result;
   }
 
   private Map<Long, String> readBelow(long nextOffset) throws IOException {
@@ -340,7 +352,7 @@ class CompactionPassTest {
     long offset = 0;
     while (offset < nextOffset) {
       PartitionRead.Batches read =
-          (PartitionRead.Batches) store.reader().read(TOPIC, 0, offset, 1000);
+          (PartitionRead.Batches) stateMachine.reader().read(TOPIC, 0, offset, 1000);
       for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
         for (StoredRecord record : batch.records()) {
           if (record.offset() < nextOffset) {

@@ -26,25 +26,25 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A partition of five records, each in a segment of its own, which were appended at 1 … 5 s. */
+/** Tests retention on a partition with five single-record segments, appended at seconds 1 to 5. */
 class RetentionSweeperTest {
   private static final PartitionId ID = new PartitionId(new UUID(1, 1), 0);
   private static final long RETENTION_MS = 1_000;
 
-  private DataGroupStateMachine store;
+  private DataGroupStateMachine stateMachine;
   private long nowMs;
 
   @BeforeEach
   void appendFiveRecords() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    store =
+    stateMachine =
         new DataGroupStateMachine(
             1,
             disk,
             PartitionDirectories.open(disk, Path.of("/data/broker-1")),
             new OpenFileCache(5),
             PartitionListener.NONE);
-    store.restore(Optional.empty());
+    stateMachine.restore(Optional.empty());
     apply(new DataCommand.CreatePartition(ID.topicId(), "t", ID.partition(), config(false, true)));
     for (int i = 0; i < 5; i++) {
       append();
@@ -52,40 +52,40 @@ class RetentionSweeperTest {
   }
 
   @Test
-  void recordsGoWhenTheyAreOlderThanTheRetention() {
-    assertThat(newStartOffset(config(false, true), store.reader(), 2_000)).isEmpty();
-    assertThat(newStartOffset(config(false, true), store.reader(), 3_001)).hasValue(2);
-    assertThat(newStartOffset(config(false, true), store.reader(), 6_001)).hasValue(5);
+  void deletesRecordsOlderThanRetention() {
+    assertThat(newStartOffset(config(false, true), stateMachine.reader(), 2_000)).isEmpty();
+    assertThat(newStartOffset(config(false, true), stateMachine.reader(), 3_001)).hasValue(2);
+    assertThat(newStartOffset(config(false, true), stateMachine.reader(), 6_001)).hasValue(5);
   }
 
   @Test
-  void aPartitionThatIsOnlyCompactedKeepsItsOldestRecords() {
-    assertThat(newStartOffset(config(true, false), store.reader(), 1_000_000)).isEmpty();
-    assertThat(newStartOffset(config(true, true), store.reader(), 1_000_000)).hasValue(5);
+  void retentionDoesNotApplyToCompactOnlyPartition() {
+    assertThat(newStartOffset(config(true, false), stateMachine.reader(), 1_000_000)).isEmpty();
+    assertThat(newStartOffset(config(true, true), stateMachine.reader(), 1_000_000)).hasValue(5);
   }
 
   @Test
-  void aRecordThatArrivesDuringTheLookStays() {
+  void retainsRecordAppendedDuringSweep() {
     nowMs = 1_000_000;
-    PartitionReader busy =
+    PartitionReader appendingReader =
         (PartitionReader)
             Proxy.newProxyInstance(
                 PartitionReader.class.getClassLoader(),
                 new Class<?>[] {PartitionReader.class},
                 (_, method, arguments) -> {
-                  Object answer = method.invoke(store.reader(), arguments);
+                  Object result = method.invoke(stateMachine.reader(), arguments);
                   append();
-                  return answer;
+                  return result;
                 });
 
-    OptionalLong offset = newStartOffset(config(false, true), busy, nowMs);
+    OptionalLong offset = newStartOffset(config(false, true), appendingReader, nowMs);
 
     assertThat(offset.orElse(0)).isLessThanOrEqualTo(5);
   }
 
   private static OptionalLong newStartOffset(
       PartitionConfig config, PartitionReader reader, long nowMs) {
-    return RetentionSweeper.newStartOffset(ID, config, reader, at -> nowMs - at);
+    return RetentionSweeper.newStartOffset(ID, config, reader, timestampMs -> nowMs - timestampMs);
   }
 
   private static PartitionConfig config(boolean compacted, boolean retained) {
@@ -100,6 +100,6 @@ class RetentionSweeperTest {
   }
 
   private void apply(DataCommand command) throws IOException {
-    store.apply(new Entry(nowMs + 1, 1, nowMs, DataEntryCodec.encode(List.of(command))));
+    stateMachine.apply(new Entry(nowMs + 1, 1, nowMs, DataEntryCodec.encode(List.of(command))));
   }
 }

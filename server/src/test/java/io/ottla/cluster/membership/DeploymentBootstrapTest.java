@@ -24,73 +24,76 @@ import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The nodes take their steps in any order, hear each other late, and lose their power. */
+/**
+ * Tests deployment bootstrap with arbitrarily interleaved steps, stale node statuses and power
+ * failures.
+ */
 class DeploymentBootstrapTest {
-  private static final Path HOME = Path.of("/data").toAbsolutePath();
-  private static final List<String> JOIN = List.of("10.0.0.1:9", "10.0.0.2:9", "10.0.0.3:9");
+  private static final Path DATA_DIRECTORY = Path.of("/data").toAbsolutePath();
+  private static final List<String> JOIN_LIST = List.of("10.0.0.1:9", "10.0.0.2:9", "10.0.0.3:9");
 
   private final List<Node> nodes = new ArrayList<>();
 
-  /** A node that may have lost its power; what it has said may still be heard. */
+  /** A simulated node. Its peers may act on a status that it reported earlier. */
   private static final class Node {
     private final String address;
     private final SimulatedDisk disk = new SimulatedDisk();
-    private final List<String> join;
+    private final List<String> joinList;
     private NodeFile file;
 
-    private Node(String address, List<String> join) throws IOException {
+    private Node(String address, List<String> joinList) throws IOException {
       this.address = address;
-      this.join = join;
-      disk.createDirectoriesDurably(HOME);
+      this.joinList = joinList;
+      disk.createDirectoriesDurably(DATA_DIRECTORY);
       file = files().open();
     }
 
     private NodeFiles files() {
-      return new NodeFiles(disk, HOME);
+      return new NodeFiles(disk, DATA_DIRECTORY);
     }
 
-    private void step(Map<String, NodeStatus> words) throws IOException {
+    private void step(Map<String, NodeStatus> statuses) throws IOException {
       if (!file.hasDeployment()) {
         NodeConfig config =
             new NodeConfig(
                 address,
-                join,
+                joinList,
                 Optional.empty(),
                 "http://" + address,
-                List.of(HOME),
+                List.of(DATA_DIRECTORY),
                 () -> "",
                 disk,
                 InstantSource.system(),
                 ReplicationSettings.production(),
-                NodeConfig.NodePolicy.USUAL);
+                NodeConfig.NodePolicy.DEFAULT);
         file =
             new DeploymentBootstrap(config, files(), SingleNodeMigration.open(config))
-                .step(file, words)
+                .step(file, statuses)
                 .file();
       }
     }
 
-    /** Loses the power at some moment of a step, and starts again. */
-    private void losePower(Map<String, NodeStatus> words, SplittableRandom random)
+    /** Injects a power failure at a random point of a step, then restarts the node. */
+    private void losePower(Map<String, NodeStatus> statuses, SplittableRandom random)
         throws IOException {
       disk.failPowerAfter(random.nextInt(12));
       try {
-        step(words);
+        step(statuses);
       } catch (SimulatedDisk.PowerFailureException e) {
-        // It goes on below.
+        // Expected: the node restarts below.
       }
       disk.powerCycle(new Random(random.nextLong()));
       file = files().open();
     }
 
-    private NodeStatus word() {
+    private NodeStatus status() {
       return new NodeStatus(
           file.uuid(),
           file.deploymentId(),
           file.nodes(),
           file.replaced(),
-          file.starts(),
-          join,
+          file.incarnations(),
+          joinList,
           List.of(),
           "http://" + address,
           QuorumStatus.NONE,
@@ -101,47 +104,47 @@ class DeploymentBootstrapTest {
   }
 
   @BeforeEach
-  void threeNewNodes() throws IOException {
+  void createNodes() throws IOException {
     nodes.clear();
-    for (String address : JOIN) {
-      nodes.add(new Node(address, JOIN));
+    for (String address : JOIN_LIST) {
+      nodes.add(new Node(address, JOIN_LIST));
     }
   }
 
-  private Map<String, NodeStatus> words(Node... heard) {
-    Map<String, NodeStatus> words = new HashMap<>();
-    for (Node node : heard) {
-      words.put(node.address, node.word());
+  private Map<String, NodeStatus> statuses(Node... reportingNodes) {
+    Map<String, NodeStatus> statuses = new HashMap<>();
+    for (Node node : reportingNodes) {
+      statuses.put(node.address, node.status());
     }
-    return words;
+    return statuses;
   }
 
-  private Node[] all() {
+  private Node[] allNodes() {
     return nodes.toArray(Node[]::new);
   }
 
   @Test
-  void whateverTheOrderAllNodesEndInOneDeployment() throws IOException {
-    for (int run = 1; run <= Effort.of(30, 400); run++) {
-      SplittableRandom random = new SplittableRandom(run);
+  void allNodesJoinSameDeploymentInAnyStepOrder() throws IOException {
+    for (int seed = 1; seed <= Effort.of(30, 400); seed++) {
+      SplittableRandom random = new SplittableRandom(seed);
       nodes.clear();
-      for (String address : JOIN) {
-        nodes.add(new Node(address, JOIN));
+      for (String address : JOIN_LIST) {
+        nodes.add(new Node(address, JOIN_LIST));
       }
-      Map<String, NodeStatus> last = new HashMap<>();
-      int turns = 0;
+      Map<String, NodeStatus> lastStatuses = new HashMap<>();
+      int steps = 0;
       while (!nodes.stream().allMatch(node -> node.file.hasDeployment())) {
         Node node = nodes.get(random.nextInt(3));
         switch (random.nextInt(8)) {
           case 0 -> {
-            node.losePower(last, random);
-            last.remove(node.address);
+            node.losePower(lastStatuses, random);
+            lastStatuses.remove(node.address);
           }
-          case 1, 2, 3 -> last.put(node.address, node.word());
-          default -> node.step(last);
+          case 1, 2, 3 -> lastStatuses.put(node.address, node.status());
+          default -> node.step(lastStatuses);
         }
-        turns++;
-        assertThat(turns).as("seed %d", run).isLessThan(10_000);
+        steps++;
+        assertThat(steps).as("seed %d", seed).isLessThan(10_000);
       }
       Set<UUID> deployments = new HashSet<>();
       Set<Integer> ids = new HashSet<>();
@@ -149,81 +152,86 @@ class DeploymentBootstrapTest {
         deployments.add(node.file.deploymentId());
         ids.add(node.file.id());
       }
-      assertThat(deployments).as("seed %d", run).hasSize(1);
-      assertThat(ids).as("seed %d", run).containsExactlyInAnyOrder(1, 2, 3);
+      assertThat(deployments).as("seed %d", seed).hasSize(1);
+      assertThat(ids).as("seed %d", seed).containsExactlyInAnyOrder(1, 2, 3);
     }
   }
 
   @Test
-  void noNodeFoundsADeploymentWhileAnotherIsMissing() throws IOException {
+  void doesNotBootstrapWhileNodeIsMissing() throws IOException {
     Node first = nodes.getFirst();
 
-    first.step(words(first, nodes.get(1)));
+    first.step(statuses(first, nodes.get(1)));
 
     assertThat(first.file.hasDeployment()).isFalse();
   }
 
   @Test
-  void nodesWithDifferentListsSaySo() throws IOException {
+  void rejectsMismatchedJoinLists() throws IOException {
     Node other = new Node("10.0.0.3:9", List.of("10.0.0.3:9", "10.0.0.4:9"));
 
-    assertThatThrownBy(() -> nodes.getFirst().step(words(nodes.get(0), nodes.get(1), other)))
+    assertThatThrownBy(() -> nodes.getFirst().step(statuses(nodes.get(0), nodes.get(1), other)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("10.0.0.3:9 was started with another list of nodes");
   }
 
   @Test
-  void aNewNodeDoesNotFoundASecondDeploymentBesideAnOldOne() throws IOException {
-    for (int turn = 0; turn < 2; turn++) {
+  void emptyNodeDoesNotBootstrapSecondDeployment() throws IOException {
+    for (int step = 0; step < 2; step++) {
       for (Node node : nodes) {
-        node.step(words(all()));
+        node.step(statuses(allNodes()));
       }
     }
-    Node fresh = new Node("10.0.0.1:9", JOIN);
+    Node newNode = new Node("10.0.0.1:9", JOIN_LIST);
 
-    fresh.step(words(fresh, nodes.get(1), nodes.get(2)));
+    newNode.step(statuses(newNode, nodes.get(1), nodes.get(2)));
 
-    assertThat(fresh.file.hasDeployment()).isFalse();
+    assertThat(newNode.file.hasDeployment()).isFalse();
   }
 
   @Test
-  void aNodeTakesTheLostOnesPlaceOnlyWhenAllOthersKnowIt() throws IOException {
-    for (int turn = 0; turn < 2; turn++) {
+  void replacementJoinsOnlyAfterAllPeersHaveRecordedIt() throws IOException {
+    for (int step = 0; step < 2; step++) {
       for (Node node : nodes) {
-        node.step(words(all()));
+        node.step(statuses(allNodes()));
       }
     }
-    Node fresh = new Node("10.0.0.1:9", JOIN);
+    Node newNode = new Node("10.0.0.1:9", JOIN_LIST);
     Node second = nodes.get(1);
     Node third = nodes.get(2);
-    List<UUID> after = List.of(fresh.file.uuid(), second.file.uuid(), third.file.uuid());
+    List<UUID> newMembers = List.of(newNode.file.uuid(), second.file.uuid(), third.file.uuid());
 
-    second.file = second.file.memberOf(second.file.deploymentId(), after, List.of(1));
-    fresh.step(words(fresh, second, third));
-    assertThat(fresh.file.hasDeployment()).as("the third node still takes votes").isFalse();
+    second.file = second.file.memberOf(second.file.deploymentId(), newMembers, List.of(1));
+    newNode.step(statuses(newNode, second, third));
+    assertThat(newNode.file.hasDeployment())
+        .as("the third node still accepts votes from the lost node")
+        .isFalse();
 
-    third.file = third.file.memberOf(third.file.deploymentId(), after, List.of(1));
-    fresh.step(words(fresh, second, third));
+    third.file = third.file.memberOf(third.file.deploymentId(), newMembers, List.of(1));
+    newNode.step(statuses(newNode, second, third));
 
-    assertThat(fresh.file.id()).isEqualTo(1);
-    assertThat(fresh.file.joined()).as("whatever is missing is lost").isTrue();
+    assertThat(newNode.file.id()).isEqualTo(1);
+    assertThat(newNode.file.joined())
+        .as("marked as joined, so missing data is treated as lost")
+        .isTrue();
   }
 
-  /** Otherwise, the third node and the lost one could still elect a leader. */
+  /** Otherwise the third node and the lost node could still elect a leader. */
   @Test
-  void aNodeWithAShortListStillWaitsForAllOthers() throws IOException {
-    for (int turn = 0; turn < 2; turn++) {
+  void replacementWithPartialJoinListStillWaitsForAllPeers() throws IOException {
+    for (int step = 0; step < 2; step++) {
       for (Node node : nodes) {
-        node.step(words(all()));
+        node.step(statuses(allNodes()));
       }
     }
-    Node fresh = new Node("10.0.0.1:9", JOIN.subList(0, 2));
+    Node newNode = new Node("10.0.0.1:9", JOIN_LIST.subList(0, 2));
     Node second = nodes.get(1);
-    List<UUID> after = List.of(fresh.file.uuid(), second.file.uuid(), nodes.get(2).file.uuid());
-    second.file = second.file.memberOf(second.file.deploymentId(), after, List.of(1));
+    List<UUID> newMembers =
+        List.of(newNode.file.uuid(), second.file.uuid(), nodes.get(2).file.uuid());
+    second.file = second.file.memberOf(second.file.deploymentId(), newMembers, List.of(1));
 
-    fresh.step(words(fresh, second));
+    newNode.step(statuses(newNode, second));
 
-    assertThat(fresh.file.hasDeployment()).isFalse();
+    assertThat(newNode.file.hasDeployment()).isFalse();
   }
 }

@@ -47,7 +47,7 @@ class DeploymentStateTest {
   }
 
   @Test
-  void aClusterGetsANumberThatNoneEverHad() throws IOException {
+  void neverReusesClusterNumber() throws IOException {
     ClusterIdentity first = cluster("a");
     assertThat(
             apply(DeploymentCommand.create(first, 0, List.of(1))).identity().orElseThrow().number())
@@ -56,54 +56,55 @@ class DeploymentStateTest {
 
     Result second = apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
-    assertThat(second.refusal()).isEmpty();
+    assertThat(second.error()).isEmpty();
     assertThat(second.identity().orElseThrow().number()).isEqualTo(2);
   }
 
   @Test
-  void aNameIsTakenOnce() throws IOException {
+  void rejectsDuplicateClusterName() throws IOException {
     apply(DeploymentCommand.create(cluster("a"), 0, List.of(1)));
 
-    assertThat(apply(DeploymentCommand.create(cluster("a"), 0, List.of(1))).refusal())
+    assertThat(apply(DeploymentCommand.create(cluster("a"), 0, List.of(1))).error())
         .contains("exists already");
     assertThat(view().clusters()).hasSize(1);
   }
 
   @Test
-  void eachCommandMayArriveTwice() throws IOException {
-    ClusterIdentity a = cluster("a");
-    UUID fresh = UUID.randomUUID();
+  void commandsAreIdempotent() throws IOException {
+    ClusterIdentity identity = cluster("a");
+    UUID newNode = UUID.randomUUID();
     for (DeploymentCommand command :
         List.of(
-            DeploymentCommand.create(a, 0, List.of(1)),
-            DeploymentCommand.made(a.clusterId(), 2),
-            DeploymentCommand.replace(1, fresh),
-            DeploymentCommand.delete(a.clusterId()))) {
-      Result once = apply(command);
+            DeploymentCommand.create(identity, 0, List.of(1)),
+            DeploymentCommand.markProvisioned(identity.clusterId(), 2),
+            DeploymentCommand.replaceNode(1, newNode),
+            DeploymentCommand.delete(identity.clusterId()))) {
+      Result firstResult = apply(command);
       DeploymentView after = view();
 
-      assertThat(apply(command)).isEqualTo(once);
-      assertThat(view()).isEqualTo(after.at(index));
+      assertThat(apply(command)).isEqualTo(firstResult);
+      assertThat(view()).isEqualTo(after.withAppliedIndex(index));
     }
   }
 
   @Test
-  void aDeletedClusterDoesNotComeBack() throws IOException {
-    ClusterIdentity a = cluster("a");
-    apply(DeploymentCommand.create(a, 0, List.of(1)));
-    apply(DeploymentCommand.delete(a.clusterId()));
+  void repeatedCreateDoesNotRestoreDeletedCluster() throws IOException {
+    ClusterIdentity identity = cluster("a");
+    apply(DeploymentCommand.create(identity, 0, List.of(1)));
+    apply(DeploymentCommand.delete(identity.clusterId()));
 
-    assertThat(apply(DeploymentCommand.create(a, 0, List.of(1))).refusal()).contains("deleted");
+    assertThat(apply(DeploymentCommand.create(identity, 0, List.of(1))).error())
+        .contains("deleted");
     assertThat(view().clusters()).isEmpty();
-    assertThat(view().deleted()).containsExactly(a.clusterId());
+    assertThat(view().deletedClusterIds()).containsExactly(identity.clusterId());
   }
 
   @Test
-  void aCheckpointHoldsAllOfIt() throws IOException {
-    ClusterIdentity a = cluster("a");
-    apply(DeploymentCommand.create(a, 0, List.of(1)));
-    apply(DeploymentCommand.made(a.clusterId(), 3));
-    apply(DeploymentCommand.replace(2, UUID.randomUUID()));
+  void checkpointRestoresEntireView() throws IOException {
+    ClusterIdentity identity = cluster("a");
+    apply(DeploymentCommand.create(identity, 0, List.of(1)));
+    apply(DeploymentCommand.markProvisioned(identity.clusterId(), 3));
+    apply(DeploymentCommand.replaceNode(2, UUID.randomUUID()));
     DeploymentView before = view();
 
     state.restore(Optional.of(state.capture().state()));
@@ -112,26 +113,26 @@ class DeploymentStateTest {
   }
 
   @Test
-  void aViewThatIsReplayedDoesNotBringAReplacedNodeBack() throws IOException {
-    UUID own = UUID.randomUUID();
-    UUID second = UUID.randomUUID();
+  void replayedViewDoesNotRestoreReplacedNode() throws IOException {
+    UUID localNode = UUID.randomUUID();
+    UUID replacement = UUID.randomUUID();
     NodeFile before =
         new NodeFile(
             1,
             1,
-            own,
+            localNode,
             UUID.randomUUID(),
-            List.of(own, UUID.randomUUID()),
+            List.of(localNode, UUID.randomUUID()),
             List.of(),
             true,
-            NodeIncarnations.none(own));
-    apply(DeploymentCommand.replace(2, UUID.randomUUID()));
+            NodeIncarnations.initial(localNode));
+    apply(DeploymentCommand.replaceNode(2, UUID.randomUUID()));
     DeploymentView older = view();
-    apply(DeploymentCommand.replace(2, second));
+    apply(DeploymentCommand.replaceNode(2, replacement));
 
-    NodeFile after = view().renewed(before);
+    NodeFile after = view().updateNodeFile(before);
 
-    assertThat(after.nodes()).containsExactly(own, second);
-    assertThat(older.renewed(after)).isEqualTo(after);
+    assertThat(after.nodes()).containsExactly(localNode, replacement);
+    assertThat(older.updateNodeFile(after)).isEqualTo(after);
   }
 }

@@ -16,47 +16,52 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Three nodes and copies of their disks, without sockets: the test says who hears whom. */
+/**
+ * Tests fencing with three nodes and copies of their disks. There is no network: each test controls
+ * which statuses a node receives.
+ */
 class IncarnationTrackerTest {
-  private static final Path HOME = Path.of("/data").toAbsolutePath();
+  private static final Path DATA_DIRECTORY = Path.of("/data").toAbsolutePath();
   private static final long STEP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private long nowNanos;
-  private Machine first;
-  private Machine second;
-  private Machine third;
+  private NodeProcess first;
+  private NodeProcess second;
+  private NodeProcess third;
 
-  /** A process on a disk. */
-  private final class Machine {
+  /** A simulated node process and its disk. */
+  private final class NodeProcess {
     final SimulatedDisk disk;
-    final IncarnationTracker witness;
+    final IncarnationTracker tracker;
     NodeFile file;
 
-    Machine(SimulatedDisk disk) throws IOException {
+    NodeProcess(SimulatedDisk disk) throws IOException {
       this.disk = disk;
-      NodeFiles files = new NodeFiles(disk, HOME);
-      witness = new IncarnationTracker(files, nowNanos);
-      file = witness.step(files.open(), List.of(), nowNanos);
+      NodeFiles files = new NodeFiles(disk, DATA_DIRECTORY);
+      tracker = new IncarnationTracker(files, nowNanos);
+      file = tracker.update(files.open(), List.of(), nowNanos);
     }
 
-    /** Starts another process, on a copy of the disk as a power cut would leave it. */
-    Machine again(Random random) throws IOException {
-      SimulatedDisk left = disk.fork();
-      left.powerCycle(random);
-      return new Machine(left);
+    /**
+     * Starts another process on a copy of the disk, in the state that a power failure would leave.
+     */
+    NodeProcess startFromCopy(Random random) throws IOException {
+      SimulatedDisk diskCopy = disk.fork();
+      diskCopy.powerCycle(random);
+      return new NodeProcess(diskCopy);
     }
 
-    Machine again() throws IOException {
-      return again(new Random(1));
+    NodeProcess startFromCopy() throws IOException {
+      return startFromCopy(new Random(1));
     }
 
-    NodeStatus word() {
+    NodeStatus status() {
       return new NodeStatus(
           file.uuid(),
           file.deploymentId(),
           file.nodes(),
           file.replaced(),
-          file.starts(),
+          file.incarnations(),
           List.of(),
           List.of(),
           "",
@@ -66,201 +71,213 @@ class IncarnationTrackerTest {
           BrokersStatus.NONE);
     }
 
-    void hear(List<NodeStatus> words) {
-      file = witness.step(file, words, nowNanos);
+    void receive(List<NodeStatus> statuses) {
+      file = tracker.update(file, statuses, nowNanos);
     }
 
-    boolean isOutdated() {
-      return file.starts().outdated();
+    boolean isFenced() {
+      return file.incarnations().stale();
     }
 
-    private boolean listensTo(Machine other) {
-      Optional<UUID> run = Optional.of(other.file.starts().now().run());
-      return !isOutdated() && file.starts().runOf(other.file.uuid()).equals(run);
+    private boolean accepts(NodeProcess other) {
+      Optional<UUID> runId = Optional.of(other.file.incarnations().current().incarnationId());
+      return !isFenced() && file.incarnations().incarnationOf(other.file.uuid()).equals(runId);
     }
 
-    boolean worksWith(Machine other) {
-      return listensTo(other) && other.listensTo(this);
+    boolean isConnectedTo(NodeProcess other) {
+      return accepts(other) && other.accepts(this);
     }
   }
 
   @BeforeEach
-  void found() throws IOException {
+  void bootstrap() throws IOException {
     List<SimulatedDisk> disks = new ArrayList<>();
     List<UUID> nodes = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
       SimulatedDisk disk = new SimulatedDisk();
-      disk.createDirectoriesDurably(HOME);
+      disk.createDirectoriesDurably(DATA_DIRECTORY);
       disks.add(disk);
-      nodes.add(new NodeFiles(disk, HOME).open().uuid());
+      nodes.add(new NodeFiles(disk, DATA_DIRECTORY).open().uuid());
     }
     UUID deployment = UUID.randomUUID();
     for (SimulatedDisk disk : disks) {
-      NodeFiles files = new NodeFiles(disk, HOME);
+      NodeFiles files = new NodeFiles(disk, DATA_DIRECTORY);
       files.write(files.open().memberOf(deployment, nodes, List.of()));
     }
-    first = new Machine(disks.get(0));
-    second = new Machine(disks.get(1));
-    third = new Machine(disks.get(2));
-    meet(first, second, third);
+    first = new NodeProcess(disks.get(0));
+    second = new NodeProcess(disks.get(1));
+    third = new NodeProcess(disks.get(2));
+    exchangeStatuses(first, second, third);
   }
 
-  /** Lets all decide at the same moment. Each hears the others in another order. */
-  private void step(Machine... machines) {
+  /**
+   * Delivers the same snapshot of statuses to all given processes, in reverse order to every second
+   * one.
+   */
+  private void step(NodeProcess... processes) {
     nowNanos += STEP_NANOS;
-    List<NodeStatus> words = List.of(machines).stream().map(Machine::word).toList();
-    for (int i = 0; i < machines.length; i++) {
-      machines[i].hear(i % 2 == 0 ? words : words.reversed());
+    List<NodeStatus> statuses = List.of(processes).stream().map(NodeProcess::status).toList();
+    for (int i = 0; i < processes.length; i++) {
+      processes[i].receive(i % 2 == 0 ? statuses : statuses.reversed());
     }
   }
 
-  private void pass(long nanos, Machine... machines) {
-    for (long passed = 0; passed < nanos; passed += STEP_NANOS) {
-      step(machines);
+  private void runFor(long nanos, NodeProcess... processes) {
+    for (long elapsedNanos = 0; elapsedNanos < nanos; elapsedNanos += STEP_NANOS) {
+      step(processes);
     }
   }
 
-  private void meet(Machine... machines) {
-    pass(IncarnationTracker.HEARING_NANOS + 3 * STEP_NANOS, machines);
+  private void exchangeStatuses(NodeProcess... processes) {
+    runFor(IncarnationTracker.ADMISSION_WAIT_NANOS + 3 * STEP_NANOS, processes);
   }
 
   @Test
-  void ofTwoCopiesThatStartAtOnceBothOthersTakeTheSame() throws IOException {
-    Machine one = third.again();
-    Machine other = third.again();
+  void peersAcceptSameCloneWhenTwoStartConcurrently() throws IOException {
+    NodeProcess copyA = third.startFromCopy();
+    NodeProcess copyB = third.startFromCopy();
 
-    meet(first, second, one, other);
+    exchangeStatuses(first, second, copyA, copyB);
 
-    Machine taken = one.isOutdated() ? other : one;
-    assertThat(one.isOutdated()).isNotEqualTo(other.isOutdated());
-    assertThat(List.of(first, second)).allMatch(taken::worksWith);
+    NodeProcess accepted = copyA.isFenced() ? copyB : copyA;
+    assertThat(copyA.isFenced()).isNotEqualTo(copyB.isFenced());
+    assertThat(List.of(first, second)).allMatch(accepted::isConnectedTo);
   }
 
   @Test
-  void aCopyOfARunningNodeNeverTakesItsPlace() throws IOException {
-    Machine copy = third.again();
+  void cloneNeverDisplacesRunningNode() throws IOException {
+    NodeProcess copy = third.startFromCopy();
 
-    for (long passed = 0; passed < 2 * IncarnationTracker.BEAT_NANOS; passed += STEP_NANOS) {
+    for (long elapsedNanos = 0;
+        elapsedNanos < 2 * IncarnationTracker.HEARTBEAT_INTERVAL_NANOS;
+        elapsedNanos += STEP_NANOS) {
       step(first, second, third, copy);
-      assertThat(List.of(first, second)).allMatch(third::worksWith);
+      assertThat(List.of(first, second)).allMatch(third::isConnectedTo);
     }
 
-    assertThat(copy.isOutdated()).isTrue();
+    assertThat(copy.isFenced()).isTrue();
   }
 
   @Test
-  void anImageOfARunningNodeIsKnownByItsBeatAfterAPowerCutOfAll() throws IOException {
+  void heartbeatCounterExposesStaleImageAfterPowerFailureOfAllNodes() throws IOException {
     SimulatedDisk image = third.disk.fork();
-    pass(2 * IncarnationTracker.BEAT_NANOS + STEP_NANOS, first, second, third);
-    Machine witness = first.again();
-    Machine old = new Machine(image);
+    runFor(2 * IncarnationTracker.HEARTBEAT_INTERVAL_NANOS + STEP_NANOS, first, second, third);
+    NodeProcess peer = first.startFromCopy();
+    NodeProcess stale = new NodeProcess(image);
 
-    meet(witness, old);
+    exchangeStatuses(peer, stale);
 
-    assertThat(old.isOutdated()).isTrue();
-    assertThat(witness.listensTo(old)).isFalse();
+    assertThat(stale.isFenced()).isTrue();
+    assertThat(peer.accepts(stale)).isFalse();
   }
 
   @Test
-  void anOlderCopyGainsNothingByStartsOfItsOwn() throws IOException {
-    Machine old = third.again().again().again();
-    meet(first, second, third.again());
+  void staleCopyStaysFencedAfterRepeatedRestarts() throws IOException {
+    NodeProcess stale = third.startFromCopy().startFromCopy().startFromCopy();
+    exchangeStatuses(first, second, third.startFromCopy());
 
-    meet(first, old);
+    exchangeStatuses(first, stale);
     for (int i = 0; i < 40; i++) {
-      old = old.again();
+      stale = stale.startFromCopy();
     }
 
-    assertThat(old.isOutdated()).isTrue();
+    assertThat(stale.isFenced()).isTrue();
   }
 
   @Test
-  void aNodeThatWasAwayIsToldWhatItMissedBeforeItChooses() throws IOException {
-    Machine old = third.again();
-    Machine moved = third.again();
-    meet(first, moved);
-    Machine back = second.again();
+  void rejoiningNodeWaitsForStatusesBeforeAcceptingIncarnation() throws IOException {
+    NodeProcess stale = third.startFromCopy();
+    NodeProcess current = third.startFromCopy();
+    exchangeStatuses(first, current);
+    NodeProcess rejoining = second.startFromCopy();
 
-    pass(IncarnationTracker.HEARING_NANOS / 2, back, old);
-    meet(back, old, moved);
+    runFor(IncarnationTracker.ADMISSION_WAIT_NANOS / 2, rejoining, stale);
+    exchangeStatuses(rejoining, stale, current);
 
-    assertThat(old.isOutdated()).isTrue();
-    assertThat(back.worksWith(moved)).isTrue();
+    assertThat(stale.isFenced()).isTrue();
+    assertThat(rejoining.isConnectedTo(current)).isTrue();
   }
 
-  /** Until the witnesses meet, each pair looks like a deployment of which one node is away. */
+  /**
+   * Until the two peers exchange statuses, each pair looks like a deployment with one node down.
+   */
   @Test
-  void twoCopiesThatHaveBothTakenPartAreBothRefusedWhenTheirWitnessesMeet() throws IOException {
-    Machine one = third.again();
-    Machine other = third.again().again();
-    meet(first, one);
-    meet(second, other);
-    assertThat(first.worksWith(one) && second.worksWith(other)).isTrue();
+  void fencesBothClonesIfDifferentPeersAcceptedThem() throws IOException {
+    NodeProcess copyA = third.startFromCopy();
+    NodeProcess copyB = third.startFromCopy().startFromCopy();
+    exchangeStatuses(first, copyA);
+    exchangeStatuses(second, copyB);
+    assertThat(first.isConnectedTo(copyA) && second.isConnectedTo(copyB)).isTrue();
 
-    meet(first, second, one, other);
+    exchangeStatuses(first, second, copyA, copyB);
 
-    assertThat(List.of(one, other)).allMatch(Machine::isOutdated);
-    assertThat(first.worksWith(second)).isTrue();
+    assertThat(List.of(copyA, copyB)).allMatch(NodeProcess::isFenced);
+    assertThat(first.isConnectedTo(second)).isTrue();
   }
 
   @Test
-  void aNodeThatHasStartedVeryOftenWhileAnotherWasAwayWorksWithIt() throws IOException {
+  void acceptsNodeThatRestartedManyTimesWhilePeerWasDown() throws IOException {
     for (int i = 0; i < 40; i++) {
-      third = third.again();
+      third = third.startFromCopy();
     }
 
-    meet(first, third);
+    exchangeStatuses(first, third);
 
-    assertThat(first.worksWith(third)).isTrue();
+    assertThat(first.isConnectedTo(third)).isTrue();
   }
 
   @Test
-  void aDiskThatRefusesToBeWrittenShutsNobodyOut() throws IOException {
+  void unwritableDiskFencesNoNode() throws IOException {
     third.disk.failPowerAfter(0);
-    first = first.again();
+    first = first.startFromCopy();
 
-    pass(2 * IncarnationTracker.BEAT_NANOS, first, third);
+    runFor(2 * IncarnationTracker.HEARTBEAT_INTERVAL_NANOS, first, third);
 
-    assertThat(first.worksWith(third)).isTrue();
-    third = third.again();
-    meet(first, third);
-    assertThat(first.worksWith(third)).isTrue();
+    assertThat(first.isConnectedTo(third)).isTrue();
+    third = third.startFromCopy();
+    exchangeStatuses(first, third);
+    assertThat(first.isConnectedTo(third)).isTrue();
   }
 
-  /** The power goes between any two steps of a write, and words come late or never. */
+  /** Power fails at arbitrary points of a write, and statuses are delayed or dropped. */
   @Test
-  void aNodeWhoseDiskIsNeverCopiedIsNeverShutOut() throws IOException {
+  void neverFencesNodeWhoseDiskWasNotCopied() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    Machine[] all = {first, second, third};
-    List<NodeStatus> words = new ArrayList<>(List.of(first.word(), second.word(), third.word()));
+    NodeProcess[] nodes = {first, second, third};
+    List<NodeStatus> statuses =
+        new ArrayList<>(List.of(first.status(), second.status(), third.status()));
     for (int step = 0; step < 1_500; step++) {
       nowNanos += STEP_NANOS;
-      int one = random.nextInt(all.length);
+      int index = random.nextInt(nodes.length);
       switch (random.nextInt(12)) {
-        case 0 -> all[one] = startAfterACutStart(all[one], random);
-        case 1 -> all[one].disk.failPowerAfter(random.nextInt(20));
-        case 2, 3, 4, 5 -> words.set(one, all[one].word());
-        default -> all[one].hear(words.stream().filter(_ -> random.nextInt(3) > 0).toList());
+        case 0 -> nodes[index] = restartWithPowerFailure(nodes[index], random);
+        case 1 -> nodes[index].disk.failPowerAfter(random.nextInt(20));
+        case 2, 3, 4, 5 -> statuses.set(index, nodes[index].status());
+        default ->
+            nodes[index].receive(statuses.stream().filter(_ -> random.nextInt(3) > 0).toList());
       }
-      assertThat(all).as("seed=%d step=%d", seed, step).noneMatch(Machine::isOutdated);
+      assertThat(nodes).as("seed=%d step=%d", seed, step).noneMatch(NodeProcess::isFenced);
     }
 
-    int away = random.nextInt(all.length);
-    meet(all[(away + 1) % 3], all[(away + 2) % 3]);
-    assertThat(all[(away + 1) % 3].worksWith(all[(away + 2) % 3])).as("seed=%d", seed).isTrue();
+    int offline = random.nextInt(nodes.length);
+    exchangeStatuses(nodes[(offline + 1) % 3], nodes[(offline + 2) % 3]);
+    assertThat(nodes[(offline + 1) % 3].isConnectedTo(nodes[(offline + 2) % 3]))
+        .as("seed=%d", seed)
+        .isTrue();
   }
 
-  private Machine startAfterACutStart(Machine before, Random random) throws IOException {
-    SimulatedDisk disk = before.disk.fork();
+  private NodeProcess restartWithPowerFailure(NodeProcess previous, Random random)
+      throws IOException {
+    SimulatedDisk disk = previous.disk.fork();
     disk.powerCycle(random);
     disk.failPowerAfter(random.nextInt(30));
     try {
-      var _ = new Machine(disk);
+      var _ = new NodeProcess(disk);
     } catch (IOException e) {
-      // The power went while the file was read or mended.
+      // Expected: power failed while the node file was being read or repaired.
     }
     disk.powerCycle(random);
-    return new Machine(disk);
+    return new NodeProcess(disk);
   }
 }

@@ -19,38 +19,39 @@ import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of the group in which the nodes agree: its entries, its checkpoint and its origin. */
+/** Pins the persisted formats of the controller quorum: entries, checkpoint and bootstrap state. */
 class NodeFormatsTest {
   private static final UUID CLUSTER = new UUID(0, 1);
   private static final List<DeploymentCommand> COMMANDS =
       List.of(
           DeploymentCommand.create(cluster(), 9092, List.of(1)),
-          DeploymentCommand.made(CLUSTER, 2),
-          DeploymentCommand.listenOn(CLUSTER, 9192),
-          DeploymentCommand.replace(3, new UUID(0, 3)),
-          DeploymentCommand.tokens("", "{}"),
+          DeploymentCommand.markProvisioned(CLUSTER, 2),
+          DeploymentCommand.setKafkaPort(CLUSTER, 9192),
+          DeploymentCommand.replaceNode(3, new UUID(0, 3)),
+          DeploymentCommand.updateTokens("", "{}"),
           DeploymentCommand.delete(new UUID(0, 4)));
   private static final BrokerName BROKER = new BrokerName(CLUSTER, 1);
-  private static final BrokerName VOTE = new BrokerName(BrokerName.VOTERS, 1);
-  private static final List<TopologyCommand> CHANGES =
+  private static final BrokerName VOTER = new BrokerName(BrokerName.VOTERS, 1);
+  private static final List<TopologyCommand> TOPOLOGY_COMMANDS =
       List.of(
-          new TopologyCommand.SettleCluster(CLUSTER, List.of(1)),
+          new TopologyCommand.AssignCluster(CLUSTER, List.of(1)),
           new TopologyCommand.AddNode(4, new UUID(0, 6)),
           new TopologyCommand.DrainNode(1, true),
-          new TopologyCommand.BeginMove(BROKER, 4, Topology.FOUNDED.cellOf(BROKER)),
-          new TopologyCommand.HandOverMove(10),
-          new TopologyCommand.FinishMove(10),
-          new TopologyCommand.WithdrawMove(10),
-          new TopologyCommand.RemakeBroker(VOTE, 4, Topology.FOUNDED.cellOf(VOTE)),
+          new TopologyCommand.BeginReassignment(
+              BROKER, 4, Topology.INITIAL.cellAssignments(BROKER)),
+          new TopologyCommand.BeginHandover(10),
+          new TopologyCommand.FinishReassignment(10),
+          new TopologyCommand.CancelReassignment(10),
+          new TopologyCommand.RebuildBroker(VOTER, 4, Topology.INITIAL.cellAssignments(VOTER)),
           new TopologyCommand.RemoveNode(1));
 
-  private static final List<DeploymentCommand> SPLIT =
+  private static final List<DeploymentCommand> SPLIT_COMMANDS =
       List.of(
-          DeploymentCommand.place(new TopologyCommand.RaiseLevel(1)),
+          DeploymentCommand.updateTopology(new TopologyCommand.RaiseFeatureLevel(1)),
           DeploymentCommand.split(
               cluster().split(2, 200), new TopologyCommand.BeginSplit(CLUSTER, 1, 2)),
-          DeploymentCommand.place(new TopologyCommand.NoteSeeds(17, List.of(2))),
-          DeploymentCommand.place(new TopologyCommand.FinishSplit(17)));
+          DeploymentCommand.updateTopology(new TopologyCommand.MarkBootstrapped(17, List.of(2))),
+          DeploymentCommand.updateTopology(new TopologyCommand.FinishSplit(17)));
 
   private static ClusterIdentity cluster() {
     var brokers = List.of(new BrokerIdentity(1, "10.0.0.1", 8080, 100));
@@ -59,7 +60,7 @@ class NodeFormatsTest {
   }
 
   @Test
-  void entriesAndCheckpointKeepTheirBytes() throws IOException {
+  void entriesAndCheckpointMatchGoldenBytes() throws IOException {
     Golden golden = Golden.named("deployment-group");
     DeploymentState state = new DeploymentState(Optional.of(DeploymentView.EMPTY), _ -> {});
     long index = 0;
@@ -72,24 +73,25 @@ class NodeFormatsTest {
     golden.add("the state in a checkpoint", state.capture().state());
     SimulatedDisk disk = new SimulatedDisk();
     Path data = Path.of("/");
-    DeploymentView first = BootstrapState.on(List.of(cluster()), 2, 3, "{}").view();
-    new BootstrapState(new UUID(0, 5), first).write(disk, data);
+    DeploymentView initialView = BootstrapState.create(List.of(cluster()), 2, 3, "{}").view();
+    new BootstrapState(new UUID(0, 5), initialView).write(disk, data);
     golden.add(".first-agreement", disk.readAll(BootstrapState.path(data)));
 
-    for (TopologyCommand change : CHANGES) {
-      ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(DeploymentCommand.place(change)));
+    for (TopologyCommand command : TOPOLOGY_COMMANDS) {
+      ByteBuffer payload =
+          ByteBuffer.wrap(NodeJson.write(DeploymentCommand.updateTopology(command)));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).refusal()).isEmpty();
-      if (change instanceof TopologyCommand.HandOverMove
-          || change instanceof TopologyCommand.RemoveNode) {
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).error()).isEmpty();
+      if (command instanceof TopologyCommand.BeginHandover
+          || command instanceof TopologyCommand.RemoveNode) {
         golden.add("the state after it", state.capture().state());
         state.restore(Optional.of(state.capture().state()));
       }
     }
-    for (DeploymentCommand command : SPLIT) {
+    for (DeploymentCommand command : SPLIT_COMMANDS) {
       ByteBuffer payload = ByteBuffer.wrap(NodeJson.write(command));
       golden.add("entry " + ++index, payload);
-      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).refusal()).isEmpty();
+      assertThat(state.apply(new Entry(index, 1, 1_000, payload)).error()).isEmpty();
       if (command.identity().isPresent()) {
         golden.add("the state after it", state.capture().state());
         state.restore(Optional.of(state.capture().state()));
@@ -99,11 +101,13 @@ class NodeFormatsTest {
   }
 
   @Test
-  void everyCommandIsAmongThem() {
+  void goldenFileCoversEveryCommandType() {
     assertThat(
-            Stream.concat(CHANGES.stream(), SPLIT.stream().flatMap(one -> one.change().stream())))
+            Stream.concat(
+                TOPOLOGY_COMMANDS.stream(),
+                SPLIT_COMMANDS.stream().flatMap(command -> command.topologyCommand().stream())))
         .hasSameSizeAs(TopologyCommand.class.getPermittedSubclasses());
-    assertThat(Stream.concat(COMMANDS.stream(), SPLIT.stream()))
+    assertThat(Stream.concat(COMMANDS.stream(), SPLIT_COMMANDS.stream()))
         .map(DeploymentCommand::kind)
         .containsOnly(DeploymentCommand.CommandKind.values());
   }

@@ -24,14 +24,14 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Node 1 of two, and whom it listens to. */
+/** Tests which connections node 1 of a two-node deployment accepts. */
 class NodeLinksTest {
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int ANY_KIND = 1;
 
-  private final UUID own = UUID.randomUUID();
-  private final UUID lost = UUID.randomUUID();
-  private final UUID next = UUID.randomUUID();
+  private final UUID localNode = UUID.randomUUID();
+  private final UUID lostNode = UUID.randomUUID();
+  private final UUID replacement = UUID.randomUUID();
   private final ClusterNetwork cluster =
       new ClusterNetwork(
           UUID.randomUUID(), List.of(new GroupSpec(1, UUID.randomUUID(), List.of(1, 2), 1)));
@@ -39,52 +39,53 @@ class NodeLinksTest {
       new NodeFile(
           2,
           1,
-          own,
+          localNode,
           UUID.randomUUID(),
-          List.of(own, lost),
+          List.of(localNode, lostNode),
           List.of(),
           true,
-          NodeIncarnations.none(own));
+          NodeIncarnations.initial(localNode));
 
   @AutoClose private PeerServer server;
   @AutoClose private NodeLinks links;
 
   @BeforeEach
-  void connect() throws IOException {
+  void startNode() throws IOException {
     server =
         PeerServer.start(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), Optional.empty());
     InetSocketAddress address = server.address();
-    String nobody = address.getHostString() + ":1";
-    NodeStatusPoller watch = new NodeStatusPoller(nobody, List.of(nobody), Optional.empty());
-    links = new NodeLinks(cluster, server, watch, Optional.empty(), file);
-    links.renew(List.of(new BrokerAssignment(1, 0), new BrokerAssignment(2, 0)));
+    String unreachableAddress = address.getHostString() + ":1";
+    NodeStatusPoller poller =
+        new NodeStatusPoller(unreachableAddress, List.of(unreachableAddress), Optional.empty());
+    links = new NodeLinks(cluster, server, poller, Optional.empty(), file);
+    links.update(List.of(new BrokerAssignment(1, 0), new BrokerAssignment(2, 0)));
   }
 
-  /** Connects as that node does, which believes to be node 2. */
+  /** Connects as node 2 with the given node UUID. */
   private PeerConnection connectAs(UUID node) throws IOException {
     String service =
-        RaftInbox.serviceName(cluster.clusterId(), 1) + "/" + own + "/0/" + node + "/0";
-    return PeerConnection.open(server.address(), Optional.empty(), service, LIMIT);
+        RaftInbox.serviceName(cluster.clusterId(), 1) + "/" + localNode + "/0/" + node + "/0";
+    return PeerConnection.open(server.address(), Optional.empty(), service, TIMEOUT);
   }
 
   @Test
-  void aNodeThatWasReplacedIsNotHeardAnyMore() throws Exception {
-    try (PeerConnection before = connectAs(lost)) {
-      links.renew(file.memberOf(file.deploymentId(), List.of(own, next), List.of(2)));
+  void disconnectsAndRejectsReplacedNode() throws Exception {
+    try (PeerConnection connection = connectAs(lostNode)) {
+      links.update(file.memberOf(file.deploymentId(), List.of(localNode, replacement), List.of(2)));
 
-      assertThatThrownBy(() -> before.call(Frame.of(ANY_KIND, new byte[0]), LIMIT))
+      assertThatThrownBy(() -> connection.call(Frame.of(ANY_KIND, new byte[0]), TIMEOUT))
           .isInstanceOf(IOException.class);
-      assertThat(before.isOpen()).isFalse();
+      assertThat(connection.isOpen()).isFalse();
     }
-    assertThatThrownBy(() -> connectAs(lost)).hasMessageContaining("there is no");
-    assertThatCode(() -> connectAs(next).close()).doesNotThrowAnyException();
+    assertThatThrownBy(() -> connectAs(lostNode)).hasMessageContaining("there is no");
+    assertThatCode(() -> connectAs(replacement).close()).doesNotThrowAnyException();
   }
 
   @Test
-  void aFormerStayOfABrokerIsNotHeardAnyMore() throws Exception {
-    connectAs(lost).close();
-    links.renew(List.of(new BrokerAssignment(1, 0), new BrokerAssignment(2, 17)));
-    assertThatThrownBy(() -> connectAs(lost)).hasMessageContaining("there is no");
+  void rejectsConnectionFromPreviousBrokerAssignment() throws Exception {
+    connectAs(lostNode).close();
+    links.update(List.of(new BrokerAssignment(1, 0), new BrokerAssignment(2, 17)));
+    assertThatThrownBy(() -> connectAs(lostNode)).hasMessageContaining("there is no");
   }
 }

@@ -13,25 +13,34 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a node learns about its own place from the others. */
+/**
+ * Tests how a node interprets the status of a peer, including one that runs a different version.
+ */
 class NodeStatusTest {
   private static final UUID DEPLOYMENT = UUID.randomUUID();
-  private static final UUID OWN = UUID.randomUUID();
-  private static final UUID OTHER = UUID.randomUUID();
+  private static final UUID LOCAL = UUID.randomUUID();
+  private static final UUID PEER = UUID.randomUUID();
   private static final UUID NEW = UUID.randomUUID();
 
   private static NodeFile file(List<Integer> replaced) {
     return new NodeFile(
-        1, 1, OWN, DEPLOYMENT, List.of(OWN, OTHER), replaced, true, NodeIncarnations.none(OWN));
+        1,
+        1,
+        LOCAL,
+        DEPLOYMENT,
+        List.of(LOCAL, PEER),
+        replaced,
+        true,
+        NodeIncarnations.initial(LOCAL));
   }
 
-  private static NodeStatus word(UUID deployment, List<UUID> nodes, List<Integer> replaced) {
+  private static NodeStatus status(UUID deployment, List<UUID> nodes, List<Integer> replaced) {
     return new NodeStatus(
-        OTHER,
+        PEER,
         deployment,
         nodes,
         replaced,
-        NodeIncarnations.none(OTHER),
+        NodeIncarnations.initial(PEER),
         List.of(),
         List.of(),
         "http://10.0.0.2:8080",
@@ -42,34 +51,38 @@ class NodeStatusTest {
   }
 
   @Test
-  void aNodeIsReplacedOnlyIfItsOwnDeploymentHasGivenItsPlaceAway() {
-    NodeFile own = file(List.of());
+  void detectsReplacementOnlyIfOwnDeploymentReassignedNodeId() {
+    NodeFile localFile = file(List.of());
 
-    assertThat(word(DEPLOYMENT, List.of(NEW, OTHER), List.of(1)).knowsReplaced(own)).isTrue();
-    assertThat(word(DEPLOYMENT, List.of(OWN, OTHER), List.of()).knowsReplaced(own)).isFalse();
-    assertThat(word(DEPLOYMENT, List.of(OWN, NEW), List.of(2)).knowsReplaced(own)).isFalse();
-    assertThat(word(UUID.randomUUID(), List.of(NEW, OTHER), List.of(1)).knowsReplaced(own))
+    assertThat(status(DEPLOYMENT, List.of(NEW, PEER), List.of(1)).reportsReplaced(localFile))
+        .isTrue();
+    assertThat(status(DEPLOYMENT, List.of(LOCAL, PEER), List.of()).reportsReplaced(localFile))
+        .isFalse();
+    assertThat(status(DEPLOYMENT, List.of(LOCAL, NEW), List.of(2)).reportsReplaced(localFile))
+        .isFalse();
+    assertThat(status(UUID.randomUUID(), List.of(NEW, PEER), List.of(1)).reportsReplaced(localFile))
         .isFalse();
   }
 
   @Test
-  void aNodeThatDoesNotKnowOfAReplacementYetSaysNothingAboutTheNewNode() {
-    NodeFile newOne = file(List.of(1));
+  void staleStatusDoesNotMarkReplacementAsReplaced() {
+    NodeFile replacementFile = file(List.of(1));
 
-    assertThat(word(DEPLOYMENT, List.of(NEW, OTHER), List.of()).knowsReplaced(newOne)).isFalse();
+    assertThat(status(DEPLOYMENT, List.of(NEW, PEER), List.of()).reportsReplaced(replacementFile))
+        .isFalse();
   }
 
-  /** Otherwise, the nodes that are upgraded last would take the others for gone. */
+  /** Otherwise, in a rolling upgrade, old nodes would consider the upgraded nodes unreachable. */
   @Test
-  void whatANewerBuildSaysInAdditionIsSkipped() throws IOException {
-    NodeStatus word = word(DEPLOYMENT, List.of(OWN, OTHER), List.of());
-    String newer = responseJson(word).replaceFirst("[{]", "{\"more\":[1],");
+  void ignoresUnknownFieldsFromNewerVersion() throws IOException {
+    NodeStatus status = status(DEPLOYMENT, List.of(LOCAL, PEER), List.of());
+    String newer = responseJson(status).replaceFirst("[{]", "{\"more\":[1],");
 
-    assertThat(decode(newer)).isEqualTo(word);
+    assertThat(decode(newer)).isEqualTo(status);
   }
 
   @Test
-  void aNodesAddressMayBeTheNameOfAContainer() {
+  void parsesContainerHostNameAndIpv6Address() {
     assertThat(NodeAddress.ofUrl("http://my_ottla_1:8080"))
         .isEqualTo(new NodeAddress("my_ottla_1", 8080));
     assertThat(NodeAddress.ofUrl("https://[::1]:8443")).isEqualTo(new NodeAddress("::1", 8443));
@@ -77,12 +90,12 @@ class NodeStatusTest {
 
   @Test
   void missingOrUnsupportedFeatureLevelIsRejected() throws IOException {
-    String own = responseJson(word(DEPLOYMENT, List.of(OWN, OTHER), List.of()));
+    String own = responseJson(status(DEPLOYMENT, List.of(LOCAL, PEER), List.of()));
     assertThatThrownBy(() -> decode(own.replace("level\":0", "other\":0")))
         .isInstanceOf(IOException.class);
     NodeStatus older = decode(own);
     NodeStatus newer = decode(own.replace("level\":0", "level\":99"));
-    assertThatThrownBy(() -> QuorumStatus.requireReadable(List.of(older, newer)))
+    assertThatThrownBy(() -> QuorumStatus.requireSupportedFeatureLevel(List.of(older, newer)))
         .hasMessageContaining("format level 99")
         .hasMessageContaining("upgrade this node");
   }

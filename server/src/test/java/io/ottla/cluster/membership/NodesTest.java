@@ -33,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Three nodes in this JVM. */
+/** Tests membership and the controller quorum with three nodes in one JVM. */
 @Execution(ExecutionMode.CONCURRENT)
 class NodesTest {
   private static final int NODES = 3;
@@ -42,45 +42,48 @@ class NodesTest {
   @TempDir private Path directory;
 
   private final List<Nodes> nodes = new ArrayList<>();
-  private final List<String> join = new ArrayList<>();
+  private final List<String> joinList = new ArrayList<>();
 
   @BeforeEach
-  void found() throws Exception {
+  void bootstrap() throws Exception {
     for (int port : FreePorts.find(NODES)) {
-      join.add("127.0.0.1:" + port);
+      joinList.add("127.0.0.1:" + port);
     }
-    join.sort(null); // nodes are numbered in this order
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
+    joinList.sort(null); // node ids follow this order
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Nodes>> starting =
-          join.stream().map(own -> each.submit(() -> open(directory(own), own, join))).toList();
-      for (Future<Nodes> one : starting) {
-        nodes.add(one.get());
+          joinList.stream()
+              .map(
+                  address -> executor.submit(() -> open(dataDirectory(address), address, joinList)))
+              .toList();
+      for (Future<Nodes> future : starting) {
+        nodes.add(future.get());
       }
     }
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .until(() -> nodes.stream().allMatch(node -> node.quorum().leadingNode().isPresent()));
+        .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
-  /** Returns the data directory of the node that was founded at this address. */
-  private Path directory(String founded) throws IOException {
-    return Files.createDirectories(directory.resolve(founded.replace(':', '-')));
+  /** Returns the data directory of the node that was bootstrapped at the given address. */
+  private Path dataDirectory(String originalAddress) throws IOException {
+    return Files.createDirectories(directory.resolve(originalAddress.replace(':', '-')));
   }
 
-  private static Nodes open(Path data, String own, List<String> join)
+  private static Nodes open(Path data, String address, List<String> joinList)
       throws IOException, InterruptedException {
     return Nodes.open(
         new NodeConfig(
-            own,
-            join,
+            address,
+            joinList,
             Optional.empty(),
-            "http://" + own,
+            "http://" + address,
             List.of(data),
             () -> "",
             new SystemDisk(),
             InstantSource.system(),
             ReplicationSettings.production(),
-            NodeConfig.NodePolicy.USUAL),
+            NodeConfig.NodePolicy.DEFAULT),
         () -> false,
         _ -> {});
   }
@@ -101,11 +104,9 @@ class NodesTest {
         UUID.randomUUID(), 1, name, name, 3, 168, UUID.randomUUID(), brokers, 0, false, List.of());
   }
 
-  /**
-   * Otherwise, a node that has just lost its lead would take the new cluster for one that failed.
-   */
+  /** Otherwise a node that has just lost leadership would treat the cluster creation as failed. */
   @Test
-  void aNodeSeesTheClusterThatItHasCreatedThoughAnotherOneLeads() throws Exception {
+  void createdClusterIsImmediatelyVisibleOnCreatingNode() throws Exception {
     for (int i = 0; i < CLUSTERS; i++) {
       for (Nodes node : nodes) {
         ClusterIdentity created =
@@ -117,33 +118,35 @@ class NodesTest {
   }
 
   @Test
-  void aNodeThatHasMovedIsFoundAlthoughTheOthersKeepTheirLists() throws Exception {
+  void discoversChangedAddressWithoutJoinListUpdate() throws Exception {
     nodes.get(2).close();
-    String moved = "127.0.0.1:" + FreePorts.find(1).getFirst();
+    String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
 
-    nodes.set(2, open(directory(join.get(2)), moved, List.of(join.get(0), moved)));
+    nodes.set(
+        2, open(dataDirectory(joinList.get(2)), newAddress, List.of(joinList.get(0), newAddress)));
 
     for (Nodes node : nodes) {
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
-          .until(() -> node.states().get(2).url().equals("http://" + moved));
+          .until(() -> node.states().get(2).url().equals("http://" + newAddress));
     }
-    Awaitility.await().atMost(Duration.ofSeconds(30)).until(nodes.get(2).quorum()::isWhole);
+    Awaitility.await().atMost(Duration.ofSeconds(30)).until(nodes.get(2).quorum()::isInSync);
   }
 
   @Test
-  void aNodeTakesTheLostOnesPlaceThoughItsListNamesAnOldAddressOfAnother() throws Exception {
+  void replacementJoinsDespiteStaleAddressInJoinList() throws Exception {
     nodes.get(2).close();
-    String moved = "127.0.0.1:" + FreePorts.find(1).getFirst();
-    nodes.set(2, open(directory(join.get(2)), moved, List.of(join.get(0), moved)));
+    String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
+    nodes.set(
+        2, open(dataDirectory(joinList.get(2)), newAddress, List.of(joinList.get(0), newAddress)));
     nodes.get(1).close();
 
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-      String own = join.get(1);
-      Future<Nodes> starting = each.submit(() -> open(directory("new"), own, join));
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      String address = joinList.get(1);
+      Future<Nodes> starting = executor.submit(() -> open(dataDirectory("new"), address, joinList));
       Awaitility.await()
           .atMost(Duration.ofSeconds(30))
-          .ignoreExceptions() // until the new node has been heard, and another one leads
+          .ignoreExceptions() // until the new node is seen and a controller is elected
           .until(
               () -> {
                 nodes.get(0).controller().replace(2);
@@ -159,7 +162,7 @@ class NodesTest {
     Awaitility.await().atMost(Duration.ofSeconds(30)).until(condition);
   }
 
-  private static Path copy(Path from, Path to) throws IOException {
+  private static Path copyTree(Path from, Path to) throws IOException {
     try (Stream<Path> paths = Files.walk(from)) {
       for (Path path : paths.toList()) {
         Files.copy(path, to.resolve(from.relativize(path)));
@@ -168,109 +171,120 @@ class NodesTest {
     return to;
   }
 
-  /** Closes a node, and returns a copy of its data directory. */
+  /** Closes a node and returns a copy of its data directory. */
   private Path closeAndCopy(int index) throws IOException {
     nodes.get(index).close();
-    return copy(directory(join.get(index)), directory.resolve("copy"));
+    return copyTree(dataDirectory(joinList.get(index)), directory.resolve("copy"));
   }
 
-  private Nodes openAgain(int index) throws IOException, InterruptedException {
-    nodes.set(index, open(directory(join.get(index)), join.get(index), join));
+  private Nodes reopen(int index) throws IOException, InterruptedException {
+    nodes.set(index, open(dataDirectory(joinList.get(index)), joinList.get(index), joinList));
     return nodes.get(index);
   }
 
-  private UUID createAt(int index, String name) {
-    ClusterIdentity wanted = cluster(name);
+  private UUID createClusterOn(int index, String name) {
+    ClusterIdentity identity = cluster(name);
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
-        .ignoreExceptions() // until a node leads
-        .untilAsserted(() -> nodes.get(index).controller().create(wanted, 0, List.of(1)));
-    return wanted.clusterId();
+        .ignoreExceptions() // until a controller is elected
+        .untilAsserted(() -> nodes.get(index).controller().create(identity, 0, List.of(1)));
+    return identity.clusterId();
   }
 
-  /** Lets the second and third node agree on a cluster that the first lacks, and closes all. */
-  private UUID createWithoutTheFirst() throws IOException {
+  /**
+   * Creates a cluster on the second and third node while the first is down, then closes them too.
+   */
+  private UUID createClusterWithoutFirstNode() throws IOException {
     nodes.get(0).close();
-    UUID acked = createAt(1, "acked");
+    UUID clusterId = createClusterOn(1, "acked");
     nodes.get(1).close();
     nodes.get(2).close();
-    return acked;
+    return clusterId;
   }
 
-  /** Starts the first node beside one that lacks the cluster, too, and then the second. */
-  private void assertIsNotElectedWith(Nodes outdated, UUID acked) throws Exception {
-    Nodes first = openAgain(0);
-    eventually(() -> outdated.members().isOutdated() || first.quorum().leadingNode().isPresent());
-    assertThat(first.quorum().leadingNode()).isEmpty();
+  /**
+   * Asserts that the first node and the stale node, which both lack the cluster, elect no
+   * controller, and that the cluster reappears when the second node starts.
+   */
+  private void assertNoElectionWith(Nodes staleNode, UUID clusterId) throws Exception {
+    Nodes first = reopen(0);
+    eventually(() -> staleNode.members().isStale() || first.quorum().controllerId().isPresent());
+    assertThat(first.quorum().controllerId()).isEmpty();
 
-    openAgain(1);
+    reopen(1);
 
-    eventually(() -> first.quorum().view().cluster(acked).isPresent());
-    assertThat(outdated.quorum().leadingNode()).isEmpty();
-    assertThat(first.states().get(2).isUp()).as("its place is free").isFalse();
+    eventually(() -> first.quorum().view().cluster(clusterId).isPresent());
+    assertThat(staleNode.quorum().controllerId()).isEmpty();
+    assertThat(first.states().get(2).isUp()).as("the fenced node is reported as down").isFalse();
   }
 
   @Test
-  void aNodeWithAnOlderImageOfItsDiskElectsNobody() throws Exception {
+  void nodeStartedFromStaleDiskImageDoesNotVote() throws Exception {
     Path image = closeAndCopy(2);
-    eventually(openAgain(2).quorum()::isWhole);
+    eventually(reopen(2).quorum()::isInSync);
     nodes.get(1).close();
-    createAt(0, "seen"); // so the first has seen this start
-    eventually(openAgain(1).quorum()::isWhole);
-    UUID acked = createWithoutTheFirst();
+    createClusterOn(0, "seen"); // Ensures that the first node has recorded the new incarnation.
+    eventually(reopen(1).quorum()::isInSync);
+    UUID clusterId = createClusterWithoutFirstNode();
 
-    nodes.set(2, open(image, join.get(2), join));
+    nodes.set(2, open(image, joinList.get(2), joinList));
 
-    assertIsNotElectedWith(nodes.get(2), acked);
+    assertNoElectionWith(nodes.get(2), clusterId);
   }
 
   @Test
-  void ofTwoNodesWithOneIdentityOnlyOneTakesPartWhoeverIsAwayLater() throws Exception {
+  void onlyOneOfTwoClonesEverParticipates() throws Exception {
     Path copy = closeAndCopy(2);
-    String moved = "127.0.0.1:" + FreePorts.find(1).getFirst();
-    List<Nodes> twins;
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-      Future<Nodes> other =
-          each.submit(() -> open(copy, moved, List.of(join.get(0), join.get(1), moved)));
-      twins = List.of(openAgain(2), other.get());
+    String newAddress = "127.0.0.1:" + FreePorts.find(1).getFirst();
+    List<Nodes> clones;
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<Nodes> startingClone =
+          executor.submit(
+              () -> open(copy, newAddress, List.of(joinList.get(0), joinList.get(1), newAddress)));
+      clones = List.of(reopen(2), startingClone.get());
     }
-    nodes.add(twins.getLast());
+    nodes.add(clones.getLast());
 
-    eventually(() -> twins.stream().anyMatch(local -> local.quorum().isWhole()));
-    int taken = twins.getFirst().quorum().isWhole() ? 0 : 1;
-    Nodes refused = twins.get(1 - taken);
-    nodes.set(2, twins.get(taken));
-    nodes.set(3, refused);
-    eventually(refused.members()::isOutdated);
+    eventually(() -> clones.stream().anyMatch(local -> local.quorum().isInSync()));
+    int acceptedIndex = clones.getFirst().quorum().isInSync() ? 0 : 1;
+    Nodes fenced = clones.get(1 - acceptedIndex);
+    nodes.set(2, clones.get(acceptedIndex));
+    nodes.set(3, fenced);
+    eventually(fenced.members()::isStale);
 
-    assertThat(refused.quorum().isWhole()).isFalse();
-    assertIsNotElectedWith(refused, createWithoutTheFirst());
+    assertThat(fenced.quorum().isInSync()).isFalse();
+    assertNoElectionWith(fenced, createClusterWithoutFirstNode());
   }
 
   @Test
-  void aNodeThatStartsTwiceUnseenTakesPartWithEitherOfTheOthers() throws Exception {
+  void nodeRestartedTwiceInIsolationFormsQuorumWithEitherPeer() throws Exception {
     for (Nodes node : nodes) {
       node.close();
     }
-    openAgain(2).close();
-    openAgain(2);
+    reopen(2).close();
+    reopen(2);
 
-    eventually(openAgain(0).quorum()::isWhole);
+    eventually(reopen(0).quorum()::isInSync);
     nodes.get(0).close();
 
-    eventually(openAgain(1).quorum()::isWhole);
+    eventually(reopen(1).quorum()::isInSync);
   }
 
   @Test
-  void aLevelNeedsAllNodesAndThenRefusesABuildThatDoesNotReadIt() throws Exception {
-    int unknown = FeatureLevel.NEWEST + 1;
-    assertThatThrownBy(() -> nodes.getFirst().controller().requireLevel(unknown))
+  void featureLevelRequiresAllNodesAndThenRejectsOlderVersion() throws Exception {
+    int unsupportedLevel = FeatureLevel.LATEST + 1;
+    assertThatThrownBy(() -> nodes.getFirst().controller().ensureFeatureLevel(unsupportedLevel))
         .hasMessageContaining("upgrade the nodes [1, 2, 3]");
-    assertThat(nodes.getFirst().quorum().view().changed()).as("nothing new is written").isEmpty();
-    nodes.getFirst().controller().change(new TopologyCommand.RaiseLevel(unknown));
+    assertThat(nodes.getFirst().quorum().view().changedTopology())
+        .as("nothing was written")
+        .isEmpty();
+    nodes
+        .getFirst()
+        .controller()
+        .changeTopology(new TopologyCommand.RaiseFeatureLevel(unsupportedLevel));
     nodes.removeFirst().close();
-    assertThatThrownBy(() -> openAgain(0))
-        .hasMessageContaining("format level " + unknown)
+    assertThatThrownBy(() -> reopen(0))
+        .hasMessageContaining("format level " + unsupportedLevel)
         .hasMessageContaining("start the newer build");
   }
 }

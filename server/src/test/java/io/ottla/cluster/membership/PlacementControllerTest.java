@@ -9,7 +9,7 @@ import io.ottla.cluster.placement.BrokerName;
 import io.ottla.cluster.placement.NodeCapacity;
 import io.ottla.cluster.placement.TopologyCommand;
 import io.ottla.cluster.placement.TopologyCommand.AddNode;
-import io.ottla.cluster.placement.TopologyCommand.RemakeBroker;
+import io.ottla.cluster.placement.TopologyCommand.RebuildBroker;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -76,7 +76,7 @@ class PlacementControllerTest {
   @Test
   void aNodeBelowTheFeatureLevelIsNotAdmitted() {
     waiting = List.of(status(NEW_NODE, NodeFile.NONE, ADDRESS));
-    commit(new TopologyCommand.RaiseLevel(FeatureLevel.NEWEST + 1));
+    commit(new TopologyCommand.RaiseFeatureLevel(FeatureLevel.LATEST + 1));
 
     assertThat(stepAfter(1)).isEmpty();
   }
@@ -127,7 +127,8 @@ class PlacementControllerTest {
   private void assertVoterIsRebuiltAfterAFullTimeout() {
     assertNoCommandFor(LOST_AFTER_SECONDS);
     var voter = new BrokerName(BrokerName.VOTERS, 3);
-    assertThat(stepAfter(1)).contains(new RemakeBroker(voter, 4, view.topology().cellOf(voter)));
+    assertThat(stepAfter(1))
+        .contains(new RebuildBroker(voter, 4, view.topology().cellAssignments(voter)));
   }
 
   private void assertNoCommandFor(int seconds) {
@@ -138,32 +139,32 @@ class PlacementControllerTest {
 
   private Optional<TopologyCommand> stepAfter(int seconds) {
     nowNanos += TimeUnit.SECONDS.toNanos(seconds);
-    return controller.step(
+    return controller.runOnce(
         new PlacementController.Observation(
             isController, isInSync, view, List.of(1, 2, 3, 4), statuses, waiting, List.of(ADDRESS)),
         nowNanos);
   }
 
   private void commit(TopologyCommand command) {
-    view = view.with(view.topology().after(command, 1));
+    view = view.withTopology(view.topology().apply(command, 1));
   }
 
   private static NodeStatus member(int id) {
     return status(new UUID(0, id), new UUID(1, 1), ADDRESS);
   }
 
-  private static NodeStatus status(UUID node, UUID deployment, String join) {
+  private static NodeStatus status(UUID node, UUID deployment, String joinList) {
     return new NodeStatus(
         node,
         deployment,
         List.of(),
         List.of(),
-        NodeIncarnations.none(node),
-        List.of(join),
+        NodeIncarnations.initial(node),
+        List.of(joinList),
         List.of(),
         "",
         new QuorumStatus(
-            0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.FIRST, FeatureLevel.NEWEST),
+            0, OptionalLong.of(0), 0, Set.of(), FeatureLevel.INITIAL, FeatureLevel.LATEST),
         MigrationStatus.NONE,
         0,
         new BrokersStatus(new NodeCapacity("", 100, 100, 10), Map.of()));

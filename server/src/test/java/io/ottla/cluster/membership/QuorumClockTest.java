@@ -11,26 +11,26 @@ class QuorumClockTest {
   private static final long YEAR_MS = 365L * 24 * 3_600_000;
   private static final long NOW_MS = 1_800_000_000_000L;
 
-  private static long agreed(long own, Long... others) {
-    InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(own));
-    return new QuorumClock(clock, () -> List.of(others)).millis();
+  private static long quorumTimeMs(long localMs, Long... peerTimesMs) {
+    InstantSource clock = InstantSource.fixed(Instant.ofEpochMilli(localMs));
+    return new QuorumClock(clock, () -> List.of(peerTimesMs)).millis();
   }
 
   @Test
-  void oneWrongClockOfThreeHasNoEffect() {
-    assertThat(agreed(NOW_MS + YEAR_MS, NOW_MS, NOW_MS + 3)).isEqualTo(NOW_MS + 3);
-    assertThat(agreed(NOW_MS - YEAR_MS, NOW_MS, NOW_MS + 3)).isEqualTo(NOW_MS);
-    assertThat(agreed(NOW_MS, NOW_MS - YEAR_MS, NOW_MS + 3)).isEqualTo(NOW_MS);
+  void ignoresOneWrongClockOfThree() {
+    assertThat(quorumTimeMs(NOW_MS + YEAR_MS, NOW_MS, NOW_MS + 3)).isEqualTo(NOW_MS + 3);
+    assertThat(quorumTimeMs(NOW_MS - YEAR_MS, NOW_MS, NOW_MS + 3)).isEqualTo(NOW_MS);
+    assertThat(quorumTimeMs(NOW_MS, NOW_MS - YEAR_MS, NOW_MS + 3)).isEqualTo(NOW_MS);
   }
 
   @Test
-  void ofTwoClocksTheEarlierOneCounts() {
-    assertThat(agreed(NOW_MS + YEAR_MS, NOW_MS)).isEqualTo(NOW_MS);
-    assertThat(agreed(NOW_MS, NOW_MS + YEAR_MS)).isEqualTo(NOW_MS);
+  void usesEarlierOfTwoClocks() {
+    assertThat(quorumTimeMs(NOW_MS + YEAR_MS, NOW_MS)).isEqualTo(NOW_MS);
+    assertThat(quorumTimeMs(NOW_MS, NOW_MS + YEAR_MS)).isEqualTo(NOW_MS);
   }
 
   @Test
-  void aNodeThatHearsNobodyHasItsOwnTime() {
-    assertThat(agreed(NOW_MS)).isEqualTo(NOW_MS);
+  void usesLocalClockWithoutPeers() {
+    assertThat(quorumTimeMs(NOW_MS)).isEqualTo(NOW_MS);
   }
 }

@@ -14,160 +14,166 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A server with clusters becomes one of three nodes. Steps come in any order, nodes hear each other
- * late and lose their power, and the server is started alone again meanwhile.
+ * Tests the migration of a standalone server with clusters to three nodes, with arbitrarily
+ * interleaved steps, stale statuses, power failures and intervening standalone runs.
  */
 @Tag("slow")
 class SingleNodeMigrationTest {
-  private static final List<String> JOIN = List.of("10.0.0.1:9", "10.0.0.2:9", "10.0.0.3:9");
+  private static final List<String> JOIN_LIST = List.of("10.0.0.1:9", "10.0.0.2:9", "10.0.0.3:9");
 
   private static final int RUNS = 30;
 
-  private final Map<String, GrowingNode> nodes = new HashMap<>();
+  private final Map<String, MigratingNode> nodes = new HashMap<>();
 
-  private void threeNodes(int server) throws IOException {
+  private void startNodes(int sourceId) throws IOException {
     nodes.clear();
-    for (String address : JOIN) {
-      nodes.put(address, new GrowingNode(address, JOIN, nodes));
+    for (String address : JOIN_LIST) {
+      nodes.put(address, new MigratingNode(address, JOIN_LIST, nodes));
     }
-    GrowingNode old = node(server);
-    old.makeCluster("c1", 0, 3);
-    old.makeCluster("deep/c2", 1, 3);
-    for (GrowingNode node : nodes.values()) {
+    MigratingNode source = node(sourceId);
+    source.createCluster("c1", 0, 3);
+    source.createCluster("deep/c2", 1, 3);
+    for (MigratingNode node : nodes.values()) {
       node.start();
     }
   }
 
-  private GrowingNode node(int number) {
-    return nodes.get(JOIN.get(number - 1));
+  private MigratingNode node(int number) {
+    return nodes.get(JOIN_LIST.get(number - 1));
   }
 
-  private Map<String, NodeStatus> words() {
-    Map<String, NodeStatus> words = new HashMap<>();
-    nodes.forEach((address, node) -> words.put(address, node.word()));
-    return words;
+  private Map<String, NodeStatus> statuses() {
+    Map<String, NodeStatus> statuses = new HashMap<>();
+    nodes.forEach((address, node) -> statuses.put(address, node.status()));
+    return statuses;
   }
 
-  /** Each broker has one directory that may be opened, and it is as the broker left it. */
-  private void assertEachBrokerHasOneDirectory(Map<String, Map<String, String>> left, String when)
-      throws IOException {
-    Map<String, List<String>> places = new HashMap<>();
-    left.keySet().forEach(broker -> places.put(broker, new ArrayList<>()));
-    for (GrowingNode node : nodes.values()) {
-      node.openable(left.keySet())
+  /**
+   * Asserts that exactly one node could open each broker, and that its directory has the expected
+   * contents.
+   */
+  private void assertEachBrokerHasOneDirectory(
+      Map<String, Map<String, String>> expected, String context) throws IOException {
+    Map<String, List<String>> locations = new HashMap<>();
+    expected.keySet().forEach(broker -> locations.put(broker, new ArrayList<>()));
+    for (MigratingNode node : nodes.values()) {
+      node.openableBrokers(expected.keySet())
           .forEach(
               (broker, content) -> {
-                places.get(broker).add(node.address());
-                assertThat(content).as("%s: %s", when, broker).isEqualTo(left.get(broker));
+                locations.get(broker).add(node.address());
+                assertThat(content).as("%s: %s", context, broker).isEqualTo(expected.get(broker));
               });
     }
-    assertThat(places).as(when).allSatisfy((_, where) -> assertThat(where).hasSize(1));
+    assertThat(locations)
+        .as(context)
+        .allSatisfy((_, addresses) -> assertThat(addresses).hasSize(1));
   }
 
   @Test
-  void whateverHappensEachBrokerHasExactlyOneDirectory() throws IOException {
-    for (int run = 1; run <= RUNS; run++) {
-      SplittableRandom random = new SplittableRandom(run);
-      int server = 1 + random.nextInt(3);
-      threeNodes(server);
-      Map<String, Map<String, String>> left = node(server).brokers();
-      Map<String, NodeStatus> last = new HashMap<>();
-      for (int turn = 0; !nodes.values().stream().allMatch(GrowingNode::isMember); turn++) {
-        String when = "seed %d, turn %d".formatted(run, turn);
-        GrowingNode node = node(1 + random.nextInt(3));
+  void eachBrokerHasExactlyOneDirectoryUnderRandomFaults() throws IOException {
+    for (int seed = 1; seed <= RUNS; seed++) {
+      SplittableRandom random = new SplittableRandom(seed);
+      int sourceId = 1 + random.nextInt(3);
+      startNodes(sourceId);
+      Map<String, Map<String, String>> expected = node(sourceId).brokerContents();
+      Map<String, NodeStatus> lastStatuses = new HashMap<>();
+      for (int step = 0; !nodes.values().stream().allMatch(MigratingNode::isMember); step++) {
+        String context = "seed %d, step %d".formatted(seed, step);
+        MigratingNode node = node(1 + random.nextInt(3));
         switch (random.nextInt(12)) {
-          case 0, 1 -> node.losePower(last, random);
+          case 0, 1 -> node.losePower(lastStatuses, random);
           case 2 -> {
-            if (random.nextInt(4) == 0 && node(server).runsAlone(random)) {
-              left = node(server).brokers();
+            if (random.nextInt(4) == 0 && node(sourceId).tryRunStandalone(random)) {
+              expected = node(sourceId).brokerContents();
             }
           }
-          case 3, 4, 5, 6 -> last.put(node.address(), node.word());
-          default -> node.step(last);
+          case 3, 4, 5, 6 -> lastStatuses.put(node.address(), node.status());
+          default -> node.step(lastStatuses);
         }
-        assertEachBrokerHasOneDirectory(left, when);
-        assertThat(turn).as("seed %d", run).isLessThan(10_000);
+        assertEachBrokerHasOneDirectory(expected, context);
+        assertThat(step).as("seed %d", seed).isLessThan(10_000);
       }
-      assertAllNodesAgree("seed " + run);
+      assertMigrationComplete("seed " + seed);
     }
   }
 
-  private void assertAllNodesAgree(String when) throws IOException {
+  private void assertMigrationComplete(String context) throws IOException {
     for (int id = 1; id <= 3; id++) {
-      GrowingNode node = node(id);
-      DeploymentView first = node.firstAgreement().orElseThrow();
-      assertThat(first.nextClusterNumber()).as(when).isEqualTo(2);
-      assertThat(first.clusters()).as(when).hasSize(2);
-      assertThat(first.clusters())
-          .as(when)
-          .allSatisfy(cluster -> assertThat(cluster.madeOn()).containsExactly(1, 2, 3));
-      assertThat(first.tokens()).as(when).isEqualTo("tokens");
-      assertThat(node.opened("c1")).as(when).containsExactly(id);
-      assertThat(node.opened("deep/c2")).as(when).containsExactly(id);
-      assertThat(node.brokersInPlace())
-          .as(when)
+      MigratingNode node = node(id);
+      DeploymentView view = node.bootstrapView().orElseThrow();
+      assertThat(view.nextClusterNumber()).as(context).isEqualTo(2);
+      assertThat(view.clusters()).as(context).hasSize(2);
+      assertThat(view.clusters())
+          .as(context)
+          .allSatisfy(cluster -> assertThat(cluster.provisionedOn()).containsExactly(1, 2, 3));
+      assertThat(view.tokens()).as(context).isEqualTo("tokens");
+      assertThat(node.openCluster("c1")).as(context).containsExactly(id);
+      assertThat(node.openCluster("deep/c2")).as(context).containsExactly(id);
+      assertThat(node.listBrokers())
+          .as(context)
           .containsOnly("c1/broker-" + id, "deep/c2/broker-" + id);
     }
   }
 
   @Test
-  void aCrashAtAnyPointOfACopyOrOfTheFoundingDoesNoHarm() throws IOException {
+  void survivesPowerFailureAtAnyPointOfCopyOrBootstrap() throws IOException {
     int operations = 0;
-    boolean wasCut = true;
-    for (int cutAt = 0; wasCut; cutAt += 3) {
-      wasCut = false;
+    boolean powerFailed = true;
+    for (int failAfter = 0; powerFailed; failAfter += 3) {
+      powerFailed = false;
       for (int victim = 1; victim <= 3; victim++) {
-        threeNodes(2);
-        Map<String, Map<String, String>> left = node(2).brokers();
-        node(victim).cutPowerAfter(cutAt);
-        for (int turn = 0; !nodes.values().stream().allMatch(GrowingNode::isMember); turn++) {
-          for (GrowingNode node : List.of(node(1), node(2), node(3))) {
+        startNodes(2);
+        Map<String, Map<String, String>> expected = node(2).brokerContents();
+        node(victim).failPowerAfter(failAfter);
+        for (int step = 0; !nodes.values().stream().allMatch(MigratingNode::isMember); step++) {
+          for (MigratingNode node : List.of(node(1), node(2), node(3))) {
             try {
-              node.step(words());
+              node.step(statuses());
             } catch (SimulatedDisk.PowerFailureException e) {
-              node.restart(new SplittableRandom(cutAt));
-              wasCut = true;
+              node.restart(new SplittableRandom(failAfter));
+              powerFailed = true;
             }
-            assertEachBrokerHasOneDirectory(left, "node " + victim + " cut at " + cutAt);
+            assertEachBrokerHasOneDirectory(
+                expected, "node " + victim + ", power failure at " + failAfter);
           }
-          assertThat(turn).isLessThan(100);
+          assertThat(step).isLessThan(100);
         }
-        node(victim).cutPowerAfter(Integer.MAX_VALUE / 2);
-        assertAllNodesAgree("node " + victim + " cut at " + cutAt);
-        operations = cutAt;
+        node(victim).failPowerAfter(Integer.MAX_VALUE / 2);
+        assertMigrationComplete("node " + victim + ", power failure at " + failAfter);
+        operations = failAfter;
       }
     }
-    assertThat(operations).as("operations that were cut").isGreaterThan(100);
+    assertThat(operations).as("disk operations covered by power failures").isGreaterThan(100);
   }
 
   @Test
-  void twoNodesWithClustersAreRefused() throws IOException {
-    threeNodes(1);
-    node(3).makeCluster("other", 0, 3);
+  void rejectsMigrationIfTwoNodesHaveClusters() throws IOException {
+    startNodes(1);
+    node(3).createCluster("other", 0, 3);
     node(3).start();
 
-    assertThatThrownBy(() -> node(2).step(words()))
+    assertThatThrownBy(() -> node(2).step(statuses()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("10.0.0.1:9 and 10.0.0.3:9 have clusters, and only one node may");
   }
 
   @Test
-  void aClusterWithAnotherNumberOfBrokersIsRefusedAndNothingChanges() throws IOException {
-    threeNodes(1);
-    node(2).makeCluster("small", 0, 1);
-    Map<String, Map<String, String>> before = node(2).brokers();
+  void rejectsClusterWithWrongBrokerCountWithoutModifyingIt() throws IOException {
+    startNodes(1);
+    node(2).createCluster("small", 0, 1);
+    Map<String, Map<String, String>> before = node(2).brokerContents();
 
     assertThatThrownBy(() -> node(2).start())
         .isInstanceOf(IOException.class)
         .hasMessageContaining("cluster small has 1 brokers, and each of 3 nodes must get one");
 
-    assertThat(node(2).brokers()).isEqualTo(before);
+    assertThat(node(2).brokerContents()).isEqualTo(before);
   }
 
   @Test
-  void aBrokerWithoutItsDirectoryIsNamed() throws IOException {
-    threeNodes(1);
-    node(1).lose("c1/broker-3");
+  void reportsBrokerWithMissingDirectory() throws IOException {
+    startNodes(1);
+    node(1).deleteBroker("c1/broker-3");
 
     assertThatThrownBy(() -> node(1).start())
         .isInstanceOf(IOException.class)
@@ -175,39 +181,39 @@ class SingleNodeMigrationTest {
   }
 
   @Test
-  void nodesWithCopiesDoNotFoundAnEmptyDeploymentWithoutTheServer() throws IOException {
-    threeNodes(1);
-    node(2).step(words());
-    node(3).step(words());
-    nodes.put(JOIN.getFirst(), new GrowingNode(JOIN.getFirst(), JOIN, nodes));
+  void nodesWithCopiesDoNotBootstrapEmptyDeploymentWithoutSource() throws IOException {
+    startNodes(1);
+    node(2).step(statuses());
+    node(3).step(statuses());
+    nodes.put(JOIN_LIST.getFirst(), new MigratingNode(JOIN_LIST.getFirst(), JOIN_LIST, nodes));
     node(1).start();
 
-    for (GrowingNode node : nodes.values()) {
-      node.step(words());
+    for (MigratingNode node : nodes.values()) {
+      node.step(statuses());
     }
 
-    assertThat(nodes.values()).noneMatch(GrowingNode::isMember);
+    assertThat(nodes.values()).noneMatch(MigratingNode::isMember);
   }
 
   @Test
-  void anOldCopyDoesNotComeBackAtANodeThatTakesALostOnesPlace() throws IOException {
-    threeNodes(1);
-    GrowingNode late = node(3);
-    late.step(words());
-    nodes.put(JOIN.getLast(), new GrowingNode(JOIN.getLast(), JOIN, nodes));
+  void replacementNodeDoesNotUseStaleCopy() throws IOException {
+    startNodes(1);
+    MigratingNode replacement = node(3);
+    replacement.step(statuses());
+    nodes.put(JOIN_LIST.getLast(), new MigratingNode(JOIN_LIST.getLast(), JOIN_LIST, nodes));
     node(3).start();
-    while (!nodes.values().stream().allMatch(GrowingNode::isMember)) {
-      for (GrowingNode node : nodes.values()) {
-        node.step(words());
+    while (!nodes.values().stream().allMatch(MigratingNode::isMember)) {
+      for (MigratingNode node : nodes.values()) {
+        node.step(statuses());
       }
     }
 
-    node(1).replaced(3, late);
-    node(2).replaced(3, late);
-    nodes.put(JOIN.getLast(), late);
-    late.step(words());
+    node(1).recordReplacement(3, replacement);
+    node(2).recordReplacement(3, replacement);
+    nodes.put(JOIN_LIST.getLast(), replacement);
+    replacement.step(statuses());
 
-    assertThat(late.isMember()).isTrue();
-    assertThat(late.brokersInPlace()).isEmpty();
+    assertThat(replacement.isMember()).isTrue();
+    assertThat(replacement.listBrokers()).isEmpty();
   }
 }

@@ -35,28 +35,29 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three new nodes with TLS, each behind a cable. Their certificate names only the cables' host, so
- * no call finds a way around them.
+ * Tests three new TLS nodes, each behind a proxy that can delay traffic. The certificate is valid
+ * only for the proxies' host, so no call can bypass them.
  */
 @Timeout(value = 4, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class SlowNodesTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir private Path directory;
 
-  private final ExecutorService starts = Executors.newVirtualThreadPerTaskExecutor();
-  private final List<FaultyProxy> cables = new ArrayList<>();
+  private final ExecutorService startupExecutor = Executors.newVirtualThreadPerTaskExecutor();
+  private final List<FaultyProxy> proxies = new ArrayList<>();
   private final List<Nodes> nodes = new CopyOnWriteArrayList<>();
   private List<Integer> ports;
   private PeerTls tls;
   private volatile boolean stopping;
-  private volatile String waitsFor = "";
+  private volatile String waitReason = "";
 
   @BeforeEach
-  void layCables() throws IOException {
+  void startProxies() throws IOException {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
-    authority.issue("node", List.of("127.0.0.1")); // the shared one names localhost, too
+    // The shared certificate would also be valid for localhost.
+    authority.issue("node", List.of("127.0.0.1"));
     tls =
         PeerTls.open(
             new PeerFiles(
@@ -65,7 +66,7 @@ class SlowNodesTest {
                 authority.certificate()));
     ports = FreePorts.find(3);
     for (int port : ports) {
-      cables.add(new FaultyProxy(() -> new InetSocketAddress("localhost", port)));
+      proxies.add(new FaultyProxy(() -> new InetSocketAddress("localhost", port)));
     }
   }
 
@@ -73,7 +74,7 @@ class SlowNodesTest {
     NodeConfig config =
         new NodeConfig(
             "localhost:" + port,
-            cables.stream().map(cable -> "127.0.0.1:" + cable.address().getPort()).toList(),
+            proxies.stream().map(proxy -> "127.0.0.1:" + proxy.address().getPort()).toList(),
             Optional.of(tls),
             "http://127.0.0.1:" + port,
             List.of(Files.createDirectories(directory.resolve("node-" + port))),
@@ -81,89 +82,93 @@ class SlowNodesTest {
             new SystemDisk(),
             InstantSource.system(),
             ReplicationSettings.production(),
-            NodeConfig.NodePolicy.USUAL);
+            NodeConfig.NodePolicy.DEFAULT);
     var _ =
-        starts.submit(() -> nodes.add(Nodes.open(config, () -> stopping, what -> waitsFor = what)));
+        startupExecutor.submit(
+            () -> nodes.add(Nodes.open(config, () -> stopping, reason -> waitReason = reason)));
   }
 
-  private void found() throws IOException {
+  private void bootstrap() throws IOException {
     for (int port : ports) {
       start(port);
     }
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
-            () -> nodes.size() == 3 && nodes.stream().allMatch(local -> local.quorum().isWhole()));
+            () -> nodes.size() == 3 && nodes.stream().allMatch(local -> local.quorum().isInSync()));
   }
 
   @AfterEach
   void close() throws IOException {
     stopping = true;
-    starts.close();
+    startupExecutor.close();
     for (Nodes node : nodes) {
       node.close();
     }
-    for (FaultyProxy cable : cables) {
-      cable.close();
+    for (FaultyProxy proxy : proxies) {
+      proxy.close();
     }
   }
 
   @Test
-  void nodesFoundADeploymentAndAgreeThoughEachHandshakeTakesSixSeconds() throws Exception {
-    cables.forEach(cable -> cable.delayResponses(Duration.ofSeconds(6), Duration.ZERO));
+  void bootstrapsAndCommitsDespiteSixSecondHandshakes() throws Exception {
+    proxies.forEach(proxy -> proxy.delayResponses(Duration.ofSeconds(6), Duration.ZERO));
 
-    found();
+    bootstrap();
     Nodes follower =
         nodes.stream().filter(node -> !node.quorum().isLeading()).findAny().orElseThrow();
-    follower.controller().shareTokens("", "by a follower");
+    follower.controller().replicateTokens("", "by a follower");
 
     assertThat(follower.quorum().view().tokens()).isEqualTo("by a follower");
   }
 
-  /** Its answer would come before the call's limit, but after that of a command. */
+  /** The response would arrive within the RPC timeout, but after the timeout of a command. */
   @Test
-  void aCallEndsWhenItsNodeFallsSilent() throws Exception {
-    found();
-    BrokerControl fallsSilent =
+  void callFailsWhenPeerBecomesUnresponsive() throws Exception {
+    bootstrap();
+    BrokerControl unresponsive =
         (_, _, _) -> {
-          cables.forEach(
-              cable -> cable.delayResponses(Duration.ofSeconds(12), Duration.ofSeconds(12)));
-          return "a late answer";
+          proxies.forEach(
+              proxy -> proxy.delayResponses(Duration.ofSeconds(12), Duration.ofSeconds(12)));
+          return "a late response";
         };
 
-    assertThat(answerOf(fallsSilent)).contains("does not answer", "no answer of");
+    assertThat(callPeer(unresponsive)).contains("does not answer", "no answer of");
   }
 
   @Test
-  void aCallWaitsForASlowNodeThatIsHeard() throws Exception {
-    found();
+  void callWaitsForSlowButReachablePeer() throws Exception {
+    bootstrap();
     BrokerControl slow =
         (_, _, _) ->
             new CompletableFuture<String>()
-                .completeOnTimeout("a late answer", 5, TimeUnit.SECONDS)
+                .completeOnTimeout("a late response", 5, TimeUnit.SECONDS)
                 .join();
 
-    assertThat(answerOf(slow)).isEqualTo("a late answer");
+    assertThat(callPeer(slow)).isEqualTo("a late response");
   }
 
-  /** Has one node call another, which answers with the given control. */
-  private String answerOf(BrokerControl control) {
-    Nodes asked = nodes.getLast();
-    asked.brokers().serve(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
+  /**
+   * Sends a broker control request to a peer that serves it with the given handler, and returns the
+   * result.
+   */
+  private String callPeer(BrokerControl control) {
+    Nodes peer = nodes.getLast();
+    peer.brokers().registerHandlers(control, (_, _) -> List.of(), (_, _) -> Optional.empty());
     return nodes
         .getFirst()
         .brokers()
-        .control(asked.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
+        .control(peer.members().id(), UUID.randomUUID(), 1, BrokerControl.BrokerAction.STOP);
   }
 
   @Test
-  void aNodeThatCannotFoundADeploymentSaysWhyAnotherIsNotHeard() throws Exception {
-    cables.get(1).close();
+  void blockedBootstrapReportsWhyPeerIsUnreachable() throws Exception {
+    proxies.get(1).close();
 
     start(ports.getFirst());
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(20))
-        .until(() -> waitsFor, text -> text.contains(ConnectException.class.getSimpleName()));
+        .until(() -> waitReason, text -> text.contains(ConnectException.class.getSimpleName()));
   }
 }

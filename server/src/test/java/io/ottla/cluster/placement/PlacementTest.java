@@ -3,9 +3,9 @@ package io.ottla.cluster.placement;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.layout.ClusterLayout;
-import io.ottla.cluster.placement.Placement.Presence;
-import io.ottla.cluster.placement.Placement.SeenBroker;
-import io.ottla.cluster.placement.Placement.SeenNode;
+import io.ottla.cluster.placement.Placement.Liveness;
+import io.ottla.cluster.placement.Placement.ObservedBroker;
+import io.ottla.cluster.placement.Placement.ObservedNode;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -21,48 +21,48 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class PlacementTest {
   private static final UUID CLUSTER = new UUID(1, 1);
-  private static final long DISK = 1L << 40;
+  private static final long DISK_BYTES = 1L << 40;
 
-  private final Map<Integer, SeenNode> nodes = new TreeMap<>();
-  private final Map<BrokerName, SeenBroker> brokers = new LinkedHashMap<>();
-  private Topology topology = Topology.FOUNDED;
+  private final Map<Integer, ObservedNode> nodes = new TreeMap<>();
+  private final Map<BrokerName, ObservedBroker> brokers = new LinkedHashMap<>();
+  private Topology topology = Topology.INITIAL;
   private long index;
-  private final ReassignmentMonitor steps = new ReassignmentMonitor();
+  private final ReassignmentMonitor monitor = new ReassignmentMonitor();
 
   @ParameterizedTest
   @ValueSource(ints = {4, 6, 9, 30})
-  void newNodesGetTheirShareWithNoNeedlessMove(int count) {
-    found(10);
-    IntStream.rangeClosed(4, count).forEach(id -> node(id, Presence.UP, "", DISK));
-    int fewest = 30 - 3 * (30 / count) - Math.min(3, 30 % count);
-    assertThat(settle()).isBetween(fewest, fewest * 12 / 10);
-    assertThat(nodes.keySet().stream().map(this::held))
-        .allMatch(held -> held >= 30 / count && held <= Math.ceilDiv(30, count));
+  void balancesOntoNewNodesWithNearMinimalReassignments(int nodeCount) {
+    bootstrap(10);
+    IntStream.rangeClosed(4, nodeCount).forEach(id -> putNode(id, Liveness.UP, "", DISK_BYTES));
+    int minReassignments = 30 - 3 * (30 / nodeCount) - Math.min(3, 30 % nodeCount);
+    assertThat(rebalance()).isBetween(minReassignments, minReassignments * 12 / 10);
+    assertThat(nodes.keySet().stream().map(this::brokerCount))
+        .allMatch(count -> count >= 30 / nodeCount && count <= Math.ceilDiv(30, nodeCount));
   }
 
   @Test
-  void whateverComesAndGoesMovesEndAndDrainedNodesAreEmpty() {
+  void convergesAndEmptiesDrainedNodesUnderRandomMembershipChanges() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
-    found(6);
+    bootstrap(6);
     for (int id = 4; id < 100; id++) {
       long[] sizes = random.longs(6, 0, 10L << 30).toArray();
       brokers.replaceAll(
-          (name, _) -> new SeenBroker(true, sizes[ClusterLayout.cellOf(name.broker())]));
-      node(id, Presence.UP, "z" + random.nextInt(4), DISK);
+          (name, _) -> new ObservedBroker(true, sizes[ClusterLayout.cellOf(name.broker())]));
+      putNode(id, Liveness.UP, "z" + random.nextInt(4), DISK_BYTES);
       if (nodes.size() > 9 || random.nextBoolean()) {
-        int leaving = List.copyOf(nodes.keySet()).get(random.nextInt(nodes.size()));
-        apply(new TopologyCommand.DrainNode(leaving, true));
-        settle();
-        apply(new TopologyCommand.RemoveNode(leaving));
-        nodes.remove(leaving);
+        int drainedNode = List.copyOf(nodes.keySet()).get(random.nextInt(nodes.size()));
+        apply(new TopologyCommand.DrainNode(drainedNode, true));
+        rebalance();
+        apply(new TopologyCommand.RemoveNode(drainedNode));
+        nodes.remove(drainedNode);
       }
-      assertThat(settle()).as("seed %d", seed).isLessThan(40);
-      long zones = nodes.values().stream().map(node -> node.room().zone()).distinct().count();
+      assertThat(rebalance()).as("seed %d", seed).isLessThan(40);
+      long zones = nodes.values().stream().map(node -> node.capacity().zone()).distinct().count();
       for (BrokerName name : brokers.keySet()) {
         assertThat(
-                topology.cellOf(name).stream()
-                    .map(home -> nodes.get(home.node()).room().zone())
+                topology.cellAssignments(name).stream()
+                    .map(assignment -> nodes.get(assignment.node()).capacity().zone())
                     .distinct())
             .as("seed %d", seed)
             .hasSize((int) Math.min(3, zones));
@@ -71,130 +71,136 @@ class PlacementTest {
   }
 
   @Test
-  void aLostNodesBrokerIsRemadeOnlyFromTwoWholeOnesAndWhereThereIsRoom() {
-    found(1);
-    node(4, Presence.UP, "", DISK);
-    node(3, Presence.AWAY, "", DISK);
-    brokers.put(new BrokerName(CLUSTER, 3), new SeenBroker(false, 0));
-    assertThat(settle()).isZero();
-    node(3, Presence.LOST, "", DISK);
-    brokers.put(new BrokerName(CLUSTER, 2), new SeenBroker(false, 0));
-    settle();
-    assertThat(held(4)).isZero();
-    brokers.put(new BrokerName(CLUSTER, 2), new SeenBroker(true, DISK / 2));
-    node(4, Presence.UP, "", DISK / 2);
-    settle();
-    assertThat(held(4)).isZero();
-    node(4, Presence.UP, "", DISK);
-    assertThat(placement().next()).containsInstanceOf(TopologyCommand.RemakeBroker.class);
+  void rebuildsLostBrokerOnlyWithTwoInSyncPeersAndEnoughSpace() {
+    bootstrap(1);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    putNode(3, Liveness.DOWN, "", DISK_BYTES);
+    brokers.put(new BrokerName(CLUSTER, 3), new ObservedBroker(false, 0));
+    assertThat(rebalance()).isZero();
+    putNode(3, Liveness.LOST, "", DISK_BYTES);
+    brokers.put(new BrokerName(CLUSTER, 2), new ObservedBroker(false, 0));
+    rebalance();
+    assertThat(brokerCount(4)).isZero();
+    brokers.put(new BrokerName(CLUSTER, 2), new ObservedBroker(true, DISK_BYTES / 2));
+    putNode(4, Liveness.UP, "", DISK_BYTES / 2);
+    rebalance();
+    assertThat(brokerCount(4)).isZero();
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    assertThat(placement().nextCommand()).containsInstanceOf(TopologyCommand.RebuildBroker.class);
   }
 
   @Test
-  void aBrokerThatStandsStillStartsAgainIfItsCellNeedsIt() {
-    found(2);
-    node(4, Presence.UP, "", DISK);
-    apply(placement().next().orElseThrow());
-    long move = index;
-    apply(new TopologyCommand.HandOverMove(move));
-    assertThat(placement().next()).isEmpty();
-    brokers.replaceAll((_, _) -> new SeenBroker(false, 0));
-    assertThat(placement().next()).contains(new TopologyCommand.WithdrawMove(move));
+  void cancelsHandoverWhenCellNeedsStoppedBroker() {
+    bootstrap(2);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    apply(placement().nextCommand().orElseThrow());
+    long reassignmentId = index;
+    apply(new TopologyCommand.BeginHandover(reassignmentId));
+    assertThat(placement().nextCommand()).isEmpty();
+    brokers.replaceAll((_, _) -> new ObservedBroker(false, 0));
+    assertThat(placement().nextCommand())
+        .contains(new TopologyCommand.CancelReassignment(reassignmentId));
   }
 
   @Test
-  void aHandOverIsWithdrawnAfterFiveMinutesButALongCopyIsNot() {
-    found(2);
-    node(4, Presence.UP, "", DISK);
-    apply(placement().next().orElseThrow());
-    long move = index;
-    assertThat(dueAt(0)).isEmpty();
-    assertThat(dueAt(100)).isEmpty();
-    apply(new TopologyCommand.HandOverMove(move));
-    assertThat(dueAt(101)).isEmpty();
-    assertThat(dueAt(105)).isEmpty();
-    assertThat(dueAt(107)).contains(new TopologyCommand.WithdrawMove(move));
+  void handoverTimesOutAfterFiveMinutesButCopyDoesNot() {
+    bootstrap(2);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    apply(placement().nextCommand().orElseThrow());
+    long reassignmentId = index;
+    assertThat(dueAtMinute(0)).isEmpty();
+    assertThat(dueAtMinute(100)).isEmpty();
+    apply(new TopologyCommand.BeginHandover(reassignmentId));
+    assertThat(dueAtMinute(101)).isEmpty();
+    assertThat(dueAtMinute(105)).isEmpty();
+    assertThat(dueAtMinute(107)).contains(new TopologyCommand.CancelReassignment(reassignmentId));
   }
 
   @Test
-  void aSplitHoldsItsBrokersUntilEachNewOneIsSeededOrCanBeRebuilt() {
-    found(1);
-    node(4, Presence.UP, "", DISK);
-    assertThat(placement().objection(new TopologyCommand.BeginSplit(CLUSTER, 3, 300)))
+  void splitBlocksReassignmentUntilNewBrokersAreBootstrappedOrRebuildable() {
+    bootstrap(1);
+    putNode(4, Liveness.UP, "", DISK_BYTES);
+    assertThat(placement().validateSplit(new TopologyCommand.BeginSplit(CLUSTER, 3, 300)))
         .get()
         .asString()
         .contains("100 brokers, and has memory for 99");
     apply(new TopologyCommand.BeginSplit(CLUSTER, 3, 6));
-    long split = index;
+    long splitId = index;
     IntStream.rangeClosed(4, 6)
-        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new SeenBroker(id == 4, 0)));
-    apply(new TopologyCommand.NoteSeeds(split, List.of(4, 5)));
-    assertThat(placement().next()).isEmpty();
-    assertThat(dueAt(0)).isEmpty();
-    assertThat(dueAt(2)).as("only one runs").isEmpty();
-    brokers.put(new BrokerName(CLUSTER, 5), new SeenBroker(true, 0));
-    apply(dueAt(2).orElseThrow());
-    assertThat(topology.isUnseeded(new BrokerName(CLUSTER, 6))).isFalse();
-    assertThat(placement().next()).isPresent();
+        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(id == 4, 0)));
+    apply(new TopologyCommand.MarkBootstrapped(splitId, List.of(4, 5)));
+    assertThat(placement().nextCommand()).isEmpty();
+    assertThat(dueAtMinute(0)).isEmpty();
+    assertThat(dueAtMinute(2)).as("only one new broker is running").isEmpty();
+    brokers.put(new BrokerName(CLUSTER, 5), new ObservedBroker(true, 0));
+    apply(dueAtMinute(2).orElseThrow());
+    assertThat(topology.isPendingBootstrap(new BrokerName(CLUSTER, 6))).isFalse();
+    assertThat(placement().nextCommand()).isPresent();
   }
 
-  private Optional<TopologyCommand> dueAt(int minutes) {
-    return steps.due(topology, placement()::canSpareSeeds, TimeUnit.MINUTES.toNanos(minutes));
+  private Optional<TopologyCommand> dueAtMinute(int minutes) {
+    return monitor.nextCommand(
+        topology, placement()::canRebuildPendingBrokers, TimeUnit.MINUTES.toNanos(minutes));
   }
 
-  private void found(int cells) {
+  private void bootstrap(int cells) {
     for (int id = 1; id <= 3; id++) {
-      node(id, Presence.UP, "", DISK);
-      brokers.put(new BrokerName(BrokerName.VOTERS, id), new SeenBroker(true, 0));
+      putNode(id, Liveness.UP, "", DISK_BYTES);
+      brokers.put(new BrokerName(BrokerName.VOTERS, id), new ObservedBroker(true, 0));
     }
     apply(
-        new TopologyCommand.SettleCluster(CLUSTER, placement().ofNewCluster(cells).orElseThrow()));
+        new TopologyCommand.AssignCluster(
+            CLUSTER, placement().placeNewCluster(cells).orElseThrow()));
     IntStream.rangeClosed(1, 3 * cells)
-        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new SeenBroker(true, 0)));
+        .forEach(id -> brokers.put(new BrokerName(CLUSTER, id), new ObservedBroker(true, 0)));
   }
 
-  private void node(int id, Presence presence, String zone, long usableBytes) {
-    nodes.put(id, new SeenNode(presence, new NodeCapacity(zone, DISK, usableBytes, 99)));
+  private void putNode(int id, Liveness presence, String zone, long usableBytes) {
+    nodes.put(id, new ObservedNode(presence, new NodeCapacity(zone, DISK_BYTES, usableBytes, 99)));
   }
 
   private Placement placement() {
     return new Placement(topology, nodes, brokers);
   }
 
-  private long held(int node) {
+  private long brokerCount(int node) {
     return brokers.keySet().stream()
-        .filter(name -> name.cluster().equals(CLUSTER) && topology.home(name).node() == node)
+        .filter(name -> name.cluster().equals(CLUSTER) && topology.assignment(name).node() == node)
         .count();
   }
 
   /**
-   * Begins as many moves as may run side by side, and ends the oldest. Returns the number of all.
+   * Applies placement decisions until none is left. Starts as many concurrent reassignments as
+   * allowed before completing the oldest.
+   *
+   * @return the number of commands that the placement proposed
    */
-  private int settle() {
-    int changes = 0;
-    for (var next = placement().next();
-        next.isPresent() || !topology.moves().isEmpty();
-        next = placement().next()) {
+  private int rebalance() {
+    int commands = 0;
+    for (var next = placement().nextCommand();
+        next.isPresent() || !topology.reassignments().isEmpty();
+        next = placement().nextCommand()) {
       if (next.isPresent()) {
         apply(next.get());
-        changes++;
-        assertThat(changes).isLessThan(200);
+        commands++;
+        assertThat(commands).isLessThan(200);
       } else {
-        long move = topology.moves().getFirst().id();
-        apply(new TopologyCommand.HandOverMove(move));
-        apply(new TopologyCommand.FinishMove(move));
+        long reassignmentId = topology.reassignments().getFirst().id();
+        apply(new TopologyCommand.BeginHandover(reassignmentId));
+        apply(new TopologyCommand.FinishReassignment(reassignmentId));
       }
     }
-    return changes;
+    return commands;
   }
 
-  private void apply(TopologyCommand change) {
-    assertThat(topology.refusal(change, List.copyOf(brokers.keySet()))).isEmpty();
-    topology = topology.after(change, ++index);
+  private void apply(TopologyCommand command) {
+    assertThat(topology.validate(command, List.copyOf(brokers.keySet()))).isEmpty();
+    topology = topology.apply(command, ++index);
     brokers
         .keySet()
         .forEach(
             name ->
-                assertThat(topology.cellOf(name).stream().map(BrokerAssignment::node))
+                assertThat(topology.cellAssignments(name).stream().map(BrokerAssignment::node))
                     .doesNotHaveDuplicates());
   }
 }

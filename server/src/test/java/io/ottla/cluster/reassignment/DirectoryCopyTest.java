@@ -17,28 +17,27 @@ import org.junit.jupiter.api.io.TempDir;
 
 class DirectoryCopyTest {
   @Test
-  void aLaterPassFetchesOnlyWhatHasChanged(@TempDir Path from, @TempDir Path to)
-      throws IOException {
-    byte[] bytes = new byte[3 * TransferSource.PIECE_BYTES];
+  void laterPassFetchesOnlyChangedChunks(@TempDir Path from, @TempDir Path to) throws IOException {
+    byte[] bytes = new byte[3 * TransferSource.CHUNK_BYTES];
     new Random(1).nextBytes(bytes);
     List<String> names = List.of("closed", "active", "overwritten", "removed", "broker.json");
     for (String name : names) {
       Files.setLastModifiedTime(
           Files.write(from.resolve(name), bytes), FileTime.from(Instant.now().minusSeconds(60)));
     }
-    ReassignmentSource offer = new ReassignmentSource(new SystemDisk(), from);
+    ReassignmentSource source = new ReassignmentSource(new SystemDisk(), from);
     DirectoryCopy copy = new DirectoryCopy(new SystemDisk(), to);
-    assertThat(copy.pass(offer, 1, false, (_, _, _) -> {})).isEqualTo(4L * bytes.length);
-    assertThatThrownBy(() -> offer.files(ReassignmentSource.FINAL))
+    assertThat(copy.runPass(source, 1, false, (_, _, _) -> {})).isEqualTo(4L * bytes.length);
+    assertThatThrownBy(() -> source.files(ReassignmentSource.FINAL_MANIFEST_ID))
         .hasMessage("the broker still runs");
 
     Files.write(from.resolve("active"), new byte[10], StandardOpenOption.APPEND);
     Files.write(from.resolve("overwritten"), new byte[10], StandardOpenOption.WRITE);
     Files.delete(from.resolve("removed"));
-    offer.stopped();
+    source.markStopped();
 
-    assertThat(copy.pass(offer, ReassignmentSource.FINAL, true, (_, _, _) -> {}))
-        .isEqualTo(TransferSource.PIECE_BYTES + 10L);
+    assertThat(copy.runPass(source, ReassignmentSource.FINAL_MANIFEST_ID, true, (_, _, _) -> {}))
+        .isEqualTo(TransferSource.CHUNK_BYTES + 10L);
     assertThat(to.toFile().list()).containsExactlyInAnyOrderElementsOf(names.subList(0, 3));
     for (String name : names.subList(0, 3)) {
       assertThat(Files.mismatch(from.resolve(name), to.resolve(name))).as(name).isEqualTo(-1);
@@ -46,7 +45,7 @@ class DirectoryCopyTest {
   }
 
   @Test
-  void journalsThatGoWhileTheLogsAreCopiedAreNotFetched(@TempDir Path from, @TempDir Path to)
+  void skipsJournalFilesDeletedWhileSegmentsAreCopied(@TempDir Path from, @TempDir Path to)
       throws IOException {
     Path journal =
         Files.write(Files.createDirectory(from.resolve("raft")).resolve("old"), new byte[100]);
@@ -54,7 +53,7 @@ class DirectoryCopyTest {
 
     long fetchedBytes =
         new DirectoryCopy(new SystemDisk(), to)
-            .pass(
+            .runPass(
                 new ReassignmentSource(new SystemDisk(), from),
                 1,
                 false,

@@ -50,80 +50,84 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Splits one cell on three nodes, with the real stores and keepers on disks that forget. The power
- * goes at any operation, and replicas start from their older checkpoint. Disks are lost, and
- * changes are lost, late or doubled.
+ * Randomized model test that splits one cell on three nodes. It runs the production state machines
+ * and reconcilers on simulated disks that lose unsynced writes. Power can fail at any operation,
+ * replicas may restart from their older checkpoint, disks are lost, and commands are dropped,
+ * delayed or duplicated.
  */
 class SplitModelTest {
-  private static final Path HOME = Path.of("/data");
+  private static final Path DATA_DIRECTORY = Path.of("/data");
   private static final UUID TOPIC = new UUID(3, 3);
-  private static final ClusterIdentity CLUSTER = MoveModelTest.CLUSTER.split(2, 0);
+  private static final ClusterIdentity CLUSTER = ReassignmentModelTest.CLUSTER.split(2, 0);
   private static final List<GroupSpec> GROUPS = ClusterLayout.groups(CLUSTER);
   private static final int RECORDS = 5;
-  private static final int SPLIT_AT = RECORDS + 1;
+  private static final int SPLIT_INDEX = RECORDS + 1;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
   private final List<Topology> log = new ArrayList<>();
-  private final List<TopologyCommand> late = new ArrayList<>();
-  private Flaw flaw = Flaw.NONE;
-  private int seeded;
+  private final List<TopologyCommand> delayedCommands = new ArrayList<>();
+  private SeededBug seededBug = SeededBug.NONE;
+  private int bootstrappedChildren;
 
-  enum Flaw {
+  enum SeededBug {
     NONE,
     PARENT_REPLAYS_INTO_SHARED_FILES,
-    SEED_NOT_NOTED
+    BOOTSTRAP_NOT_RECORDED
   }
 
   @Test
-  void eachChildBeginsOnceWithAllThatItsParentHasAcked() throws Exception {
+  void eachChildBootstrapsOnceWithAllRecordsAckedByParent() throws Exception {
     int splits = 30 * Integer.getInteger("ottla.rounds", 1);
-    attack(splits);
-    assertThat(seeded).as("seed %d", seed).isGreaterThan(splits);
+    simulate(splits);
+    assertThat(bootstrappedChildren).as("seed %d", seed).isGreaterThan(splits);
   }
 
   /**
-   * One split in some hundreds shows a flaw, so each case replays a seed that does. After a change
-   * of the model, count the seed up until the flaw shows again.
+   * Only one in several hundred splits exposes a seeded bug, so each case replays a random seed
+   * that is known to do so. After changing the model, increment the seed until the bug is detected
+   * again.
    */
   @ParameterizedTest
-  @CsvSource({"PARENT_REPLAYS_INTO_SHARED_FILES, 40", "SEED_NOT_NOTED, 327"})
-  void theModelConvictsAFlaw(Flaw given, long convicting) {
-    flaw = given;
-    random.setSeed(convicting);
-    assertThatThrownBy(() -> attack(1)).hasMessageContaining("the child");
+  @CsvSource({"PARENT_REPLAYS_INTO_SHARED_FILES, 40", "BOOTSTRAP_NOT_RECORDED, 327"})
+  void modelDetectsSeededBug(SeededBug bug, long failingSeed) {
+    seededBug = bug;
+    random.setSeed(failingSeed);
+    assertThatThrownBy(() -> simulate(1)).hasMessageContaining("the child");
   }
 
-  private void attack(int splits) throws Exception {
+  private void simulate(int splits) throws Exception {
     for (int split = 0; split < splits; split++) {
-      late.clear();
+      delayedCommands.clear();
       log.clear();
-      log.add(Topology.FOUNDED);
-      log.add(Topology.FOUNDED.after(new TopologyCommand.BeginSplit(CLUSTER.clusterId(), 3, 6), 1));
+      log.add(Topology.INITIAL);
+      log.add(Topology.INITIAL.apply(new TopologyCommand.BeginSplit(CLUSTER.clusterId(), 3, 6), 1));
       List<ModelNode> nodes = List.of(new ModelNode(1), new ModelNode(2), new ModelNode(3));
       for (int step = 0; !nodes.stream().allMatch(ModelNode::isDone); step++) {
-        assertThat(step).as("the split stands still, seed %d", seed).isLessThan(20_000);
+        assertThat(step).as("the split makes no progress, seed %d", seed).isLessThan(20_000);
         ModelNode node = nodes.get(random.nextInt(3));
         switch (random.nextInt(40)) {
           case 0, 1, 2, 3 -> node.disk.failPowerAfter(random.nextInt(150));
           case 4 -> node.loseDisk();
           case 5 -> node.restart();
           case 6, 7 -> apply(new TopologyCommand.FinishSplit(1));
-          case 8, 9 -> late.stream().filter(_ -> random.nextBoolean()).forEach(this::apply);
-          default -> node.attempt();
+          case 8, 9 ->
+              delayedCommands.stream().filter(_ -> random.nextBoolean()).forEach(this::apply);
+          default -> node.runStep();
         }
       }
     }
   }
 
-  private void apply(TopologyCommand change) {
-    if (log.getLast().refusal(change, List.of()).isEmpty()) {
-      log.add(log.getLast().after(change, log.size()));
+  private void apply(TopologyCommand command) {
+    if (log.getLast().validate(command, List.of()).isEmpty()) {
+      log.add(log.getLast().apply(command, log.size()));
     }
   }
 
   /**
-   * Returns an entry of a parent. Its partition is numbered like the group, and goes to the child.
+   * Returns the journal entry of a parent group at the given index. The group's only partition has
+   * the same number as the group, and the split moves it to the child.
    */
   private static Entry entry(int group, int index) {
     DataCommand command =
@@ -131,10 +135,10 @@ class SplitModelTest {
           case 0 ->
               new DataCommand.CreatePartition(
                   TOPIC, "t", group, new PartitionConfig(200, 86_400_000, -1, -1, false));
-          case SPLIT_AT, SPLIT_AT + 2 ->
+          case SPLIT_INDEX, SPLIT_INDEX + 2 ->
               new DataCommand.SplitGroup(
                   6, new TreeMap<>(Map.of(group + 3, List.of(new PartitionId(TOPIC, group)))));
-          case SPLIT_AT + 3 -> new DataCommand.DropSplitCheckpoints(6);
+          case SPLIT_INDEX + 3 -> new DataCommand.DropSplitCheckpoints(6);
           default -> {
             RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
             batch.append(index, null, null, List.of());
@@ -144,19 +148,19 @@ class SplitModelTest {
     return new Entry(index, 1, 0, DataEntryCodec.encode(List.of(command)));
   }
 
-  private record Kept(int next, Optional<byte[]> state) {}
+  private record SavedCheckpoint(int nextIndex, Optional<byte[]> state) {}
 
   private static final class ParentReplica {
-    DataGroupStateMachine store;
-    int next;
-    final List<Kept> checkpoints =
-        new ArrayList<>(Collections.nCopies(2, new Kept(0, Optional.empty())));
+    DataGroupStateMachine stateMachine;
+    int nextIndex;
+    final List<SavedCheckpoint> checkpoints =
+        new ArrayList<>(Collections.nCopies(2, new SavedCheckpoint(0, Optional.empty())));
 
     ReplicatedState.Capture checkpoint() throws IOException {
-      var capture = store.capture();
+      var capture = stateMachine.capture();
       capture.force();
       checkpoints.removeFirst();
-      checkpoints.add(new Kept(next, Optional.of(capture.state())));
+      checkpoints.add(new SavedCheckpoint(nextIndex, Optional.of(capture.state())));
       return capture;
     }
 
@@ -170,196 +174,211 @@ class SplitModelTest {
     final int id;
     SimulatedDisk disk;
     List<ParentReplica> parents;
-    BrokerDirectories homes;
-    int seen;
-    boolean runs;
+    BrokerDirectories directories;
+    int appliedIndex;
+    boolean isChildRunning;
     boolean hasVoted;
-    boolean mayLackSeed;
+    boolean mayLackCheckpoint;
 
     ModelNode(int id) throws IOException {
       this.id = id;
       loseDisk();
-      mayLackSeed = false;
+      mayLackCheckpoint = false;
     }
 
     void loseDisk() throws IOException {
       disk = new SimulatedDisk();
-      disk.createDirectoriesDurably(HOME);
-      homes = MoveModelTest.homes(disk, ClusterFile.creating(MoveModelTest.CLUSTER, -1), true);
-      homes.announce();
-      homes.create(broker -> broker == id, false);
-      homes.ready();
+      disk.createDirectoriesDurably(DATA_DIRECTORY);
+      directories =
+          ReassignmentModelTest.newDirectories(
+              disk, ClusterFile.creating(ReassignmentModelTest.CLUSTER, -1), true);
+      directories.markCreating();
+      directories.create(broker -> broker == id, false);
+      directories.markReady();
       parents = Stream.generate(ParentReplica::new).limit(3).toList();
-      seen = flaw == Flaw.SEED_NOT_NOTED ? 1 : log.size() - 1;
-      mayLackSeed = true;
+      appliedIndex = seededBug == SeededBug.BOOTSTRAP_NOT_RECORDED ? 1 : log.size() - 1;
+      mayLackCheckpoint = true;
       restart();
     }
 
     void restart() throws IOException {
       disk.powerCycle(random);
-      runs = false;
-      homes = MoveModelTest.homes(disk, MoveModelTest.file(disk), true);
-      homes.open();
-      homes.splitInto(CLUSTER, GROUPS);
-      PartitionDirectories directories = PartitionDirectories.open(disk, homes.directory(id));
+      isChildRunning = false;
+      directories =
+          ReassignmentModelTest.newDirectories(
+              disk, ReassignmentModelTest.readClusterFile(disk), true);
+      directories.open();
+      directories.splitInto(CLUSTER, GROUPS);
+      PartitionDirectories partitionDirectories =
+          PartitionDirectories.open(disk, directories.directory(id));
       for (int group = 1; group <= 3; group++) {
         ParentReplica parent = parents.get(group - 1);
-        Kept from = parent.checkpoints.get(random.nextInt(2));
-        Collections.fill(parent.checkpoints, from); // a start removes what only another one names
+        SavedCheckpoint checkpoint = parent.checkpoints.get(random.nextInt(2));
+        // Startup deletes files that only the other checkpoint references.
+        Collections.fill(parent.checkpoints, checkpoint);
 
-        parent.store =
+        parent.stateMachine =
             new DataGroupStateMachine(
-                group, disk, directories, new OpenFileCache(10), PartitionListener.NONE);
-        parent.store.restore(from.state());
-        parent.next = from.next();
+                group, disk, partitionDirectories, new OpenFileCache(10), PartitionListener.NONE);
+        parent.stateMachine.restore(checkpoint.state());
+        parent.nextIndex = checkpoint.nextIndex();
       }
     }
 
     boolean isDone() {
-      return runs && parents.stream().allMatch(parent -> parent.next > SPLIT_AT + 3);
+      return isChildRunning
+          && parents.stream().allMatch(parent -> parent.nextIndex > SPLIT_INDEX + 3);
     }
 
-    void attempt() throws IOException, InterruptedException {
-      seen = random.nextInt(seen, log.size());
+    void runStep() throws IOException, InterruptedException {
+      appliedIndex = random.nextInt(appliedIndex, log.size());
       try {
         for (int group = 1; group <= 3; group++) {
           advance(group, parents.get(group - 1));
         }
-        new ReassignmentTarget(CLUSTER, disk, homes, this, () -> false)
-            .step(agreed().orElseThrow());
-        new AssignmentReconciler(CLUSTER, disk, homes, this).settle(agreed().orElseThrow());
-        if (runs) {
-          check();
+        new ReassignmentTarget(CLUSTER, disk, directories, this, () -> false)
+            .runOnce(snapshot().orElseThrow());
+        new AssignmentReconciler(CLUSTER, disk, directories, this)
+            .reconcile(snapshot().orElseThrow());
+        if (isChildRunning) {
+          verifyChild();
         }
       } catch (IOException e) {
-        if (!MoveModelTest.hasPower(disk)) {
+        if (!ReassignmentModelTest.hasPower(disk)) {
           restart();
         } else {
-          assertThat(e).as("the child, seed %d", seed).hasMessage("no seeds");
+          assertThat(e)
+              .as("bootstrap failure of the child, seed %d", seed)
+              .hasMessage("no split checkpoints");
         }
       }
     }
 
     void advance(int group, ParentReplica parent) throws IOException {
-      int committed = SPLIT_AT + (log.getLast().splits().isEmpty() ? 3 : 2);
-      for (int left = random.nextInt(6); left > 0 && parent.next <= committed; left--) {
-        List<CommandResult> outcome = parent.store.apply(entry(group, parent.next));
-        assertThat(outcome.contains(CommandResult.NO_SUCH_PARTITION))
-            .as("only the append behind the split is refused")
-            .isEqualTo(parent.next++ == SPLIT_AT + 1);
+      int commitIndex = SPLIT_INDEX + (log.getLast().splits().isEmpty() ? 3 : 2);
+      for (int remaining = random.nextInt(6);
+          remaining > 0 && parent.nextIndex <= commitIndex;
+          remaining--) {
+        List<CommandResult> results = parent.stateMachine.apply(entry(group, parent.nextIndex));
+        assertThat(results.contains(CommandResult.NO_SUCH_PARTITION))
+            .as("only the append after the split is rejected")
+            .isEqualTo(parent.nextIndex++ == SPLIT_INDEX + 1);
       }
       if (random.nextInt(8) == 0) {
         parent.checkpoint();
-      } else if (parent.next > SPLIT_AT + 3) {
+      } else if (parent.nextIndex > SPLIT_INDEX + 3) {
         parent.checkpointTwice();
       }
     }
 
     /**
-     * A child without a directory is rebuilt, which is safe. One with a directory must have all
-     * records, and remember its vote.
+     * Asserts that a child broker with a directory has all records and has kept its vote. A child
+     * without a directory would be rebuilt, which is safe.
      */
-    void check() throws IOException {
-      Path child = homes.directory(id + 3);
+    void verifyChild() throws IOException {
+      Path child = directories.directory(id + 3);
       if (!disk.exists(child)) {
-        boolean wasNoted =
+        boolean wasRecorded =
             log.stream()
-                .flatMap(one -> one.splits().stream())
-                .anyMatch(split -> !split.unseeded().contains(id + 3));
-        assertThat(mayLackSeed || !wasNoted).as("the child has its seed, seed %d", seed).isTrue();
+                .flatMap(topology -> topology.splits().stream())
+                .anyMatch(split -> !split.pendingBrokers().contains(id + 3));
+        assertThat(mayLackCheckpoint || !wasRecorded)
+            .as("the child has its split checkpoint, seed %d", seed)
+            .isTrue();
         hasVoted = true;
         return;
       }
-      homes.prepare(id + 3, Set.of());
+      directories.prepare(id + 3, Set.of());
       assertThat(disk.exists(child.resolve("voted")) || !hasVoted)
-          .as("the child remembers its vote, seed %d", seed)
+          .as("the child keeps its vote, seed %d", seed)
           .isTrue();
       for (GroupSpec group : GROUPS.subList(4, 7)) {
-        Checkpoint first =
+        Checkpoint checkpoint =
             new CheckpointStore(disk, new ReplicaFiles(child, group).checkpoints(), group.id())
                 .readLatest()
                 .orElseThrow();
         assertThat(AckWatermarks.read(disk, child, group.id()).orElseThrow().lastDurable())
-            .isEqualTo(first.termIndex());
-        try (var store =
+            .isEqualTo(checkpoint.termIndex());
+        try (var stateMachine =
             new DataGroupStateMachine(
                 group.number(),
                 disk,
                 PartitionDirectories.open(disk, child),
                 new OpenFileCache(10),
                 PartitionListener.NONE)) {
-          store.restore(Optional.of(first.stateBytes()));
+          stateMachine.restore(Optional.of(checkpoint.stateBytes()));
           int partition = group.number() - 3;
           for (int offset = 0; offset < RECORDS; offset++) {
-            var read = (PartitionRead.Batches) store.reader().read(TOPIC, partition, offset, 1);
+            var read =
+                (PartitionRead.Batches) stateMachine.reader().read(TOPIC, partition, offset, 1);
             assertThat(RecordBatch.wrap(read.bytes()).maxTimestampMs())
-                .as("the child, seed %d", seed)
+                .as("record timestamp in the child, seed %d", seed)
                 .isEqualTo(offset + 1);
           }
-          assertThat(store.apply(entry(partition, 1)))
+          assertThat(stateMachine.apply(entry(partition, 1)))
               .containsExactly(new CommandResult.Appended(RECORDS));
         }
       }
       disk.writeDurably(child.resolve("voted"), new byte[0]);
-      seeded += hasVoted ? 0 : 1;
+      bootstrappedChildren += hasVoted ? 0 : 1;
       hasVoted = true;
     }
 
     @Override
-    public SplitCheckpoints seeds(int broker, int group, int size) throws IOException {
+    public SplitCheckpoints splitCheckpoints(int broker, int group, int size) throws IOException {
       ParentReplica parent = parents.get(group - 1);
-      if (!parent.store.splitCheckpoints().isAvailableFor(size)) {
-        throw new IOException("no seeds");
+      if (!parent.stateMachine.splitCheckpoints().isAvailableFor(size)) {
+        throw new IOException("no split checkpoints");
       }
-      if (flaw == Flaw.PARENT_REPLAYS_INTO_SHARED_FILES) {
+      if (seededBug == SeededBug.PARENT_REPLAYS_INTO_SHARED_FILES) {
         parent.checkpoint();
       } else {
         parent.checkpointTwice();
       }
-      return parent.store.splitCheckpoints();
+      return parent.stateMachine.splitCheckpoints();
     }
 
     @Override
-    public int node() {
+    public int localNode() {
       return id;
     }
 
     @Override
-    public Optional<AgreedHomes> agreed() {
-      return Optional.of(new AgreedHomes(seen, CLUSTER, log.get(seen)));
+    public Optional<TopologySnapshot> snapshot() {
+      return Optional.of(new TopologySnapshot(appliedIndex, CLUSTER, log.get(appliedIndex)));
     }
 
     @Override
-    public void submit(TopologyCommand change) {
-      late.add(change);
+    public void submit(TopologyCommand command) {
+      delayedCommands.add(command);
       if (random.nextInt(3) > 0) {
-        apply(change);
+        apply(command);
       }
     }
 
     @Override
-    public void stopAllBut(Set<Integer> brokers) {
-      assertThat(brokers).as("the parent runs on").contains(id);
+    public void stopAllExcept(Set<Integer> brokers) {
+      assertThat(brokers).as("the parent keeps running").contains(id);
     }
 
     @Override
-    public void run(Set<Integer> brokers, List<BrokerAssignment> all) {
-      runs = brokers.contains(id + 3);
+    public void startBrokers(Set<Integer> brokers, List<BrokerAssignment> assignments) {
+      isChildRunning = brokers.contains(id + 3);
     }
 
     @Override
-    public boolean isWhole(int broker) {
+    public boolean isInSync(int broker) {
       return true;
     }
 
     @Override
-    public Runnable offer(Reassignment move, TransferSource offer) {
-      throw new AssertionError("nothing moves");
+    public Runnable serveFiles(Reassignment reassignment, TransferSource source) {
+      throw new AssertionError("unexpected reassignment");
     }
 
     @Override
-    public TransferSource connect(Reassignment move) {
-      throw new AssertionError("nothing moves");
+    public TransferSource connect(Reassignment reassignment) {
+      throw new AssertionError("unexpected reassignment");
     }
   }
 }

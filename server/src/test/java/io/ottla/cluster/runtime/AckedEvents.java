@@ -33,26 +33,29 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Publishes to topic {@code t} of a cluster, and knows what was acked. One owner. */
+/**
+ * Publishes to topic {@code t} of a cluster and tracks the acknowledged events. Not thread-safe.
+ */
 final class AckedEvents {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private final String cluster;
+  private final String clusterName;
   private final Map<String, String> acked = new HashMap<>();
   private int counter;
 
-  AckedEvents(String cluster) {
-    this.cluster = cluster;
+  AckedEvents(String clusterName) {
+    this.clusterName = clusterName;
   }
 
-  /** Publishes that many, each on its own; all of them are acked. */
+  /** Publishes {@code count} events, one per request. Fails unless each is acknowledged. */
   void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
-      String text = cluster + "-event-" + counter++;
+      String text = clusterName + "-event-" + counter++;
       ByteBuffer bytes = ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
       var event = new Event(null, null, bytes, List.of(), Event.NO_TIMESTAMP);
       var request =
-          new ProduceRequest(Optional.of(cluster), "t", List.of(event), TIMEOUT, Optional.empty());
+          new ProduceRequest(
+              Optional.of(clusterName), "t", List.of(event), TIMEOUT, Optional.empty());
       ProduceResult result =
           value(
               new ProduceEvents(deployment.deployment(), InstantSource.system()).produce(request));
@@ -61,7 +64,7 @@ final class AckedEvents {
     }
   }
 
-  /** Waits until what can be read is exactly what was acked. */
+  /** Waits until the topic contains exactly the acknowledged events. */
   void awaitAll(TestDeployment deployment) {
     await()
         .atMost(Duration.ofSeconds(30))
@@ -70,50 +73,51 @@ final class AckedEvents {
   }
 
   /**
-   * Waits until what can be read is what was acked, without so many that are gone at the ends of
-   * partitions; these are forgotten.
+   * Waits until the topic contains the acknowledged events, except for at most {@code maxLost} that
+   * were truncated from its partitions. Stops tracking the lost events.
    */
-  void giveUpWhatIsGone(TestDeployment deployment, int atMost) {
+  void acceptLoss(TestDeployment deployment, int maxLost) {
     await()
         .atMost(Duration.ofSeconds(30))
         .untilAsserted(
             () -> {
-              Map<String, String> read = readAll(deployment);
-              assertThat(acked).containsAllEntriesOf(read);
-              assertThat(acked.size() - read.size()).isLessThanOrEqualTo(atMost);
+              Map<String, String> readable = readAll(deployment);
+              assertThat(acked).containsAllEntriesOf(readable);
+              assertThat(acked.size() - readable.size()).isLessThanOrEqualTo(maxLost);
             });
     acked.keySet().retainAll(readAll(deployment).keySet());
   }
 
   private Map<String, String> readAll(TestDeployment deployment) {
-    Cluster found = deployment.deployment().find(cluster).orElseThrow();
-    Topic topic = found.view().topic("t").orElseThrow(() -> new AssertionError("no topic yet"));
-    Map<String, String> read = new HashMap<>();
+    Cluster cluster = deployment.deployment().find(clusterName).orElseThrow();
+    Topic topic =
+        cluster.view().topic("t").orElseThrow(() -> new AssertionError("topic does not exist yet"));
+    Map<String, String> events = new HashMap<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      DataGroup group = found.dataGroup(topic.groupOfPartition().get(partition));
+      DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
       PartitionReader reader = TestDeployment.awaitLeaderReader(group);
-      List<String> texts = texts(reader, topic, partition);
-      for (int offset = 0; offset < texts.size(); offset++) {
-        read.put(partition + "@" + offset, texts.get(offset));
+      List<String> values = readValues(reader, topic, partition);
+      for (int offset = 0; offset < values.size(); offset++) {
+        events.put(partition + "@" + offset, values.get(offset));
       }
     }
-    return read;
+    return events;
   }
 
-  private static List<String> texts(PartitionReader reader, Topic topic, int partition) {
-    List<String> texts = new ArrayList<>();
+  private static List<String> readValues(PartitionReader reader, Topic topic, int partition) {
+    List<String> values = new ArrayList<>();
     try {
       while (true) {
-        if (!(reader.read(topic.id(), partition, texts.size(), 1 << 20)
+        if (!(reader.read(topic.id(), partition, values.size(), 1 << 20)
             instanceof PartitionRead.Batches read)) {
-          throw new AssertionError("not to be read yet");
+          throw new AssertionError("partition is not readable yet");
         }
         if (!read.bytes().hasRemaining()) {
-          return texts;
+          return values;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
-            texts.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
+            values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }
         }
       }
@@ -122,17 +126,17 @@ final class AckedEvents {
     }
   }
 
-  /** Waits until every replica of a broker shows as much as its leader. */
-  static void awaitWhole(TestDeployment deployment, String cluster, int broker) {
-    Cluster found = deployment.deployment().find(cluster).orElseThrow();
-    int groups = found.dataGroups().size();
+  /** Waits until every replica on the broker has caught up with its leader. */
+  static void awaitInSync(TestDeployment deployment, String clusterName, int broker) {
+    Cluster cluster = deployment.deployment().find(clusterName).orElseThrow();
+    int groups = cluster.dataGroups().size();
     await()
         .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               for (int group = 0; group <= groups; group++) {
                 int number = group;
-                if (!found
+                if (!cluster
                     .brokers()
                     .get(broker - 1)
                     .raft()

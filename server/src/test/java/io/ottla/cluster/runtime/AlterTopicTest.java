@@ -31,59 +31,67 @@ class AlterTopicTest {
   @TempDir Path data;
 
   @Test
-  void changesOfDifferentSettingsAtOneTimeAllHold() throws IOException {
+  void concurrentChangesToDifferentSettingsAreAllApplied() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
-      var alter = new Topics(deployment.deployment());
+      var topics = new Topics(deployment.deployment());
       for (int i = 1; i <= 20; i++) {
         long retentionBytes = i;
         int maxRecordBytes = i;
-        var retention =
+        var retentionUpdate =
             CompletableFuture.runAsync(
                 () ->
                     value(
-                        alter.alter(change(OptionalLong.of(retentionBytes), OptionalInt.empty()))),
+                        topics.alter(
+                            alterRequest(OptionalLong.of(retentionBytes), OptionalInt.empty()))),
                 Thread::startVirtualThread);
-        value(alter.alter(change(OptionalLong.empty(), OptionalInt.of(maxRecordBytes))));
-        retention.join();
+        value(topics.alter(alterRequest(OptionalLong.empty(), OptionalInt.of(maxRecordBytes))));
+        retentionUpdate.join();
 
         TopicConfig config =
-            deployment.deployment().all().getFirst().view().topic("t").orElseThrow().config();
+            deployment
+                .deployment()
+                .onlineClusters()
+                .getFirst()
+                .view()
+                .topic("t")
+                .orElseThrow()
+                .config();
         assertThat(config.retentionBytes()).isEqualTo(retentionBytes);
         assertThat(config.maxRecordBytes()).isEqualTo(maxRecordBytes);
       }
     }
   }
 
-  /** Otherwise the old settings would remove events that are published after the answer. */
+  /** Otherwise the old settings could delete events that are published after the response. */
   @Test
-  void theLeadersHaveAChangeWhenItIsAnswered() throws IOException {
+  void leadersApplyChangeBeforeAlterReturns() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       var id = new PartitionId(deployment.createTopic("t", 1).topicId(), 0);
-      var alter = new Topics(deployment.deployment());
-      LeaderReplica led = led(deployment);
+      var topics = new Topics(deployment.deployment());
+      LeaderReplica leader = leaderReplica(deployment);
       for (int i = 1; i <= 20; i++) {
-        value(alter.alter(change(OptionalLong.of(i), OptionalInt.empty())));
+        value(topics.alter(alterRequest(OptionalLong.of(i), OptionalInt.empty())));
 
-        assertThat(led.configs().get(id).retentionBytes()).isEqualTo(i);
+        assertThat(leader.configs().get(id).retentionBytes()).isEqualTo(i);
       }
     }
   }
 
   @Test
-  void aSmallRetentionBySizeHoldsWithTheUsualSegments() throws IOException {
+  void enforcesSmallRetentionBytesWithDefaultSegmentSize() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       UUID id = deployment.createTopic("t", 1).topicId();
       value(
           new Topics(deployment.deployment())
-              .alter(change(OptionalLong.of(1_000_000), OptionalInt.empty())));
+              .alter(alterRequest(OptionalLong.of(1_000_000), OptionalInt.empty())));
       var produce = new ProduceEvents(deployment.deployment(), InstantSource.system());
-      byte[] noise = new byte[100_000];
-      new Random(1).nextBytes(noise);
-      var event = new Event(0, null, ByteBuffer.wrap(noise), List.of(), Event.NO_TIMESTAMP);
+      byte[] randomBytes = new byte[100_000];
+      new Random(1).nextBytes(randomBytes);
+      var event = new Event(0, null, ByteBuffer.wrap(randomBytes), List.of(), Event.NO_TIMESTAMP);
 
       for (int i = 0; i < 30; i++) {
         value(
@@ -100,16 +108,22 @@ class AlterTopicTest {
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(
               () ->
-                  assertThat(led(deployment).reader().extent(id, 0).orElseThrow().sizeBytes())
+                  assertThat(
+                          leaderReplica(deployment)
+                              .reader()
+                              .extent(id, 0)
+                              .orElseThrow()
+                              .sizeBytes())
                       .isBetween(1_000_000L, 1_300_000L));
     }
   }
 
-  private static LeaderReplica led(TestDeployment deployment) {
-    return TestDeployment.awaitLed(deployment.deployment().all().getFirst().dataGroup(1));
+  private static LeaderReplica leaderReplica(TestDeployment deployment) {
+    return TestDeployment.awaitLeaderReplica(
+        deployment.deployment().onlineClusters().getFirst().dataGroup(1));
   }
 
-  private static Topics.TopicRequest change(
+  private static Topics.TopicRequest alterRequest(
       OptionalLong retentionBytes, OptionalInt maxRecordBytes) {
     return new Topics.TopicRequest(
         Optional.empty(),

@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever happens to the SQL view, the broker goes on, and the view comes back. */
+/**
+ * Tests that a failure of the SQL catalog does not affect the broker, and that the catalog
+ * recovers.
+ */
 class BrokerCatalogTest {
   private static final CatalogSnapshot EMPTY =
       new CatalogSnapshot(
@@ -22,52 +25,52 @@ class BrokerCatalogTest {
   @TempDir Path directory;
 
   private final Queue<Throwable> failures = new ArrayDeque<>();
-  private long nanos = -5;
-  private int attempts;
+  private long nowNanos = -5;
+  private int openAttempts;
 
   @Test
-  void aLibraryThatCannotBeLoadedIsTriedAgainAfterGrowingPauses() {
-    failures.add(new UnsatisfiedLinkError("no sqlite here"));
-    failures.add(new ExceptionInInitializerError("nor now"));
+  void retriesFailedOpenWithExponentialBackoff() {
+    failures.add(new UnsatisfiedLinkError("injected SQLite link failure"));
+    failures.add(new ExceptionInInitializerError("injected initializer failure"));
     failures.add(new IOException("disk"));
     failures.add(new IllegalStateException("bug"));
     try (BrokerCatalog catalog = catalog()) {
       for (int second = 0; second <= 15; second++) {
-        catalog.project(EMPTY);
-        catalog.project(EMPTY);
-        nanos += TimeUnit.SECONDS.toNanos(1);
+        catalog.update(EMPTY);
+        catalog.update(EMPTY);
+        nowNanos += TimeUnit.SECONDS.toNanos(1);
       }
 
-      // At 0, 1, 3, 7 and 15 seconds.
-      assertThat(attempts).isEqualTo(5);
+      // Attempts are made at 0, 1, 3, 7 and 15 seconds.
+      assertThat(openAttempts).isEqualTo(5);
       assertThat(directory.resolve("catalog.db")).exists();
     }
   }
 
   @Test
-  void nothingIsOpenedBeforeItIsWrittenNorAfterItWasClosed() {
+  void doesNotOpenBeforeFirstWriteOrAfterClose() {
     BrokerCatalog catalog = catalog();
-    assertThat(attempts).isZero();
+    assertThat(openAttempts).isZero();
 
     catalog.close();
-    catalog.project(EMPTY);
+    catalog.update(EMPTY);
 
-    assertThat(attempts).isZero();
+    assertThat(openAttempts).isZero();
     assertThat(directory.resolve("catalog.db")).doesNotExist();
   }
 
   private BrokerCatalog catalog() {
-    return new BrokerCatalog(directory.resolve("catalog.db"), this::open, () -> nanos);
+    return new BrokerCatalog(directory.resolve("catalog.db"), this::open, () -> nowNanos);
   }
 
   private Catalog open(Path file) throws IOException {
-    attempts++;
+    openAttempts++;
     return switch (failures.poll()) {
       case null -> Catalog.open(file);
       case IOException e -> throw e;
       case RuntimeException e -> throw e;
       case Error e -> throw e;
-      default -> throw new AssertionError("not a failure of an opener");
+      default -> throw new AssertionError("unsupported failure type");
     };
   }
 }

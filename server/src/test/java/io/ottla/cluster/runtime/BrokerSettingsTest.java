@@ -8,19 +8,19 @@ import org.junit.jupiter.api.Test;
 
 class BrokerSettingsTest {
   @Test
-  void theScrubbersRateCanBeSetAndStaysWhateverElseIsSet() {
+  void scrubRateIsPreservedWhenOtherSettingsChange() {
     BrokerSettings settings = BrokerSettings.production();
     assertThat(settings.scrubBytesPerSecond()).isEqualTo(4 << 20);
 
-    BrokerSettings slow = settings.withScrubRate(1_000).with(MemoryBudget.ofHeap(1 << 30));
+    BrokerSettings slow = settings.withScrubRate(1_000).withMemory(MemoryBudget.ofHeap(1 << 30));
 
     assertThat(slow.scrubBytesPerSecond()).isEqualTo(1_000);
-    assertThat(slow.withScrubRate(settings.scrubBytesPerSecond()).with(settings.memory()))
+    assertThat(slow.withScrubRate(settings.scrubBytesPerSecond()).withMemory(settings.memory()))
         .isEqualTo(settings);
   }
 
   @Test
-  void aScrubberThatMayReadNothingIsRefused() {
+  void rejectsZeroScrubRate() {
     BrokerSettings settings = BrokerSettings.production();
 
     assertThatThrownBy(() -> settings.withScrubRate(0))

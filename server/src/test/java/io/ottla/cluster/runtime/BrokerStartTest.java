@@ -20,16 +20,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Whatever a broker's start throws, the broker says why it does not run. */
+/** Tests that a broker reports why it is not running, whatever its startup throws. */
 class BrokerStartTest {
   private static final Path DIRECTORY = Path.of("/data/c1/broker-1");
 
-  /** Throws what it is told to. */
-  private static final class FixedContext implements Broker.BrokerContext {
-    private final Throwable inHome;
+  /** Throws the given failure when the broker directory is prepared. */
+  private static final class FailingContext implements Broker.BrokerContext {
+    private final Throwable failure;
 
-    FixedContext(Throwable inHome) {
-      this.inHome = inHome;
+    FailingContext(Throwable failure) {
+      this.failure = failure;
     }
 
     @Override
@@ -38,53 +38,53 @@ class BrokerStartTest {
     }
 
     @Override
-    public boolean prepareHome(int brokerId) throws IOException {
-      switch (inHome) {
+    public boolean prepareDirectory(int brokerId) throws IOException {
+      switch (failure) {
         case IOException e -> throw e;
         case RuntimeException e -> throw e;
         case Error e -> throw e;
-        default -> throw new AssertionError(inHome);
+        default -> throw new AssertionError(failure);
       }
     }
 
     @Override
-    public void setAside(int brokerId, List<Path> parts) {
-      throw new AssertionError("nothing is started");
+    public void quarantine(int brokerId, List<Path> parts) {
+      throw new AssertionError("unexpected call");
     }
 
     @Override
     public RaftBrokerConfig raftConfig(int brokerId, Path directory, boolean known) {
-      throw new AssertionError("nothing is started");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
-    public MetadataStateMachine newMetadata() {
-      throw new AssertionError("nothing is started");
+    public MetadataStateMachine newMetadataStateMachine() {
+      throw new AssertionError("unexpected call");
     }
 
     @Override
-    public DataGroupStateMachine newStore(
+    public DataGroupStateMachine newDataStateMachine(
         int group, PartitionDirectories directories, OpenFileCache files) {
-      throw new AssertionError("nothing is started");
+      throw new AssertionError("unexpected call");
     }
 
     @Override
-    public Optional<Shortage> shortOf(Path directory) {
+    public Optional<Shortage> currentShortage(Path directory) {
       return Optional.empty();
     }
 
     @Override
-    public void brokerFailed(int brokerId) {
-      throw new AssertionError("it was not started");
+    public void onBrokerFailure(int brokerId) {
+      throw new AssertionError("the broker was never started");
     }
   }
 
-  private static Broker broker(Throwable inHome) {
+  private static Broker broker(Throwable failure) {
     return new Broker(
-        new BrokerIdentity(1, "127.0.0.1", 8080, 0), DIRECTORY, new FixedContext(inHome), 10);
+        new BrokerIdentity(1, "127.0.0.1", 8080, 0), DIRECTORY, new FailingContext(failure), 10);
   }
 
-  private static Throwable thrown(String kind) {
+  private static Throwable failureOfKind(String kind) {
     return switch (kind) {
       case "disk" -> new IOException("Input/output error");
       case "bug" -> new IllegalStateException("thrown by the test");
@@ -94,8 +94,8 @@ class BrokerStartTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"disk", "bug", "error"})
-  void aBrokerWhoseDirectoryCannotBePreparedSaysSo(String kind) {
-    Throwable cause = thrown(kind);
+  void reportsFailureToPrepareDirectory(String kind) {
+    Throwable cause = failureOfKind(kind);
     Broker broker = broker(cause);
 
     assertThatThrownBy(broker::start).isSameAs(cause);
@@ -106,7 +106,7 @@ class BrokerStartTest {
   }
 
   @Test
-  void aBrokerThatWantsDescriptorsWaitsForThem() {
+  void waitsWhenOutOfFileDescriptors() {
     IOException cause = new IOException("Too many open files");
     Broker broker = broker(cause);
 

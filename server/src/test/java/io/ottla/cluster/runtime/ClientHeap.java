@@ -32,26 +32,26 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Measures the heap that clients make a server hold: all of a server but its HTTP interface, three
- * brokers in this process, real files. To be run with {@code -Xmx512m}, not a test.
+ * Measures the server heap that client state retains. Runs three in-process brokers on real files,
+ * without the HTTP layer. This is a manual tool, not a test; run it with {@code -Xmx512m}.
  *
  * <pre>{@code
  * producers DIRECTORY PRODUCERS PARTITIONS REQUESTS   each request has one event per partition
- * consumers DIRECTORY CONSUMERS                       of one topic of three partitions
- * restart   DIRECTORY                                 what was left there
+ * consumers DIRECTORY CONSUMERS                       on one topic with three partitions
+ * restart   DIRECTORY                                 reopens the data of a previous run
  * }</pre>
  */
 public final class ClientHeap {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final int AT_ONCE = 16;
+  private static final int CONCURRENCY = 16;
 
   private final Deployment deployment;
-  private final Map<ErrorCode, AtomicInteger> refusals = new EnumMap<>(ErrorCode.class);
+  private final Map<ErrorCode, AtomicInteger> errorCounts = new EnumMap<>(ErrorCode.class);
 
   private ClientHeap(Deployment deployment) {
     this.deployment = deployment;
     for (ErrorCode code : ErrorCode.values()) {
-      refusals.put(code, new AtomicInteger());
+      errorCounts.put(code, new AtomicInteger());
     }
   }
 
@@ -66,39 +66,39 @@ public final class ClientHeap {
             new SystemDisk(),
             InstantSource.system(),
             BrokerSettings.production());
-    try (TestDeployment opened = TestDeployment.open(config)) {
-      opened.awaitReady();
-      say("ready", startNanos);
-      ClientHeap heap = new ClientHeap(opened.deployment());
+    try (TestDeployment fixture = TestDeployment.open(config)) {
+      fixture.awaitReady();
+      report("ready", startNanos);
+      ClientHeap heap = new ClientHeap(fixture.deployment());
       switch (arguments[0]) {
         case "producers" ->
-            heap.producers(
-                opened,
+            heap.runProducers(
+                fixture,
                 Integer.parseInt(arguments[2]),
                 Integer.parseInt(arguments[3]),
                 Integer.parseInt(arguments[4]));
-        case "consumers" -> heap.consumers(opened, Integer.parseInt(arguments[2]));
+        case "consumers" -> heap.runConsumers(fixture, Integer.parseInt(arguments[2]));
         default -> {}
       }
-      say("done; refusals " + heap.refused(), startNanos);
+      report("done; errors " + heap.nonZeroErrorCounts(), startNanos);
       if (arguments.length > 5 || arguments[0].equals("restart")) {
         System.in.read();
       }
     }
-    say("closed", startNanos);
+    report("closed", startNanos);
   }
 
-  private Map<ErrorCode, AtomicInteger> refused() {
-    Map<ErrorCode, AtomicInteger> some = new EnumMap<>(refusals);
-    some.values().removeIf(count -> count.get() == 0);
-    return some;
+  private Map<ErrorCode, AtomicInteger> nonZeroErrorCounts() {
+    Map<ErrorCode, AtomicInteger> counts = new EnumMap<>(errorCounts);
+    counts.values().removeIf(count -> count.get() == 0);
+    return counts;
   }
 
-  private void producers(TestDeployment opened, int producers, int partitions, int requests)
+  private void runProducers(TestDeployment fixture, int producers, int partitions, int requests)
       throws InterruptedException {
-    opened.createCluster("c1", 3);
-    opened.createTopic("t", partitions);
-    say("before", System.nanoTime());
+    fixture.createCluster("c1", 3);
+    fixture.createTopic("t", partitions);
+    report("before", System.nanoTime());
     RegisterProducer register = new RegisterProducer(deployment);
     ProduceEvents produce = new ProduceEvents(deployment, InstantSource.system());
     List<Long> ids = new ArrayList<>();
@@ -108,9 +108,9 @@ public final class ClientHeap {
     long startNanos = System.nanoTime();
     for (int request = 0; request < requests; request++) {
       long sequence = request;
-      sideBySide(ids, id -> publish(produce, id, sequence, partitions));
+      runConcurrently(ids, id -> publish(produce, id, sequence, partitions));
     }
-    say("appended " + producers * (long) requests + " requests", startNanos);
+    report("appended " + producers * (long) requests + " requests", startNanos);
   }
 
   private ServiceResult<?> publish(
@@ -129,16 +129,16 @@ public final class ClientHeap {
             Optional.of(new ProducerSequence(producer, sequence))));
   }
 
-  private void consumers(TestDeployment opened, int consumers) throws InterruptedException {
-    opened.createCluster("c1", 3);
-    opened.createTopic("t", 3);
-    say("before", System.nanoTime());
+  private void runConsumers(TestDeployment fixture, int consumers) throws InterruptedException {
+    fixture.createCluster("c1", 3);
+    fixture.createTopic("t", 3);
+    report("before", System.nanoTime());
     List<Long> numbers = new ArrayList<>();
     for (long i = 0; i < consumers; i++) {
       numbers.add(i);
     }
     try (var coordinators = GroupCoordinators.start(deployment)) {
-      Consumers create = new Consumers(deployment, coordinators);
+      Consumers consumerService = new Consumers(deployment, coordinators);
       var request =
           new Consumers.NewConsumer(
               Optional.empty(),
@@ -146,40 +146,40 @@ public final class ClientHeap {
               new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, true),
               MemberClient.UNKNOWN);
       long startNanos = System.nanoTime();
-      sideBySide(numbers, _ -> create.create(request));
-      say("made " + consumers + " consumers", startNanos);
+      runConcurrently(numbers, _ -> consumerService.create(request));
+      report("created " + consumers + " consumers", startNanos);
     }
   }
 
-  private interface Step {
-    ServiceResult<?> take(long id);
+  private interface ClientCall {
+    ServiceResult<?> run(long id);
   }
 
-  private void sideBySide(List<Long> ids, Step step) throws InterruptedException {
-    Semaphore running = new Semaphore(AT_ONCE);
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+  private void runConcurrently(List<Long> ids, ClientCall call) throws InterruptedException {
+    Semaphore permits = new Semaphore(CONCURRENCY);
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (long id : ids) {
-        running.acquire();
-        threads.execute(
+        permits.acquire();
+        executor.execute(
             () -> {
               try {
-                if (step.take(id) instanceof ServiceResult.Rejected<?>(ServiceError refusal)) {
-                  refusals.get(refusal.code()).incrementAndGet();
+                if (call.run(id) instanceof ServiceResult.Rejected<?>(ServiceError error)) {
+                  errorCounts.get(error.code()).incrementAndGet();
                 }
               } finally {
-                running.release();
+                permits.release();
               }
             });
       }
     }
   }
 
-  private static void say(String what, long startNanos) {
+  private static void report(String phase, long startNanos) {
     System.gc();
     long usedBytes = Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
     System.out.printf(
         "%s: heap %.1f MB of %d, %.1f s%n",
-        what,
+        phase,
         usedBytes / 1e6,
         Runtime.getRuntime().maxMemory() >> 20,
         (System.nanoTime() - startNanos) / 1e9);

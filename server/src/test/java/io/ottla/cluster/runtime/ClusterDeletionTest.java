@@ -4,7 +4,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
@@ -15,12 +15,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** A cluster whose deletion fails half-way is never hidden. */
+/** Tests that a partly deleted or partly created cluster is reported or cleaned up. */
 @Execution(ExecutionMode.CONCURRENT)
 class ClusterDeletionTest {
   @TempDir Path data;
 
-  private final TroubledDisk disk = new TroubledDisk();
+  private final FaultInjectingDisk disk = new FaultInjectingDisk();
   private final AckedEvents events = new AckedEvents("c1");
 
   private TestDeployment openWithData() throws IOException {
@@ -32,10 +32,10 @@ class ClusterDeletionTest {
   }
 
   @Test
-  void aDeletionThatCannotBeginLeavesTheClusterAsItWas() throws IOException {
+  void deletionThatFailsToStartLeavesClusterIntact() throws IOException {
     try (var deployment = openWithData()) {
       boolean[] failed = {false};
-      disk.setTrouble(
+      disk.setFault(
           (operation, path) -> {
             if (operation == Operation.WRITE && path.endsWith("cluster.copy") && !failed[0]) {
               failed[0] = true;
@@ -58,25 +58,26 @@ class ClusterDeletionTest {
   }
 
   @Test
-  void aDeletionThatFailsHalfWayIsShownAndCanBeDoneAgain() throws IOException {
+  void partialDeletionIsReportedAndCanBeRetried() throws IOException {
     try (var deployment = openWithData()) {
-      disk.setTrouble(
+      disk.setFault(
           (operation, path) -> {
             if (operation == Operation.WRITE && path.endsWith("deployment.json")) {
               throw new IOException("No space left on device");
             }
           });
-      var delete = new Clusters(deployment.deployment());
+      var clusters = new Clusters(deployment.deployment());
 
-      assertThatThrownBy(() -> delete.delete("c1")).isInstanceOf(UncheckedIOException.class);
-      assertThat(deployment.deployment().all()).isEmpty();
+      assertThatThrownBy(() -> clusters.delete("c1")).isInstanceOf(UncheckedIOException.class);
+      assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(new DescribeClusters(deployment.deployment()).notServed())
           .singleElement()
           .satisfies(
-              each -> assertThat(each.state()).isEqualTo(OfflineCluster.NotServedState.DELETING));
+              offline ->
+                  assertThat(offline.state()).isEqualTo(OfflineCluster.OfflineState.DELETING));
 
-      disk.setTrouble((operation, path) -> {});
-      value(delete.delete("c1"));
+      disk.setFault((operation, path) -> {});
+      value(clusters.delete("c1"));
       assertThat(data.resolve("c1")).doesNotExist();
       assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
       deployment.createCluster("c1", 1);
@@ -84,9 +85,9 @@ class ClusterDeletionTest {
   }
 
   @Test
-  void aDeletionThatFailsHalfWayIsFinishedByTheNextStart() throws IOException {
+  void nextStartupCompletesPartialDeletion() throws IOException {
     try (var deployment = openWithData()) {
-      disk.setTrouble(
+      disk.setFault(
           (operation, path) -> {
             if (operation == Operation.WRITE && path.endsWith("deployment.json")) {
               throw new IOException("No space left on device");
@@ -98,15 +99,15 @@ class ClusterDeletionTest {
 
     try (var deployment = TestDeployment.open(data)) {
       assertThat(data.resolve("c1")).doesNotExist();
-      assertThat(deployment.deployment().all()).isEmpty();
+      assertThat(deployment.deployment().onlineClusters()).isEmpty();
       assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
     }
   }
 
   @Test
-  void aCreationThatFailsHalfWayIsGoneAfterTheNextStartAndNeverBefore() throws IOException {
+  void partialCreationIsCleanedUpOnlyByNextStartup() throws IOException {
     try (var deployment = openWithData()) {
-      disk.setTrouble(
+      disk.setFault(
           (operation, path) -> {
             if (operation == Operation.WRITE && path.endsWith("c2/broker-1/broker.json")) {
               throw new IOException("No space left on device");
@@ -122,7 +123,7 @@ class ClusterDeletionTest {
       deployment.awaitReady();
       events.awaitAll(deployment);
       deployment.createCluster("c2", 1);
-      assertThat(deployment.deployment().all())
+      assertThat(deployment.deployment().onlineClusters())
           .extracting(cluster -> cluster.identity().number())
           .containsExactly(0, 2);
     }

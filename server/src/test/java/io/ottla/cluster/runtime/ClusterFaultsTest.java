@@ -1,6 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -42,8 +42,8 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * Brokers come and go under a cluster; what was acked stays, once, at its offset, the same on every
- * replica.
+ * Tests that, across broker failures and restarts, every replica holds each acknowledged event
+ * exactly once and at its acknowledged offset.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class ClusterFaultsTest {
@@ -55,7 +55,7 @@ class ClusterFaultsTest {
   private int counter;
 
   @Test
-  void aCrashedBrokerIsMissedByNobody() throws IOException {
+  void staysAvailableWhenOneBrokerCrashes() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -72,7 +72,7 @@ class ClusterFaultsTest {
   }
 
   @Test
-  void brokersAreRestartedInTurnWithoutALostEvent() throws IOException {
+  void rollingRestartLosesNoEvents() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -89,33 +89,33 @@ class ClusterFaultsTest {
   }
 
   @Test
-  void withoutAMajorityNothingIsAckedAndTheRefusalTellsTheTruth() throws IOException {
+  void produceWithoutQuorumFailsAndAppendsNothing() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       publish(deployment, 30);
       awaitEqualReplicas(deployment);
-      var control = new Clusters(deployment.deployment());
+      var clusters = new Clusters(deployment.deployment());
 
-      value(control.stopBroker("c1", 2, StopMode.CRASH));
-      value(control.stopBroker("c1", 3, StopMode.CRASH));
+      value(clusters.stopBroker("c1", 2, StopMode.CRASH));
+      value(clusters.stopBroker("c1", 3, StopMode.CRASH));
       await().until(() -> new Readiness(deployment.deployment()).reasonsNotReady().size() == 4);
-      ServiceError refused = refusal(tryPublish(deployment, "refused", Duration.ofMillis(300)));
+      ServiceError error = error(tryPublish(deployment, "refused", Duration.ofMillis(300)));
       Map<String, String> readable = readAll(deployment);
-      value(control.startBroker("c1", 2));
-      value(control.startBroker("c1", 3));
+      value(clusters.startBroker("c1", 2));
+      value(clusters.startBroker("c1", 3));
       publish(deployment, 30);
       awaitEqualReplicas(deployment);
 
-      assertThat(refused.appended()).contains(Appended.NO);
-      assertThat(refused.code().retriable()).isTrue();
+      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.code().retriable()).isTrue();
       assertThat(readable).hasSize(30);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
     }
   }
 
   @Test
-  void aBrokerThatWasAwayLongerThanTheJournalIsKeptIsRebuilt() throws IOException {
+  void rebuildsBrokerThatLagsBeyondRetainedJournal() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -134,7 +134,7 @@ class ClusterFaultsTest {
   }
 
   @Test
-  void aBrokerWhoseDirectoryWasLostIsRebuiltFromTheOthers() throws IOException {
+  void rebuildsBrokerWithLostDirectoryFromPeers() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -154,7 +154,7 @@ class ClusterFaultsTest {
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       String text = "event-" + counter++;
-      remember(text, value(tryPublish(deployment, text, TIMEOUT)));
+      recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
     }
   }
 
@@ -166,10 +166,10 @@ class ClusterFaultsTest {
             + new Random(counter)
                 .ints(20_000, 33, 127)
                 .collect(StringBuilder::new, StringBuilder::appendCodePoint, StringBuilder::append);
-    remember(text, value(tryPublish(deployment, text, TIMEOUT)));
+    recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
   }
 
-  private void remember(String text, ProduceResult result) {
+  private void recordAck(String text, ProduceResult result) {
     var committed = (ProduceResult.EventResult.Committed) result.events().getFirst();
     acked.put(committed.partition() + "@" + committed.offset(), text);
   }
@@ -183,7 +183,10 @@ class ClusterFaultsTest {
             new ProduceRequest(Optional.empty(), "t", List.of(event), timeout, Optional.empty()));
   }
 
-  /** A replica that is being rebuilt cannot be read for a moment. */
+  /**
+   * Waits until all replicas match. Ignores I/O errors, because a replica is briefly unreadable
+   * while it is rebuilt.
+   */
   private static void awaitEqualReplicas(TestDeployment deployment) {
     await()
         .atMost(Duration.ofSeconds(30))
@@ -192,51 +195,51 @@ class ClusterFaultsTest {
   }
 
   private static void assertEqualReplicas(TestDeployment deployment) {
-    Cluster cluster = deployment.deployment().all().getFirst();
+    Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     Topic topic = cluster.view().topic("t").orElseThrow();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       ClusterDataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
-      // Leadership may be on its way back to the preferred broker.
+      // There may be no leader during a transfer back to the preferred broker.
       Optional<PartitionReader> leader = group.leaderReader();
       assertThat(leader).isPresent();
-      List<String> led = texts(leader.orElseThrow(), topic, partition);
-      for (Broker broker : group.replicas()) {
-        assertThat(broker.store(group.number())).isPresent();
-        PartitionReader replica = broker.store(group.number()).orElseThrow().reader();
+      List<String> leaderValues = readValues(leader.orElseThrow(), topic, partition);
+      for (Broker broker : group.replicaCount()) {
+        assertThat(broker.stateMachine(group.number())).isPresent();
+        PartitionReader replica = broker.stateMachine(group.number()).orElseThrow().reader();
         assertThat(replica.extent(topic.id(), partition)).isPresent();
-        assertThat(texts(replica, topic, partition)).isEqualTo(led);
+        assertThat(readValues(replica, topic, partition)).isEqualTo(leaderValues);
       }
     }
   }
 
   private static Map<String, String> readAll(TestDeployment deployment) {
-    Cluster cluster = deployment.deployment().all().getFirst();
+    Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     Topic topic = cluster.view().topic("t").orElseThrow();
-    Map<String, String> read = new HashMap<>();
+    Map<String, String> events = new HashMap<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
       PartitionReader reader = group.leaderReader().or(group::mostRecentReader).orElseThrow();
-      List<String> texts = texts(reader, topic, partition);
-      for (int offset = 0; offset < texts.size(); offset++) {
-        read.put(partition + "@" + offset, texts.get(offset));
+      List<String> values = readValues(reader, topic, partition);
+      for (int offset = 0; offset < values.size(); offset++) {
+        events.put(partition + "@" + offset, values.get(offset));
       }
     }
-    return read;
+    return events;
   }
 
-  private static List<String> texts(PartitionReader reader, Topic topic, int partition) {
-    List<String> texts = new ArrayList<>();
+  private static List<String> readValues(PartitionReader reader, Topic topic, int partition) {
+    List<String> values = new ArrayList<>();
     try {
       while (true) {
         var read =
-            (PartitionRead.Batches) reader.read(topic.id(), partition, texts.size(), 1 << 20);
+            (PartitionRead.Batches) reader.read(topic.id(), partition, values.size(), 1 << 20);
         if (!read.bytes().hasRemaining()) {
-          return texts;
+          return values;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
-            assertThat(record.offset()).isEqualTo(texts.size());
-            texts.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
+            assertThat(record.offset()).isEqualTo(values.size());
+            values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }
         }
       }

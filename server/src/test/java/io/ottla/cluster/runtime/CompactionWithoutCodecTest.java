@@ -36,7 +36,9 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A process that lacks the classes of a codec compacts what is written in others. */
+/**
+ * Tests that a missing compression library does not block compaction of topics with other codecs.
+ */
 class CompactionWithoutCodecTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int GROUPS = 3;
@@ -44,7 +46,7 @@ class CompactionWithoutCodecTest {
   @TempDir Path data;
 
   @Test
-  void aCodecThatIsMissingStopsOnlyItsOwnPartitions() throws Exception {
+  void missingCodecBlocksOnlyPartitionsThatUseIt() throws Exception {
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.createCluster("c1", GROUPS);
       for (Compression codec : List.of(Compression.ZSTD, Compression.GZIP)) {
@@ -53,7 +55,7 @@ class CompactionWithoutCodecTest {
       }
     }
 
-    Object compactions = compactWith(new WithoutZstd());
+    Object compactions = compactWith(new ZstdHidingClassLoader());
 
     assertThat(compactions)
         .isEqualTo(
@@ -64,7 +66,7 @@ class CompactionWithoutCodecTest {
 
   private Object compactWith(ClassLoader loader) throws ReflectiveOperationException {
     Thread thread = Thread.currentThread();
-    ClassLoader before = thread.getContextClassLoader();
+    ClassLoader previousLoader = thread.getContextClassLoader();
     thread.setContextClassLoader(loader);
     try {
       Method compact =
@@ -74,34 +76,38 @@ class CompactionWithoutCodecTest {
       compact.setAccessible(true);
       return compact.invoke(null, data);
     } finally {
-      thread.setContextClassLoader(before);
+      thread.setContextClassLoader(previousLoader);
     }
   }
 
-  /** Whether each partition's first segment is compacted, after sweeps of every group. */
+  /**
+   * Runs compaction sweeps and returns, by partition, whether the first segment is compacted.
+   * Invoked by reflection.
+   */
   static Map<String, Boolean> compact(Path data) throws IOException {
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.awaitReady();
-      Cluster cluster = deployment.deployment().all().getFirst();
+      Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       return await()
           .atMost(Duration.ofSeconds(20))
           .until(
               () -> {
-                // A group without a leader at this instant is swept the next time.
-                cluster.upkeep().compactor().sweep();
-                return compactions(cluster);
+                // A group that has no leader right now is covered by the next sweep.
+                cluster.maintenance().compactor().sweep();
+                return compactedByPartition(cluster);
               },
-              seen -> seen.values().stream().filter(compacted -> compacted).count() == GROUPS);
+              results ->
+                  results.values().stream().filter(compacted -> compacted).count() == GROUPS);
     }
   }
 
-  private static Map<String, Boolean> compactions(Cluster cluster) {
+  private static Map<String, Boolean> compactedByPartition(Cluster cluster) {
     Map<String, Boolean> compactions = new TreeMap<>();
     for (DataGroup group : cluster.dataGroups()) {
-      LeaderReplica led = TestDeployment.awaitLed(group);
-      for (PartitionId id : led.configs().keySet()) {
+      LeaderReplica leader = TestDeployment.awaitLeaderReplica(group);
+      for (PartitionId id : leader.configs().keySet()) {
         Topic topic = cluster.view().topic(id.topicId()).orElseThrow();
-        SegmentSummary first = led.reader().segments(id.topicId(), id.partition()).getFirst();
+        SegmentSummary first = leader.reader().segments(id.topicId(), id.partition()).getFirst();
         if (!topic.internal()) {
           compactions.put(topic.name() + "-" + id.partition(), first.compactions() > 0);
         }
@@ -111,11 +117,11 @@ class CompactionWithoutCodecTest {
   }
 
   /**
-   * The project's classes once more, and those of the engine, which finds ours by name, in a
-   * process that seems to lack a library.
+   * Hides the zstd library. Reloads the Ottla classes, and also the Ratis classes because Ratis
+   * loads Ottla classes by name.
    */
-  private static final class WithoutZstd extends ClassLoader {
-    WithoutZstd() {
+  private static final class ZstdHidingClassLoader extends ClassLoader {
+    ZstdHidingClassLoader() {
       super(CompactionWithoutCodecTest.class.getClassLoader());
     }
 

@@ -58,33 +58,36 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Three replicas of a compacted topic: the same files, whoever decides, whatever breaks. */
+/**
+ * Tests that the replicas of a compacted topic have identical files across leader changes, restarts
+ * and corruption.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 class CompactorTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
-  private static final Duration TOMBSTONES_STAY = Duration.ofMinutes(1);
-  private static final int BATCH_CRC_COVERS_FROM = 21;
+  private static final Duration TOMBSTONE_RETENTION = Duration.ofMinutes(1);
+  private static final int CRC_COVERAGE_START = 21;
 
   @TempDir Path data;
 
-  private final AtomicLong aheadMs = new AtomicLong();
+  private final AtomicLong clockOffsetMs = new AtomicLong();
 
-  /** Key → value of all that was acked. */
-  private final Map<String, String> table = new TreeMap<>();
+  /** The latest acknowledged value of each key that has not been deleted. */
+  private final Map<String, String> expectedTable = new TreeMap<>();
 
   private Deployment.Config config;
   private int counter;
 
   @BeforeEach
   void configure() {
-    Deployment.Config usual = TestDeployment.config(data);
-    InstantSource clock = new TestTime(() -> System.currentTimeMillis() + aheadMs.get());
+    Deployment.Config defaults = TestDeployment.config(data);
+    InstantSource clock = new TestTime(() -> System.currentTimeMillis() + clockOffsetMs.get());
     config =
         new Deployment.Config(
-            usual.dataDirectories(),
-            usual.address().host(),
-            usual.address().port(),
-            usual.disk(),
+            defaults.dataDirectories(),
+            defaults.address().host(),
+            defaults.address().port(),
+            defaults.disk(),
             clock,
             new BrokerSettings(
                 ReplicationSettings.forTests(),
@@ -93,23 +96,24 @@ class CompactorTest {
                 Duration.ofMillis(50),
                 Duration.ofMillis(50),
                 Duration.ofHours(1),
-                TOMBSTONES_STAY));
+                TOMBSTONE_RETENTION));
   }
 
   @Test
-  void replicasHoldTheSameFilesAlsoAfterAFailOverAndARestart() throws IOException {
+  void replicasHaveIdenticalFilesAfterFailoverAndRestart() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
       createTopic(deployment);
       publish(deployment, 150);
-      long before = bytes(deployment);
+      long bytesBefore = topicSizeBytes(deployment);
 
-      TestDeployment.untilDone(compactor(deployment)::sweep, () -> bytes(deployment) < before / 2);
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
       awaitEqualFiles(deployment);
-      assertThat(readTable(deployment)).isEqualTo(table);
+      assertThat(readTable(deployment)).isEqualTo(expectedTable);
 
       value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
-      aheadMs.addAndGet(2 * TOMBSTONES_STAY.toMillis());
+      clockOffsetMs.addAndGet(2 * TOMBSTONE_RETENTION.toMillis());
       publish(deployment, 90);
       compactor(deployment).sweep();
       publish(deployment, 10);
@@ -117,96 +121,102 @@ class CompactorTest {
       publish(deployment, 10);
 
       awaitEqualFiles(deployment);
-      assertThat(readTable(deployment)).isEqualTo(table);
+      assertThat(readTable(deployment)).isEqualTo(expectedTable);
     }
     try (var deployment = TestDeployment.open(config)) {
       deployment.awaitReady();
       publish(deployment, 10);
       awaitEqualFiles(deployment);
-      assertThat(readTable(deployment)).isEqualTo(table);
+      assertThat(readTable(deployment)).isEqualTo(expectedTable);
     }
   }
 
   /**
-   * Wherever a read begins, in a gap or not, and whatever was read and left in the middle before.
+   * This must hold when the offset is in a compaction gap, and after an earlier fetch stopped
+   * partway.
    */
   @Test
-  void oneReadGivesAllThatIsLeftBehindItsOffset() throws IOException {
+  void singleFetchReturnsAllRetainedRecordsFromAnyOffset() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 1);
       createTopic(deployment);
       publish(deployment, 150);
-      long before = bytes(deployment);
-      TestDeployment.untilDone(compactor(deployment)::sweep, () -> bytes(deployment) < before / 2);
-      var reads = new FetchEvents(deployment.deployment(), new BatchReader());
+      long bytesBefore = topicSizeBytes(deployment);
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
+      var fetcher = new FetchEvents(deployment.deployment(), new BatchReader());
 
-      List<Long> left = offsets(reads, 0, 1_000);
+      List<Long> retained = fetchOffsets(fetcher, 0, 1_000);
 
-      assertThat(left).hasSizeLessThan(50).isSorted();
-      for (long offset = 0; offset <= left.getLast(); offset++) {
+      assertThat(retained).hasSizeLessThan(50).isSorted();
+      for (long offset = 0; offset <= retained.getLast(); offset++) {
         long from = offset;
-        List<Long> behind = left.stream().filter(each -> each >= from).toList();
-        assertThat(offsets(reads, offset, 1)).containsExactly(behind.getFirst());
-        assertThat(offsets(reads, offset, 1_000)).isEqualTo(behind);
+        List<Long> expected = retained.stream().filter(candidate -> candidate >= from).toList();
+        assertThat(fetchOffsets(fetcher, offset, 1)).containsExactly(expected.getFirst());
+        assertThat(fetchOffsets(fetcher, offset, 1_000)).isEqualTo(expected);
       }
     }
   }
 
   @Test
-  void aTopicCanBecomeCompactedAndTheOtherWayRound() throws IOException {
+  void compactionCanBeEnabledAndDisabled() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
       createTopic(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
-      long before = bytes(deployment);
+      long bytesBefore = topicSizeBytes(deployment);
       compactor(deployment).sweep();
-      assertThat(bytes(deployment)).isEqualTo(before);
+      assertThat(topicSizeBytes(deployment)).isEqualTo(bytesBefore);
 
       value(alter(deployment, CleanupPolicy.COMPACT));
 
-      TestDeployment.untilDone(compactor(deployment)::sweep, () -> bytes(deployment) < before / 2);
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
       awaitEqualFiles(deployment);
-      assertThat(readTable(deployment)).isEqualTo(table);
+      assertThat(readTable(deployment)).isEqualTo(expectedTable);
       value(alter(deployment, CleanupPolicy.COMPACT_AND_DELETE));
       value(alter(deployment, CleanupPolicy.DELETE));
       publish(deployment, 150);
-      long uncompacted = bytes(deployment);
+      long uncompacted = topicSizeBytes(deployment);
       compactor(deployment).sweep();
-      assertThat(bytes(deployment)).isEqualTo(uncompacted);
-      assertThat(readTable(deployment)).isEqualTo(table);
+      assertThat(topicSizeBytes(deployment)).isEqualTo(uncompacted);
+      assertThat(readTable(deployment)).isEqualTo(expectedTable);
     }
   }
 
-  /** A reader that gets the old value of a deleted key may never meet the deletion any more. */
+  /** A consumer that receives a stale value of a deleted key might never see its tombstone. */
   @Test
-  void whatWasReadBeforeACompactionIsNotReadAgainAfterIt() throws IOException {
+  void fetchDoesNotReturnCachedRecordsRemovedByCompaction() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 1);
       createTopic(deployment, CleanupPolicy.DELETE);
       publish(deployment, 150);
-      var reads = new FetchEvents(deployment.deployment(), new BatchReader());
-      List<Long> all = offsets(reads, 0, 1_000);
-      long before = bytes(deployment);
+      var fetcher = new FetchEvents(deployment.deployment(), new BatchReader());
+      List<Long> originalOffsets = fetchOffsets(fetcher, 0, 1_000);
+      long bytesBefore = topicSizeBytes(deployment);
       value(alter(deployment, CleanupPolicy.COMPACT));
 
-      TestDeployment.untilDone(compactor(deployment)::sweep, () -> bytes(deployment) < before / 2);
+      TestDeployment.repeatUntil(
+          compactor(deployment)::sweep, () -> topicSizeBytes(deployment) < bytesBefore / 2);
 
-      var fresh = new FetchEvents(deployment.deployment(), new BatchReader());
-      assertThat(offsets(reads, 0, 1_000)).isNotEqualTo(all).isEqualTo(offsets(fresh, 0, 1_000));
+      var newFetcher = new FetchEvents(deployment.deployment(), new BatchReader());
+      assertThat(fetchOffsets(fetcher, 0, 1_000))
+          .isNotEqualTo(originalOffsets)
+          .isEqualTo(fetchOffsets(newFetcher, 0, 1_000));
 
-      // Nor from a replica that was opened when nothing was compacted any more.
+      // The same must hold for a replica that is reopened after compaction was disabled.
       value(alter(deployment, CleanupPolicy.DELETE));
       value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CLEAN));
       value(new Clusters(deployment.deployment()).startBroker("c1", 1));
       deployment.awaitReady();
-      assertThat(offsets(reads, 0, 1_000)).isEqualTo(offsets(fresh, 0, 1_000));
+      assertThat(fetchOffsets(fetcher, 0, 1_000)).isEqualTo(fetchOffsets(newFetcher, 0, 1_000));
     }
   }
 
-  private static List<Long> offsets(FetchEvents reads, long offset, int maxEvents) {
+  private static List<Long> fetchOffsets(FetchEvents fetcher, long offset, int maxEvents) {
     FetchResult read =
         value(
-            reads.fetch(
+            fetcher.fetch(
                 new FetchRequest(
                     Optional.empty(),
                     "t",
@@ -218,7 +228,7 @@ class CompactorTest {
   }
 
   @Test
-  void aFollowerWhoseBytesAreDamagedIsRepairedFromTheOthers() throws IOException {
+  void repairsCorruptFollowerDuringCompaction() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 3);
       createTopic(deployment);
@@ -228,23 +238,23 @@ class CompactorTest {
       ClusterDataGroup group = cluster.dataGroup(topic(cluster).groupOfPartition().getFirst());
       int leader = TestDeployment.awaitLeader(group);
       Broker follower = cluster.broker(leader % 3 + 1).orElseThrow();
-      var damaged = follower.store(group.number()).orElseThrow();
-      PartitionReplica replica = damaged.partition(topic(cluster).id(), 0).orElseThrow();
-      flipBit(file(follower, group, replica, replica.segments().getFirst()));
+      var stateMachine = follower.stateMachine(group.number()).orElseThrow();
+      PartitionReplica replica = stateMachine.partition(topic(cluster).id(), 0).orElseThrow();
+      flipBit(segmentFile(follower, group, replica, replica.segments().getFirst()));
 
       compactor(deployment).sweep();
 
       awaitEqualFiles(deployment);
-      assertThat(follower.store(group.number())).contains(damaged);
+      assertThat(follower.stateMachine(group.number())).contains(stateMachine);
       publish(deployment, 10);
       awaitEqualFiles(deployment);
-      assertThat(readTable(deployment)).isEqualTo(table);
+      assertThat(readTable(deployment)).isEqualTo(expectedTable);
       assertThat(follower.state()).isEqualTo(BrokerState.RUNNING);
     }
   }
 
   @Test
-  void aLeaderWhoseBytesAreDamagedLeavesThePartitionAlone() throws IOException {
+  void skipsPartitionThatIsCorruptOnLeader() throws IOException {
     try (var deployment = TestDeployment.open(config)) {
       deployment.createCluster("c1", 1);
       createTopic(deployment);
@@ -253,15 +263,15 @@ class CompactorTest {
       ClusterDataGroup group = cluster.dataGroup(1);
       Broker leader = cluster.broker(TestDeployment.awaitLeader(group)).orElseThrow();
       PartitionReplica replica =
-          leader.store(1).orElseThrow().partition(topic(cluster).id(), 0).orElseThrow();
+          leader.stateMachine(1).orElseThrow().partition(topic(cluster).id(), 0).orElseThrow();
       List<SegmentSummary> segments = replica.segments();
-      flipBit(file(leader, group, replica, segments.getFirst()));
+      flipBit(segmentFile(leader, group, replica, segments.getFirst()));
 
       compactor(deployment).sweep();
 
       assertThat(replica.segments()).isEqualTo(segments);
       publish(deployment, 10);
-      assertThat(group.ledHere()).isPresent();
+      assertThat(group.localLeader()).isPresent();
     }
   }
 
@@ -304,18 +314,18 @@ class CompactorTest {
   }
 
   private static Cluster cluster(TestDeployment deployment) {
-    return deployment.deployment().all().getFirst();
+    return deployment.deployment().onlineClusters().getFirst();
   }
 
   private static Compactor compactor(TestDeployment deployment) {
-    return cluster(deployment).upkeep().compactor();
+    return cluster(deployment).maintenance().compactor();
   }
 
   private static Topic topic(Cluster cluster) {
     return cluster.view().topic("t").orElseThrow();
   }
 
-  /** Every fifth one is a tombstone. */
+  /** Publishes keyed events, every fifth of which is a tombstone. */
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       int number = counter++;
@@ -333,9 +343,9 @@ class CompactorTest {
       assertThat(result.events().getFirst())
           .isInstanceOf(ProduceResult.EventResult.Committed.class);
       if (text == null) {
-        table.remove(key);
+        expectedTable.remove(key);
       } else {
-        table.put(key, text);
+        expectedTable.put(key, text);
       }
     }
   }
@@ -344,7 +354,7 @@ class CompactorTest {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 
-  private static long bytes(TestDeployment deployment) {
+  private static long topicSizeBytes(TestDeployment deployment) {
     Cluster cluster = cluster(deployment);
     long bytes = 0;
     for (int partition = 0; partition < 3; partition++) {
@@ -370,8 +380,8 @@ class CompactorTest {
     for (int partition = 0; partition < 3; partition++) {
       ClusterDataGroup group = cluster.dataGroup(topic(cluster).groupOfPartition().get(partition));
       List<List<String>> files = new ArrayList<>();
-      for (Broker broker : group.replicas()) {
-        files.add(files(broker, group, topic(cluster), partition));
+      for (Broker broker : group.replicaCount()) {
+        files.add(segmentChecksums(broker, group, topic(cluster), partition));
       }
       assertThat(files).hasSize(3);
       assertThat(files.get(1)).isEqualTo(files.get(0)).isNotEmpty();
@@ -379,18 +389,18 @@ class CompactorTest {
     }
   }
 
-  /** Name and checksum of each segment's file. */
-  private static List<String> files(
+  /** Returns the file name and checksum of each segment. */
+  private static List<String> segmentChecksums(
       Broker broker, ClusterDataGroup group, Topic topic, int partition) {
-    var store = broker.store(group.number());
-    if (store.isEmpty() || store.get().partition(topic.id(), partition).isEmpty()) {
-      return List.of("not there: broker " + broker.id());
+    var stateMachine = broker.stateMachine(group.number());
+    if (stateMachine.isEmpty() || stateMachine.get().partition(topic.id(), partition).isEmpty()) {
+      return List.of("no replica on broker " + broker.id());
     }
-    PartitionReplica replica = store.get().partition(topic.id(), partition).get();
+    PartitionReplica replica = stateMachine.get().partition(topic.id(), partition).get();
     List<String> files = new ArrayList<>();
     try {
       for (SegmentSummary segment : replica.segments()) {
-        Path file = file(broker, group, replica, segment);
+        Path file = segmentFile(broker, group, replica, segment);
         CRC32C checksum = new CRC32C();
         checksum.update(Arrays.copyOf(Files.readAllBytes(file), (int) segment.sizeBytes()));
         files.add(file.getFileName() + " " + HexFormat.of().toHexDigits(checksum.getValue()));
@@ -401,9 +411,9 @@ class CompactorTest {
     return files;
   }
 
-  private static Path file(
+  private static Path segmentFile(
       Broker broker, ClusterDataGroup group, PartitionReplica replica, SegmentSummary segment) {
-    PartitionReader reader = broker.store(group.number()).orElseThrow().reader();
+    PartitionReader reader = broker.stateMachine(group.number()).orElseThrow().reader();
     String name =
         segment.compactions() == 0
             ? String.format(Locale.ROOT, "%020d.log", segment.baseOffset())
@@ -416,18 +426,21 @@ class CompactorTest {
   }
 
   private static void flipBit(Path file) throws IOException {
-    try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-      bytes.seek(BATCH_CRC_COVERS_FROM + 50);
-      int old = bytes.read();
-      bytes.seek(BATCH_CRC_COVERS_FROM + 50);
-      bytes.write(old ^ 2);
+    try (RandomAccessFile segment = new RandomAccessFile(file.toFile(), "rw")) {
+      segment.seek(CRC_COVERAGE_START + 50);
+      int original = segment.read();
+      segment.seek(CRC_COVERAGE_START + 50);
+      segment.write(original ^ 2);
     }
   }
 
-  /** The table that a reader of the leaders makes. */
+  /**
+   * Reads all partitions from their leaders and returns the latest value of each key that is not
+   * deleted.
+   */
   private static Map<String, String> readTable(TestDeployment deployment) throws IOException {
     Cluster cluster = cluster(deployment);
-    Map<String, String> made = new TreeMap<>();
+    Map<String, String> result = new TreeMap<>();
     for (int partition = 0; partition < 3; partition++) {
       PartitionReader reader =
           TestDeployment.awaitLeaderReader(
@@ -442,16 +455,16 @@ class CompactorTest {
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
             if (record.value() == null) {
-              made.remove(text(record.key()));
+              result.remove(text(record.key()));
             } else {
-              made.put(text(record.key()), text(record.value()));
+              result.put(text(record.key()), text(record.value()));
             }
           }
           offset = batch.nextOffset();
         }
       }
     }
-    return made;
+    return result;
   }
 
   private static String text(ByteBuffer bytes) {

@@ -1,6 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -33,7 +33,7 @@ class DeploymentTest {
   @TempDir Path data;
 
   @Test
-  void aClusterCanBeUsedAsSoonAsItsCreationIsAnswered() throws IOException {
+  void clusterIsUsableAsSoonAsCreateReturns() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       ClusterDescription cluster = deployment.createCluster("c1", 3);
 
@@ -52,20 +52,22 @@ class DeploymentTest {
   }
 
   @Test
-  void theLeadersOfATopicAreSpreadOverTheBrokers() throws IOException {
+  void distributesPreferredLeadersAcrossBrokers() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
 
       TopicDescription topic = deployment.createTopic("liked", 3);
 
-      Set<Integer> preferred = new HashSet<>();
-      topic.partitions().forEach(partition -> preferred.add(partition.replicas().getFirst()));
-      assertThat(preferred).containsExactlyInAnyOrder(1, 2, 3);
+      Set<Integer> preferredLeaders = new HashSet<>();
+      topic
+          .partitions()
+          .forEach(partition -> preferredLeaders.add(partition.replicas().getFirst()));
+      assertThat(preferredLeaders).containsExactlyInAnyOrder(1, 2, 3);
     }
   }
 
   @Test
-  void whatWasCreatedIsThereAfterAReopening() throws IOException {
+  void clusterAndTopicSurviveRestart() throws IOException {
     TopicDescription before;
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
@@ -83,7 +85,7 @@ class DeploymentTest {
   }
 
   @Test
-  void aClustersNumberIsNeverUsedAgain() throws IOException {
+  void neverReusesClusterNumber() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       value(new Clusters(deployment.deployment()).delete("c1"));
@@ -93,19 +95,19 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
 
-      assertThat(deployment.deployment().all())
+      assertThat(deployment.deployment().onlineClusters())
           .extracting(c -> c.identity().number())
           .containsExactly(1);
     }
   }
 
   @Test
-  void aSecondClusterOfThatNameOrDirectoryIsRefusedAndNothingIsCreated() throws IOException {
+  void rejectsDuplicateClusterNameOrOverlappingDirectory() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
-      var create = new Clusters(deployment.deployment());
+      var clusters = new Clusters(deployment.deployment());
 
-      assertThat(refusal(create.create(TestDeployment.clusterRequest("c1", 1))).code())
+      assertThat(error(clusters.create(TestDeployment.clusterRequest("c1", 1))).code())
           .isEqualTo(ErrorCode.CLUSTER_EXISTS);
       for (String directory : List.of("c1", "c1/inner")) {
         var request =
@@ -116,72 +118,76 @@ class DeploymentTest {
                 OptionalInt.empty(),
                 OptionalDouble.empty(),
                 OptionalInt.empty());
-        assertThat(refusal(create.create(request)).code())
+        assertThat(error(clusters.create(request)).code())
             .isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
       }
 
-      assertThat(deployment.deployment().all()).hasSize(1);
+      assertThat(deployment.deployment().onlineClusters()).hasSize(1);
       assertThat(data.resolve("c1/inner")).doesNotExist();
     }
   }
 
   @Test
-  void aDirectoryThatHoldsSomethingElseIsNotTouched() throws IOException {
+  void rejectsLogDirectoryWithUnrelatedFiles() throws IOException {
     Files.createDirectories(data.resolve("photos"));
     Files.writeString(data.resolve("photos/cat.txt"), "cat");
     try (var deployment = TestDeployment.open(data)) {
-      ServiceError refusal =
-          refusal(
+      ServiceError error =
+          error(
               new Clusters(deployment.deployment())
                   .create(TestDeployment.clusterRequest("photos", 1)));
 
-      assertThat(refusal.code()).isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
+      assertThat(error.code()).isEqualTo(ErrorCode.LOG_DIRECTORY_IN_USE);
       assertThat(data.resolve("photos/cat.txt")).hasContent("cat");
     }
   }
 
   @Test
-  void noClusterTakesTheNameOfAFileOfTheServers() throws IOException {
+  void rejectsClusterNamedLikeReservedFile() throws IOException {
     try (var deployment = TestDeployment.open(TestDeployment.config(data))) {
-      var create = new Clusters(deployment.deployment());
+      var clusters = new Clusters(deployment.deployment());
       for (String name : List.of("deployment.json.tmp", "Deployment.copy", "deployment.lock")) {
-        ServiceError refusal = refusal(create.create(TestDeployment.clusterRequest(name, 1)));
+        ServiceError error = error(clusters.create(TestDeployment.clusterRequest(name, 1)));
 
-        assertThat(refusal.code()).as(name).isEqualTo(ErrorCode.INVALID_REQUEST);
-        assertThat(refusal.attributes()).contains(new ErrorDetail.Field("log_directory"));
+        assertThat(error.code()).as(name).isEqualTo(ErrorCode.INVALID_REQUEST);
+        assertThat(error.attributes()).contains(new ErrorDetail.Field("log_directory"));
       }
 
-      value(create.create(TestDeployment.clusterRequest("deployment.test", 1)));
+      value(clusters.create(TestDeployment.clusterRequest("deployment.test", 1)));
     }
   }
 
   @Test
-  void moreClustersThanThereIsMemoryForAreRefused() throws IOException {
-    var small = TestDeployment.config(data);
+  void rejectsClusterOverMemoryLimit() throws IOException {
+    var defaults = TestDeployment.config(data);
     var settings =
         new BrokerSettings(
-            small.settings().replication(), 12, 50, Duration.ofMillis(50), Duration.ofMillis(50));
+            defaults.settings().replication(),
+            12,
+            50,
+            Duration.ofMillis(50),
+            Duration.ofMillis(50));
     try (var deployment =
         Deployment.open(
             new Deployment.Config(
-                small.dataDirectories(),
+                defaults.dataDirectories(),
                 "127.0.0.1",
                 8080,
-                small.disk(),
-                small.clock(),
+                defaults.disk(),
+                defaults.clock(),
                 settings))) {
-      var create = new Clusters(deployment);
-      value(create.create(TestDeployment.clusterRequest("c1", 1)));
+      var clusters = new Clusters(deployment);
+      value(clusters.create(TestDeployment.clusterRequest("c1", 1)));
 
-      ServiceError refusal = refusal(create.create(TestDeployment.clusterRequest("c2", 3)));
+      ServiceError error = error(clusters.create(TestDeployment.clusterRequest("c2", 3)));
 
-      assertThat(refusal.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
+      assertThat(error.code()).isEqualTo(ErrorCode.TOO_MANY_CLUSTERS);
       assertThat(data.resolve("c2")).doesNotExist();
     }
   }
 
   @Test
-  void aSecondDeploymentOverTheSameDirectoryIsKeptOut() throws IOException {
+  void rejectsSecondDeploymentOnSameDirectory() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
 
@@ -191,7 +197,7 @@ class DeploymentTest {
   }
 
   @Test
-  void aTopicMadeAgainUnderItsNameIsANewOne() throws IOException {
+  void recreatedTopicGetsNewId() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       TopicDescription first = deployment.createTopic("liked", 2);
@@ -205,23 +211,22 @@ class DeploymentTest {
   }
 
   @Test
-  void badTopicsAreRefusedAndNothingIsCreated() throws IOException {
+  void rejectsInvalidTopicsWithoutCreatingThem() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("liked", 1);
-      var create = new Topics(deployment.deployment());
+      var topics = new Topics(deployment.deployment());
 
-      assertThat(refusal(create.create(TestDeployment.topicRequest("liked", 1))).code())
+      assertThat(error(topics.create(TestDeployment.topicRequest("liked", 1))).code())
           .isEqualTo(ErrorCode.TOPIC_EXISTS);
-      assertThat(refusal(create.create(TestDeployment.topicRequest("__x", 1))).code())
+      assertThat(error(topics.create(TestDeployment.topicRequest("__x", 1))).code())
           .isEqualTo(ErrorCode.INTERNAL_TOPIC);
       for (String name : List.of(".", "..", "a/b", "", "ä", "x".repeat(250))) {
-        assertThat(refusal(create.create(TestDeployment.topicRequest(name, 1))).attributes())
+        assertThat(error(topics.create(TestDeployment.topicRequest(name, 1))).attributes())
             .contains(new ErrorDetail.Field("name"));
       }
       for (int partitions : List.of(0, -1, 1_001)) {
-        assertThat(
-                refusal(create.create(TestDeployment.topicRequest("t", partitions))).attributes())
+        assertThat(error(topics.create(TestDeployment.topicRequest("t", partitions))).attributes())
             .contains(new ErrorDetail.Field("partitions"));
       }
 
@@ -232,7 +237,7 @@ class DeploymentTest {
   }
 
   @Test
-  void aTopicOfSeveralClustersNeedsTheClustersName() throws IOException {
+  void ambiguousTopicRequiresClusterName() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("liked", 1);
@@ -240,9 +245,9 @@ class DeploymentTest {
       var describe = new DescribeTopics(deployment.deployment());
 
       assertThat(value(describe.one(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
-      ServiceError required = refusal(describe.one(Optional.empty(), "__consumer_offsets"));
-      assertThat(required.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-      assertThat(required.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+      ServiceError error = error(describe.one(Optional.empty(), "__consumer_offsets"));
+      assertThat(error.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
+      assertThat(error.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
     }
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.append.Event;
 import io.ottla.cluster.directory.space.Ballast;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.DiskSpace;
 import io.ottla.platform.disk.SystemDisk;
@@ -53,26 +53,26 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Disks that are nearly full, full, and have room again: nothing acked is lost, and all comes back
- * by itself.
+ * Tests that a full or nearly full disk loses no acknowledged event, and that brokers recover
+ * automatically once space is available.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class FullDiskTest {
-  private static final DiskSpace ROOMY = new DiskSpace(900_000_000, 1_000_000_000);
+  private static final DiskSpace AMPLE_SPACE = new DiskSpace(900_000_000, 1_000_000_000);
   private static final DiskSpace BELOW_RESERVE = new DiskSpace(90_000_000, 1_000_000_000);
   private static final DiskSpace FULL = new DiskSpace(0, 1_000_000_000);
-  private static final Duration BACK_WITHIN = Duration.ofSeconds(10);
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
 
-  private final TroubledDisk disk = new TroubledDisk();
+  private final FaultInjectingDisk disk = new FaultInjectingDisk();
   private final Map<String, String> acked = new HashMap<>();
   private int counter;
 
   @Test
-  void belowTheReserveNothingIsPublishedAndTheRestGoesOn() throws IOException {
-    disk.setSpace(_ -> ROOMY);
+  void belowReserveRejectsWritesButAllowsReadsAndDeletions() throws IOException {
+    disk.setSpace(_ -> AMPLE_SPACE);
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -80,18 +80,18 @@ class FullDiskTest {
       publish(deployment, 20);
 
       disk.setSpace(_ -> BELOW_RESERVE);
-      await().atMost(BACK_WITHIN).until(() -> cluster(deployment).shortage().isPresent());
+      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isPresent());
 
-      ServiceError refused = refusal(tryPublish(deployment, "refused", TIMEOUT));
-      assertThat(refused.code()).isEqualTo(ErrorCode.DISK_FULL);
-      assertThat(refused.code().retriable()).isTrue();
-      assertThat(refused.appended()).contains(Appended.NO);
-      assertThat(refused.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-      assertThat(refused.detail()).contains("broker-", "90000000", "100000000");
-      assertThat(refusal(new Topics(deployment.deployment()).create(topicRequest("new"))).code())
+      ServiceError error = error(tryPublish(deployment, "refused", TIMEOUT));
+      assertThat(error.code()).isEqualTo(ErrorCode.DISK_FULL);
+      assertThat(error.code().retriable()).isTrue();
+      assertThat(error.appended()).contains(Appended.NO);
+      assertThat(error.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
+      assertThat(error.detail()).contains("broker-", "90000000", "100000000");
+      assertThat(error(new Topics(deployment.deployment()).create(topicRequest("new"))).code())
           .isEqualTo(ErrorCode.DISK_FULL);
       assertThat(
-              refusal(
+              error(
                       new Clusters(deployment.deployment())
                           .create(TestDeployment.clusterRequest("c2", 3)))
                   .code())
@@ -105,8 +105,8 @@ class FullDiskTest {
           .asString()
           .startsWith("publishing is refused: the disk of broker");
 
-      disk.setSpace(_ -> ROOMY);
-      await().atMost(BACK_WITHIN).until(() -> cluster(deployment).shortage().isEmpty());
+      disk.setSpace(_ -> AMPLE_SPACE);
+      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isEmpty());
       assertThat(readiness.warnings()).isEmpty();
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
@@ -114,8 +114,8 @@ class FullDiskTest {
   }
 
   @Test
-  void aBrokerAloneOnAFullDiskStepsAsideAndComesBack() throws IOException {
-    disk.setSpace(_ -> ROOMY);
+  void brokerOnFullDiskWaitsAndRestartsWhenSpaceIsAvailable() throws IOException {
+    disk.setSpace(_ -> AMPLE_SPACE);
     Path second = Files.createDirectories(data.resolve("second")).toRealPath();
     var config = TestDeployment.config(disk, data.resolve("first"), second, data.resolve("third"));
     try (var deployment = TestDeployment.open(config)) {
@@ -123,14 +123,14 @@ class FullDiskTest {
       deployment.createTopic("t", 3);
       publish(deployment, 20);
 
-      disk.setSpace(directory -> directory.startsWith(second) ? FULL : ROOMY);
+      disk.setSpace(directory -> directory.startsWith(second) ? FULL : AMPLE_SPACE);
       await().atMost(TIMEOUT).until(() -> states(deployment).get(1) == BrokerState.WAITING);
       publish(deployment, 20);
       assertThat(description(deployment, 2).reason()).contains("waiting_for_space");
       assertThat(states(deployment))
           .containsExactly(BrokerState.RUNNING, BrokerState.WAITING, BrokerState.RUNNING);
 
-      disk.setSpace(_ -> ROOMY);
+      disk.setSpace(_ -> AMPLE_SPACE);
       awaitAllRunning(deployment);
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsExactlyInAnyOrderEntriesOf(acked);
@@ -139,7 +139,7 @@ class FullDiskTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"No space left on device", "Too many open files"})
-  void brokersThatFailedForWantOfSomethingAllComeBack(String message) throws IOException {
+  void brokersRestartAfterResourceExhaustion(String message) throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     System.out.println("seed: " + seed);
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
@@ -148,16 +148,16 @@ class FullDiskTest {
       for (int round = 0; round < 2; round++) {
         publish(deployment, 20);
         var random = new Random(seed + round);
-        disk.setTrouble((operation, _) -> failSometimes(operation, random, message));
-        // One alone has no majority, so it writes nothing that could fail.
+        disk.setFault((operation, _) -> failRandomly(operation, random, message));
+        // The last running broker has no quorum, so it makes no write that could fail.
         while (states(deployment).stream().filter(s -> s == BrokerState.RUNNING).count() > 1) {
-          publishPerhaps(deployment);
+          publishIgnoringErrors(deployment);
         }
         assertThat(ClusterDescriptions.of(cluster(deployment)).brokers())
             .anySatisfy(
                 broker -> assertThat(broker.reason().orElse("")).startsWith("waiting_for_"));
 
-        disk.setTrouble((_, _) -> {});
+        disk.setFault((_, _) -> {});
         awaitAllRunning(deployment);
         publish(deployment, 20);
         assertThat(readAll(deployment)).containsAllEntriesOf(acked);
@@ -165,29 +165,29 @@ class FullDiskTest {
     }
   }
 
-  private static void failSometimes(Operation operation, Random random, String message)
+  private static void failRandomly(Operation operation, Random random, String message)
       throws IOException {
-    boolean needsRoom =
+    boolean needsResources =
         operation == Operation.WRITE
             || operation == Operation.CREATE
             || operation == Operation.OPEN;
     synchronized (random) {
-      if (needsRoom && random.nextInt(4) == 0) {
+      if (needsResources && random.nextInt(4) == 0) {
         throw new IOException(message);
       }
     }
   }
 
   @Test
-  void aBrokerWhoseDiskIsBrokenStaysAwayAndSaysWhy() throws IOException {
+  void brokerWithIoErrorStaysFailedAndReportsReason() throws IOException {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       publish(deployment, 5);
-      Path broken = cluster(deployment).brokers().getFirst().directory();
-      disk.setTrouble(
+      Path faultyDirectory = cluster(deployment).brokers().getFirst().directory();
+      disk.setFault(
           (operation, path) -> {
-            if (operation == Operation.WRITE && path.startsWith(broken)) {
+            if (operation == Operation.WRITE && path.startsWith(faultyDirectory)) {
               throw new IOException("Input/output error");
             }
           });
@@ -195,7 +195,7 @@ class FullDiskTest {
           .atMost(TIMEOUT)
           .until(
               () -> {
-                publishPerhaps(deployment);
+                publishIgnoringErrors(deployment);
                 return states(deployment).getFirst() == BrokerState.FAILED;
               });
 
@@ -210,32 +210,33 @@ class FullDiskTest {
     }
   }
 
-  /** A file system that is really full: needs the right to mount one. */
+  /** Fills a real file system. Skipped without permission to mount a tmpfs. */
   @Test
-  void aRealDiskThatWasFullIsWrittenAgain() throws IOException, InterruptedException {
-    Path mounted = Files.createDirectory(data.resolve("small"));
-    assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", mounted.toString()));
-    try (var deployment = TestDeployment.open(TestDeployment.config(new SystemDisk(), mounted))) {
+  void recoversFromFullFileSystem() throws IOException, InterruptedException {
+    Path mountPoint = Files.createDirectory(data.resolve("small"));
+    assumeTrue(run("mount", "-t", "tmpfs", "-o", "size=128m", "tmpfs", mountPoint.toString()));
+    try (var deployment =
+        TestDeployment.open(TestDeployment.config(new SystemDisk(), mountPoint))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       deployment.createTopic("old", 1);
       publish(deployment, 20);
       awaitBallast(deployment);
-      Path filler = mounted.resolve("filler");
+      Path filler = mountPoint.resolve("filler");
       fill(filler);
       for (int i = 0; i < 50; i++) {
-        publishPerhaps(deployment);
+        publishIgnoringErrors(deployment);
       }
-      assertThat(refusal(tryPublish(deployment, "no", Duration.ofSeconds(2))).code())
+      assertThat(error(tryPublish(deployment, "no", Duration.ofSeconds(2))).code())
           .isEqualTo(ErrorCode.DISK_FULL);
-      // Nothing can be published, and what is there can be read and deleted: by a broker that is
-      // just being started on its ballast a moment later.
+      // Publishing fails, but reads and deletions still work. Retry them, because a broker may be
+      // restarting with the space freed by its ballast.
       await()
-          .atMost(BACK_WITHIN)
+          .atMost(RECOVERY_TIMEOUT)
           .ignoreException(NoSuchElementException.class)
           .untilAsserted(() -> assertThat(readAll(deployment)).containsAllEntriesOf(acked));
       await()
-          .atMost(BACK_WITHIN)
+          .atMost(RECOVERY_TIMEOUT)
           .until(
               () ->
                   new Topics(deployment.deployment()).delete(Optional.empty(), "old")
@@ -243,11 +244,11 @@ class FullDiskTest {
 
       Files.delete(filler);
       awaitAllRunning(deployment);
-      await().atMost(BACK_WITHIN).until(() -> cluster(deployment).shortage().isEmpty());
+      await().atMost(RECOVERY_TIMEOUT).until(() -> cluster(deployment).shortage().isEmpty());
       publish(deployment, 20);
       assertThat(readAll(deployment)).containsAllEntriesOf(acked);
     } finally {
-      assertThat(run("umount", "-l", mounted.toString())).isTrue();
+      assertThat(run("umount", "-l", mountPoint.toString())).isTrue();
     }
   }
 
@@ -261,21 +262,21 @@ class FullDiskTest {
   }
 
   /**
-   * Takes all that is free now, to the last byte. What the brokers let go meanwhile stays theirs: a
-   * neighbour who takes that, too, leaves nothing to go on with.
+   * Uses up all space that is currently free. Space that the brokers release in the meantime is not
+   * used, because they could not recover without it.
    */
   private static void fill(Path filler) throws IOException {
     Disk disk = new SystemDisk();
     long freeBytes = disk.space(filler.getParent()).usableBytes();
     try (var file = disk.open(filler, Disk.OpenMode.CREATE)) {
       long position = 0;
-      for (int step = 1 << 20; step > 0 && position < freeBytes; ) {
-        int piece = (int) Math.min(step, freeBytes - position);
+      for (int maxChunkBytes = 1 << 20; maxChunkBytes > 0 && position < freeBytes; ) {
+        int chunkBytes = (int) Math.min(maxChunkBytes, freeBytes - position);
         try {
-          file.write(ByteBuffer.allocate(piece), position);
-          position += piece;
+          file.write(ByteBuffer.allocate(chunkBytes), position);
+          position += chunkBytes;
         } catch (IOException e) {
-          step /= 2;
+          maxChunkBytes /= 2;
         }
       }
     }
@@ -288,13 +289,13 @@ class FullDiskTest {
 
   private void awaitAllRunning(TestDeployment deployment) {
     await()
-        .atMost(BACK_WITHIN)
+        .atMost(RECOVERY_TIMEOUT)
         .until(() -> states(deployment).stream().allMatch(state -> state == BrokerState.RUNNING));
     deployment.awaitReady();
   }
 
   private static Cluster cluster(TestDeployment deployment) {
-    return deployment.deployment().all().getFirst();
+    return deployment.deployment().onlineClusters().getFirst();
   }
 
   private static List<BrokerState> states(TestDeployment deployment) {
@@ -313,19 +314,19 @@ class FullDiskTest {
   private void publish(TestDeployment deployment, int count) {
     for (int i = 0; i < count; i++) {
       String text = "event-" + counter++;
-      remember(text, value(tryPublish(deployment, text, TIMEOUT)));
+      recordAck(text, value(tryPublish(deployment, text, TIMEOUT)));
     }
   }
 
-  private void publishPerhaps(TestDeployment deployment) {
+  private void publishIgnoringErrors(TestDeployment deployment) {
     String text = "event-" + counter++;
     if (tryPublish(deployment, text, Duration.ofMillis(200))
         instanceof ServiceResult.Ok<ProduceResult> ok) {
-      remember(text, ok.value());
+      recordAck(text, ok.value());
     }
   }
 
-  private void remember(String text, ProduceResult result) {
+  private void recordAck(String text, ProduceResult result) {
     var committed = (ProduceResult.EventResult.Committed) result.events().getFirst();
     acked.put(committed.partition() + "@" + committed.offset(), text);
   }
@@ -342,27 +343,28 @@ class FullDiskTest {
   private static Map<String, String> readAll(TestDeployment deployment) throws IOException {
     Cluster cluster = cluster(deployment);
     Topic topic = cluster.view().topic("t").orElseThrow();
-    Map<String, String> read = new HashMap<>();
+    Map<String, String> events = new HashMap<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
       var reader = group.leaderReader().or(group::mostRecentReader).orElseThrow();
-      long next = 0;
+      long nextOffset = 0;
       while (true) {
-        var found = (PartitionRead.Batches) reader.read(topic.id(), partition, next, 1 << 20);
-        if (!found.bytes().hasRemaining()) {
+        var batches =
+            (PartitionRead.Batches) reader.read(topic.id(), partition, nextOffset, 1 << 20);
+        if (!batches.bytes().hasRemaining()) {
           break;
         }
-        for (RecordBatch batch : RecordBatches.iterate(found.bytes())) {
+        for (RecordBatch batch : RecordBatches.iterate(batches.bytes())) {
           for (StoredRecord record : batch.records()) {
-            assertThat(record.offset()).isEqualTo(next);
-            next++;
-            read.put(
+            assertThat(record.offset()).isEqualTo(nextOffset);
+            nextOffset++;
+            events.put(
                 partition + "@" + record.offset(),
                 StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }
         }
       }
     }
-    return read;
+    return events;
   }
 }

@@ -1,13 +1,13 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.ClusterFiles;
-import io.ottla.cluster.directory.identity.ClusterFiles.ClusterCopies;
+import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.cluster.directory.layout.ClusterLayout;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
@@ -43,15 +43,18 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What is left of a group that nothing else can save becomes all of it. */
+/**
+ * Tests unclean recovery, which rebuilds a group that cannot elect a leader from one surviving
+ * replica.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("slow")
 class GroupRecoveryTest {
   private static final Instant NOW = Instant.parse("2026-11-27T10:00:00Z");
   private static final int GROUP = 1;
 
-  /** With that much, what is damaged in the test has events. */
-  private static final int LEAST_JOURNAL_BYTES = 3_000;
+  /** Journal size that ensures that the range corrupted by the tests contains events. */
+  private static final int MIN_JOURNAL_BYTES = 3_000;
 
   @TempDir Path temp;
 
@@ -62,8 +65,12 @@ class GroupRecoveryTest {
     return TestDeployment.configWithoutCheckpoints(data);
   }
 
-  /** A cluster with events below and above its checkpoints, killed. */
-  private Path makeCluster(int brokers) throws IOException {
+  /**
+   * Creates a cluster with events before and after its checkpoints, then crashes all brokers.
+   *
+   * @return the data directory
+   */
+  private Path createCrashedCluster(int brokers) throws IOException {
     Path data = Files.createDirectory(temp.resolve("data"));
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.createCluster("c1", brokers);
@@ -72,19 +79,19 @@ class GroupRecoveryTest {
     }
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.awaitReady();
-      // A new term begins a new journal file: none may begin between the events and their damage.
+      // A new term starts a new journal file. Wait for the preferred leader, so that the events are
+      // in the file that will be corrupted.
       await().until(() -> leader(deployment).equals(Optional.of(1)));
       do {
         events.publish(deployment, 40);
-      } while (usedBytes(Files.readAllBytes(newestJournalFile(data))) < LEAST_JOURNAL_BYTES);
+      } while (usedBytes(Files.readAllBytes(newestJournalFile(data))) < MIN_JOURNAL_BYTES);
       for (int broker = 1; broker <= brokers; broker++) {
-        AckedEvents.awaitWhole(deployment, "c1", broker);
+        AckedEvents.awaitInSync(deployment, "c1", broker);
       }
-      var control = new Clusters(deployment.deployment());
-      // Broker 1 goes last, so that it has the entries of the elections that the first crash
-      // causes.
+      var clusters = new Clusters(deployment.deployment());
+      // Crash broker 1 last, so that it has the entries of the elections caused by the first crash.
       for (int broker = brokers; broker >= 1; broker--) {
-        value(control.stopBroker("c1", broker, StopMode.CRASH));
+        value(clusters.stopBroker("c1", broker, StopMode.CRASH));
         if (broker == 3) {
           deployment.awaitReady();
         }
@@ -96,7 +103,7 @@ class GroupRecoveryTest {
   private static Optional<Integer> leader(TestDeployment deployment) {
     return deployment
         .deployment()
-        .all()
+        .onlineClusters()
         .getFirst()
         .dataGroup(GROUP)
         .replication()
@@ -104,32 +111,35 @@ class GroupRecoveryTest {
         .map(Leadership::brokerId);
   }
 
-  private static Path broker(Path data, int id) {
+  private static Path brokerDirectory(Path data, int id) {
     return data.resolve("c1/broker-" + id);
   }
 
-  private Path raftGroup(Path data, int broker) throws IOException {
-    return raftGroup(data, broker, GROUP);
+  private Path raftDirectory(Path data, int broker) throws IOException {
+    return raftDirectory(data, broker, GROUP);
   }
 
-  private Path raftGroup(Path data, int broker, int group) throws IOException {
+  private Path raftDirectory(Path data, int broker, int group) throws IOException {
     if (!(new ClusterFiles(disk, List.of(data)).read("c1")
-        instanceof ClusterCopies.Whole(var file))) {
+        instanceof ReadResult.Intact(var file))) {
       throw new AssertionError("no cluster in " + data);
     }
     String id = ClusterLayout.groups(file.identity()).get(group).id().toString();
-    return broker(data, broker).resolve("raft").resolve(id);
+    return brokerDirectory(data, broker).resolve("raft").resolve(id);
   }
 
-  private void lose(Path data, int broker, int group) throws IOException {
-    disk.deleteTree(raftGroup(data, broker, group));
-    disk.deleteTree(broker(data, broker).resolve("checkpoints/" + group));
+  private void deleteReplica(Path data, int broker, int group) throws IOException {
+    disk.deleteTree(raftDirectory(data, broker, group));
+    disk.deleteTree(brokerDirectory(data, broker).resolve("checkpoints/" + group));
   }
 
-  /** Two have lost the group, and the third has the end of its journal. */
-  private void damageAllThree(Path data) throws IOException {
+  /**
+   * Deletes the group's replicas on brokers 2 and 3, and zeroes the tail of the journal on broker
+   * 1.
+   */
+  private void damageAllReplicas(Path data) throws IOException {
     for (int broker = 2; broker <= 3; broker++) {
-      lose(data, broker, GROUP);
+      deleteReplica(data, broker, GROUP);
     }
     Path journal = newestJournalFile(data);
     byte[] bytes = Files.readAllBytes(journal);
@@ -147,13 +157,13 @@ class GroupRecoveryTest {
   }
 
   private Path newestJournalFile(Path data) throws IOException {
-    return disk.list(raftGroup(data, 1).resolve("current")).stream()
+    return disk.list(raftDirectory(data, 1).resolve("current")).stream()
         .filter(path -> path.getFileName().toString().startsWith("log_inprogress"))
         .findFirst()
         .orElseThrow();
   }
 
-  private static void assertNotServed(Path data, String reason) throws IOException {
+  private static void assertNotReady(Path data, String reason) throws IOException {
     try (var deployment = TestDeployment.open(config(data))) {
       var readiness = new Readiness(deployment.deployment());
       await()
@@ -164,24 +174,24 @@ class GroupRecoveryTest {
   }
 
   private static ServiceResult<List<String>> recover(
-      Disk disk, Path data, int group, int from, boolean execute) throws IOException {
-    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recover.recoverGroup("c1", group, from, execute);
+      Disk disk, Path data, int group, int sourceBroker, boolean execute) throws IOException {
+    try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
+      return recovery.recoverGroup("c1", group, sourceBroker, execute);
     }
   }
 
   private static ServiceResult<List<String>> recoverAll(
-      Disk disk, Path data, int from, boolean execute) throws IOException {
-    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.fixed(NOW))) {
-      return recover.recoverAllGroups("c1", from, execute);
+      Disk disk, Path data, int sourceBroker, boolean execute) throws IOException {
+    try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.fixed(NOW))) {
+      return recovery.recoverAllGroups("c1", sourceBroker, execute);
     }
   }
 
-  /** Each file's bytes by its path. */
-  private static Map<String, String> tree(Path root) throws IOException {
+  /** Returns the hash and size of each file, by relative path. */
+  private static Map<String, String> fingerprints(Path root) throws IOException {
     Map<String, String> files = new TreeMap<>();
-    try (Stream<Path> all = Files.walk(root)) {
-      for (Path path : all.toList()) {
+    try (Stream<Path> paths = Files.walk(root)) {
+      for (Path path : paths.toList()) {
         boolean isFile = Files.isRegularFile(path);
         files.put(
             root.relativize(path).toString(),
@@ -192,33 +202,36 @@ class GroupRecoveryTest {
   }
 
   /**
-   * Each file's bytes by its path, whenever something was set aside. Of the notes it is what they
-   * say: each time that they are written, they get a number and a place in their file.
+   * Returns fingerprints of the cluster's files that are comparable between runs. Timestamps are
+   * removed from quarantine directory names. Ack watermarks are compared by value, because each
+   * write changes their sequence number and position in the file.
    */
-  private Map<String, String> meaning(Path data) throws IOException {
+  private Map<String, String> normalizedState(Path data) throws IOException {
     Path cluster = data.resolve("c1");
     Map<String, String> files = new TreeMap<>();
-    tree(cluster)
-        .forEach((path, bytes) -> files.put(path.replaceAll("-\\d{8}T\\d{6}Z-", "-then-"), bytes));
+    fingerprints(cluster)
+        .forEach(
+            (path, fingerprint) ->
+                files.put(path.replaceAll("-\\d{8}T\\d{6}Z-", "-then-"), fingerprint));
     for (int broker = 1; broker <= 3; broker++) {
-      List<String> notes = new ArrayList<>();
+      List<String> watermarks = new ArrayList<>();
       for (int group = 0; group <= 3; group++) {
-        UUID id = UUID.fromString(raftGroup(data, 1, group).getFileName().toString());
-        notes.add(group + ": " + AckWatermarks.read(disk, broker(data, broker), id));
+        UUID id = UUID.fromString(raftDirectory(data, 1, group).getFileName().toString());
+        watermarks.add(group + ": " + AckWatermarks.read(disk, brokerDirectory(data, broker), id));
       }
-      files.put("broker-%d/acked".formatted(broker), notes.toString());
+      files.put("broker-%d/acked".formatted(broker), watermarks.toString());
     }
     return files;
   }
 
-  private void servesAgain(Path data, int brokers, int mostGivenUp) throws IOException {
+  private void assertRecovered(Path data, int brokers, int maxLost) throws IOException {
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.awaitReady();
-      events.giveUpWhatIsGone(deployment, mostGivenUp);
+      events.acceptLoss(deployment, maxLost);
       events.publish(deployment, 15);
       events.awaitAll(deployment);
       for (int broker = 1; broker <= brokers; broker++) {
-        AckedEvents.awaitWhole(deployment, "c1", broker);
+        AckedEvents.awaitInSync(deployment, "c1", broker);
       }
       ClusterCheck check =
           value(
@@ -227,7 +240,7 @@ class GroupRecoveryTest {
                       new CheckCluster.CheckRequest(
                           "c1", Optional.empty(), Optional.empty(), Duration.ofHours(1))));
       assertThat(check.equal()).as("%s", check).isTrue();
-      assertThat(check.partitions()).allMatch(each -> each.brokers().size() == brokers);
+      assertThat(check.partitions()).allMatch(partition -> partition.brokers().size() == brokers);
     }
     try (var deployment = TestDeployment.open(config(data))) {
       deployment.awaitReady();
@@ -235,27 +248,27 @@ class GroupRecoveryTest {
     }
   }
 
-  private static int givenUp(List<String> lines) {
+  private static int parseMaxLost(List<String> lines) {
     String line = lines.stream().filter(l -> l.startsWith("GIVEN UP")).findFirst().orElseThrow();
     return Integer.parseInt(line.replaceFirst(".*, (\\d+) of them.*", "$1"));
   }
 
   @Test
-  void whatTheLastReplicaHoldsBecomesAllThree() throws IOException {
-    Path data = makeCluster(3);
-    damageAllThree(data);
-    assertNotServed(data, "group");
+  void recoversAllReplicasFromLastSurvivor() throws IOException {
+    Path data = createCrashedCluster(3);
+    damageAllReplicas(data);
+    assertNotReady(data, "group");
 
-    Map<String, String> before = tree(data);
-    List<String> shown = value(recover(disk, data, GROUP, 1, false));
-    assertThat(tree(data)).isEqualTo(before);
-    int mostGivenUp = givenUp(shown);
-    assertThat(mostGivenUp).isPositive();
-    assertThat(shown)
+    Map<String, String> before = fingerprints(data);
+    List<String> plan = value(recover(disk, data, GROUP, 1, false));
+    assertThat(fingerprints(data)).isEqualTo(before);
+    int maxLost = parseMaxLost(plan);
+    assertThat(maxLost).isPositive();
+    assertThat(plan)
         .anyMatch(
             line -> line.contains("At most these partitions lose events") && line.contains("t-"))
         .anyMatch(line -> line.contains("broker 2: ") && line.contains("its journal is missing"));
-    assertThat(refusal(recover(disk, data, GROUP, 2, false)).detail())
+    assertThat(error(recover(disk, data, GROUP, 2, false)).detail())
         .contains("broker 2 holds nothing");
 
     value(recover(disk, data, GROUP, 1, true));
@@ -265,112 +278,114 @@ class GroupRecoveryTest {
         .singleElement()
         .matches(
             path -> path.toString().endsWith("-group-1") && Files.exists(path.resolve("raft")));
-    servesAgain(data, 3, mostGivenUp);
+    assertRecovered(data, 3, maxLost);
   }
 
   @Test
-  void theOnlyReplicaIsCutWhereItIsDamaged() throws IOException {
-    Path data = makeCluster(1);
+  void truncatesOnlyReplicaAtCorruption() throws IOException {
+    Path data = createCrashedCluster(1);
     Path journal = newestJournalFile(data);
     byte[] bytes = Files.readAllBytes(journal);
     bytes[usedBytes(bytes) / 2] ^= 0x10;
     Files.write(journal, bytes);
-    assertNotServed(data, "group");
+    assertNotReady(data, "group");
 
-    int mostGivenUp = givenUp(value(recover(disk, data, GROUP, 1, false)));
+    int maxLost = parseMaxLost(value(recover(disk, data, GROUP, 1, false)));
     value(recover(disk, data, GROUP, 1, true));
 
-    servesAgain(data, 1, mostGivenUp);
+    assertRecovered(data, 1, maxLost);
   }
 
   @Test
-  void oneDiskOfThreeIsEnoughToGoOnFrom() throws IOException {
-    Path data = makeCluster(3);
-    disk.deleteTree(broker(data, 2));
-    disk.deleteTree(broker(data, 3));
+  void recoversFromOneOfThreeDisks() throws IOException {
+    Path data = createCrashedCluster(3);
+    disk.deleteTree(brokerDirectory(data, 2));
+    disk.deleteTree(brokerDirectory(data, 3));
 
     for (int group = 0; group <= 3; group++) {
       assertThat(value(recover(disk, data, group, 1, true)))
           .contains("Nothing beyond it is known to be acked.");
     }
 
-    servesAgain(data, 3, 0);
+    assertRecovered(data, 3, 0);
   }
 
   @Test
-  void allGroupsThatNeedItAreRecoveredAtOnce() throws IOException {
-    Path data = makeCluster(3);
-    disk.deleteTree(broker(data, 2));
-    disk.deleteTree(broker(data, 3));
-    Map<String, String> before = tree(data);
+  void recoversAllAffectedGroupsInOneRun() throws IOException {
+    Path data = createCrashedCluster(3);
+    disk.deleteTree(brokerDirectory(data, 2));
+    disk.deleteTree(brokerDirectory(data, 3));
+    Map<String, String> before = fingerprints(data);
 
-    List<String> shown = value(recoverAll(disk, data, 1, false));
-    assertThat(tree(data)).isEqualTo(before);
+    List<String> plan = value(recoverAll(disk, data, 1, false));
+    assertThat(fingerprints(data)).isEqualTo(before);
     for (int group = 0; group <= 3; group++) {
-      assertThat(shown).contains("group " + group + " of cluster c1");
+      assertThat(plan).contains("group " + group + " of cluster c1");
     }
-    assertThat(shown.getLast()).contains("with --execute");
+    assertThat(plan.getLast()).contains("with --execute");
 
     value(recoverAll(disk, data, 1, true));
 
     assertThat(value(recoverAll(disk, data, 1, false)))
         .filteredOn(line -> line.endsWith("the next start finds a leader by itself"))
         .hasSize(4);
-    servesAgain(data, 3, 0);
+    assertRecovered(data, 3, 0);
   }
 
   @Test
-  void onlyGroupsThatNeedItAreRecoveredAndTheOthersStayAsTheyAre() throws IOException {
-    Path data = makeCluster(3);
+  void leavesHealthyAndUnrecoverableGroupsUnchanged() throws IOException {
+    Path data = createCrashedCluster(3);
     for (int broker = 2; broker <= 3; broker++) {
-      lose(data, broker, GROUP);
-      lose(data, broker, 3);
+      deleteReplica(data, broker, GROUP);
+      deleteReplica(data, broker, 3);
     }
-    lose(data, 1, 3);
-    Map<String, String> untouched = tree(raftGroup(data, 1, 2));
+    deleteReplica(data, 1, 3);
+    Map<String, String> untouched = fingerprints(raftDirectory(data, 1, 2));
 
-    ServiceError refusal = refusal(recoverAll(disk, data, 1, true));
+    ServiceError error = error(recoverAll(disk, data, 1, true));
 
-    assertThat(refusal.detail())
+    assertThat(error.detail())
         .startsWith("not all groups")
         .contains("group 2 of cluster c1: the next start finds a leader by itself");
-    assertThat(refusal.detail().substring(refusal.detail().indexOf("group 3 of cluster c1")))
+    assertThat(error.detail().substring(error.detail().indexOf("group 3 of cluster c1")))
         .contains("It is left as it is");
-    assertThat(tree(raftGroup(data, 1, 2))).isEqualTo(untouched);
+    assertThat(fingerprints(raftDirectory(data, 1, 2))).isEqualTo(untouched);
     assertThat(list(data.resolve("c1"), "-group-"))
         .isNotEmpty()
         .allMatch(path -> path.toString().endsWith("-group-1"));
   }
 
   @Test
-  void aRecoveryOfAllGroupsThatWasInterruptedIsFinishedByTheNextRun() throws IOException {
-    Path data = makeCluster(3);
+  void nextRunCompletesInterruptedRecoveryOfAllGroups() throws IOException {
+    Path data = createCrashedCluster(3);
     for (int broker = 2; broker <= 3; broker++) {
-      lose(data, broker, GROUP);
-      lose(data, broker, 3);
+      deleteReplica(data, broker, GROUP);
+      deleteReplica(data, broker, 3);
     }
-    Path whole = temp.resolve("whole");
-    AckedEvents.copyTree(data, whole);
+    Path reference = temp.resolve("reference");
+    AckedEvents.copyTree(data, reference);
     var counting = new FailingDisk(Integer.MAX_VALUE);
-    value(recoverAll(counting.disk, whole, 1, true));
+    value(recoverAll(counting.disk, reference, 1, true));
     int steps = counting.steps.get();
 
     for (int step : List.of(steps / 8, steps / 2, steps - 5)) {
-      Path cut = temp.resolve("cut-" + step);
-      AckedEvents.copyTree(data, cut);
+      Path interrupted = temp.resolve("cut-" + step);
+      AckedEvents.copyTree(data, interrupted);
       var failing = new FailingDisk(step);
-      assertThatThrownBy(() -> recoverAll(failing.disk, cut, 1, true))
-          .hasMessageContaining("no power");
-      if (Files.exists(cut.resolve("c1/recovery.json"))) {
-        assertThat(refusal(recoverAll(disk, cut, 2, true)).detail())
+      assertThatThrownBy(() -> recoverAll(failing.disk, interrupted, 1, true))
+          .hasMessageContaining("power failure");
+      if (Files.exists(interrupted.resolve("c1/recovery.json"))) {
+        assertThat(error(recoverAll(disk, interrupted, 2, true)).detail())
             .contains("was begun and is not finished");
       }
 
-      value(recoverAll(disk, cut, 1, true));
+      value(recoverAll(disk, interrupted, 1, true));
 
-      assertThat(meaning(cut)).as("step %d", step).isEqualTo(meaning(whole));
+      assertThat(normalizedState(interrupted))
+          .as("step %d", step)
+          .isEqualTo(normalizedState(reference));
     }
-    servesAgain(whole, 3, 0);
+    assertRecovered(reference, 3, 0);
   }
 
   private List<Path> list(Path directory, String infix) throws IOException {
@@ -378,136 +393,142 @@ class GroupRecoveryTest {
   }
 
   @Test
-  void nothingIsGivenUpWhereTheNextStartCanHelp() throws IOException {
-    Path data = makeCluster(3);
-    disk.deleteTree(raftGroup(data, 2));
+  void rejectsRecoveryIfNormalStartupCanRepairGroup() throws IOException {
+    Path data = createCrashedCluster(3);
+    disk.deleteTree(raftDirectory(data, 2));
 
-    assertThat(refusal(recover(disk, data, GROUP, 1, true)).detail())
+    assertThat(error(recover(disk, data, GROUP, 1, true)).detail())
         .contains("nothing has to be given up");
 
-    servesAgain(data, 3, 0);
+    assertRecovered(data, 3, 0);
   }
 
   @Test
   @Timeout(180)
-  void anInterruptedRecoveryIsFinishedByTheNextRun() throws IOException {
-    Path data = makeCluster(3);
-    damageAllThree(data);
-    Path whole = temp.resolve("whole");
-    AckedEvents.copyTree(data, whole);
+  void nextRunCompletesInterruptedRecovery() throws IOException {
+    Path data = createCrashedCluster(3);
+    damageAllReplicas(data);
+    Path reference = temp.resolve("reference");
+    AckedEvents.copyTree(data, reference);
     var counting = new FailingDisk(Integer.MAX_VALUE);
-    value(recover(counting.disk, whole, GROUP, 1, true));
-    Map<String, String> expected = meaning(whole);
-    int begun = 0;
+    value(recover(counting.disk, reference, GROUP, 1, true));
+    Map<String, String> expected = normalizedState(reference);
+    int unfinishedRecoveries = 0;
 
-    for (int step : counting.spread()) {
-      Path cut = temp.resolve("cut-" + step);
-      AckedEvents.copyTree(data, cut);
+    for (int step : counting.sampleSteps()) {
+      Path interrupted = temp.resolve("cut-" + step);
+      AckedEvents.copyTree(data, interrupted);
       var failing = new FailingDisk(step);
-      assertThatThrownBy(() -> recover(failing.disk, cut, GROUP, 1, true))
-          .hasMessageContaining("no power");
-      if (Files.exists(cut.resolve("c1/recovery.json"))) {
-        begun++;
-        rotOneOfTwo(cut.resolve("c1"), begun);
-        assertThat(refusal(recover(disk, cut, GROUP, 2, true)).detail())
+      assertThatThrownBy(() -> recover(failing.disk, interrupted, GROUP, 1, true))
+          .hasMessageContaining("power failure");
+      if (Files.exists(interrupted.resolve("c1/recovery.json"))) {
+        unfinishedRecoveries++;
+        corruptOneRecoveryFile(interrupted.resolve("c1"), unfinishedRecoveries);
+        assertThat(error(recover(disk, interrupted, GROUP, 2, true)).detail())
             .contains("was begun and is not finished");
-        if (begun == 12) {
-          assertNotServed(cut, "the recovery of group 1 from broker 1 was begun");
+        if (unfinishedRecoveries == 12) {
+          assertNotReady(interrupted, "the recovery of group 1 from broker 1 was begun");
         }
       }
-      if (!meaning(cut).equals(expected)) {
-        value(recover(disk, cut, GROUP, 1, true));
+      if (!normalizedState(interrupted).equals(expected)) {
+        value(recover(disk, interrupted, GROUP, 1, true));
       }
-      assertThat(meaning(cut)).as("step %d", step).isEqualTo(expected);
-      disk.deleteTree(cut);
+      assertThat(normalizedState(interrupted)).as("step %d", step).isEqualTo(expected);
+      disk.deleteTree(interrupted);
     }
 
-    assertThat(begun).isGreaterThan(12);
-    servesAgain(whole, 3, Integer.MAX_VALUE);
+    assertThat(unfinishedRecoveries).isGreaterThan(12);
+    assertRecovered(reference, 3, Integer.MAX_VALUE);
   }
 
   @Test
-  void aRecoveryOfWhichNobodyCanTellHowItWasMeantTouchesNothing() throws IOException {
-    Path data = makeCluster(3);
-    damageAllThree(data);
+  void modifiesNothingIfBothRecoveryFilesAreCorrupt() throws IOException {
+    Path data = createCrashedCluster(3);
+    damageAllReplicas(data);
     var counting = new FailingDisk(Integer.MAX_VALUE);
-    Path whole = temp.resolve("whole");
-    AckedEvents.copyTree(data, whole);
-    value(recover(counting.disk, whole, GROUP, 1, true));
+    Path reference = temp.resolve("reference");
+    AckedEvents.copyTree(data, reference);
+    value(recover(counting.disk, reference, GROUP, 1, true));
     var failing = new FailingDisk(counting.steps.get() - 14);
     assertThatThrownBy(() -> recover(failing.disk, data, GROUP, 1, true))
-        .hasMessageContaining("no power");
-    rot(data.resolve("c1/recovery.json"));
-    rot(data.resolve("c1/recovery.copy"));
-    Map<String, String> before = tree(data);
+        .hasMessageContaining("power failure");
+    corrupt(data.resolve("c1/recovery.json"));
+    corrupt(data.resolve("c1/recovery.copy"));
+    Map<String, String> before = fingerprints(data);
 
     assertThatThrownBy(() -> recover(disk, data, GROUP, 1, true))
         .hasMessageContaining("recovery.json: it is damaged")
         .hasMessageContaining("recovery.copy: it is damaged");
 
-    assertThat(tree(data)).isEqualTo(before);
-    assertNotServed(data, "recovery.json: it is damaged");
+    assertThat(fingerprints(data)).isEqualTo(before);
+    assertNotReady(data, "recovery.json: it is damaged");
   }
 
-  /** Where there are two files, one of them is damaged, now this and now that one. */
-  private static void rotOneOfTwo(Path cluster, int turn) throws IOException {
+  /** Corrupts one copy of the recovery file if both exist, alternating between them. */
+  private static void corruptOneRecoveryFile(Path cluster, int iteration) throws IOException {
     Path copy = cluster.resolve("recovery.copy");
     if (Files.exists(copy)) {
-      rot(turn % 2 == 0 ? copy : cluster.resolve("recovery.json"));
+      corrupt(iteration % 2 == 0 ? copy : cluster.resolve("recovery.json"));
     }
   }
 
-  private static void rot(Path file) throws IOException {
+  private static void corrupt(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
     Files.write(file, bytes);
   }
 
-  /** Fails at that step, and at all that follow. */
+  /** A disk on which the given mutating operation (a step) and all later ones fail. */
   private static final class FailingDisk {
-    private static final Set<TroubledDisk.Operation> CHANGES =
+    private static final Set<FaultInjectingDisk.Operation> MUTATIONS =
         Set.of(
-            TroubledDisk.Operation.CREATE,
-            TroubledDisk.Operation.WRITE,
-            TroubledDisk.Operation.FORCE,
-            TroubledDisk.Operation.NAME);
+            FaultInjectingDisk.Operation.CREATE,
+            FaultInjectingDisk.Operation.WRITE,
+            FaultInjectingDisk.Operation.FORCE,
+            FaultInjectingDisk.Operation.RENAME_OR_MKDIR);
 
-    private static final int MOST_AFTER = 16;
+    private static final int SAMPLES_AFTER_MARKER = 16;
 
-    /** Among them are those of the members' notes. */
-    private static final int ALL_OF_THE_LAST = 14;
+    /**
+     * Number of final steps that are all sampled. They include the writes of the ack watermarks.
+     */
+    private static final int FINAL_STEPS = 14;
 
-    final TroubledDisk disk = new TroubledDisk();
+    final FaultInjectingDisk disk = new FaultInjectingDisk();
     final AtomicInteger steps = new AtomicInteger();
 
-    private volatile int begunAt;
+    private volatile int markerStep;
 
     FailingDisk(int failAt) {
-      disk.setTrouble(
+      disk.setFault(
           (operation, path) -> {
-            if (CHANGES.contains(operation) && steps.incrementAndGet() >= failAt) {
-              throw new IOException("no power for " + operation + " of " + path);
+            if (MUTATIONS.contains(operation) && steps.incrementAndGet() >= failAt) {
+              throw new IOException("power failure during " + operation + " of " + path);
             }
-            if (operation == TroubledDisk.Operation.WRITE && path.endsWith("recovery.json")) {
-              begunAt = steps.get();
+            if (operation == FaultInjectingDisk.Operation.WRITE && path.endsWith("recovery.json")) {
+              markerStep = steps.get();
             }
           });
     }
 
-    /** Some steps before it was begun, a good part of those after that, and all of the last. */
-    List<Integer> spread() {
-      List<Integer> chosen = new ArrayList<>();
+    /**
+     * Returns the steps at which to inject a failure: a few before the marker {@code recovery.json}
+     * is written, evenly spaced ones after that, and all final steps.
+     */
+    List<Integer> sampleSteps() {
+      List<Integer> samples = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
-        chosen.add(1 + i * begunAt / 4);
+        samples.add(1 + i * markerStep / 4);
       }
-      int after = steps.get() - begunAt;
-      for (int i = 1; i <= MOST_AFTER; i++) {
-        chosen.add(begunAt + Math.max(i, (int) ((long) i * after / MOST_AFTER)));
+      int stepsAfterMarker = steps.get() - markerStep;
+      for (int i = 1; i <= SAMPLES_AFTER_MARKER; i++) {
+        samples.add(
+            markerStep + Math.max(i, (int) ((long) i * stepsAfterMarker / SAMPLES_AFTER_MARKER)));
       }
-      for (int i = 0; i < ALL_OF_THE_LAST; i++) {
-        chosen.add(steps.get() - i);
+      for (int i = 0; i < FINAL_STEPS; i++) {
+        samples.add(steps.get() - i);
       }
-      return chosen.stream().filter(step -> step <= steps.get()).distinct().toList();
+      return samples.stream().filter(step -> step <= steps.get()).distinct().toList();
     }
   }
 }

@@ -27,72 +27,75 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Any damage of identity files and whole directories: the start serves everything that was acked,
- * or refuses and says why; and the bytes that were there are still somewhere. Where enough is whole
- * by what {@link IdentityHarm} knows, no start may be refused. Elsewhere, brokers may also start
- * and elect no leader, if most of them have less than they acked.
+ * Tests startup after random damage to identity files and broker directories. The server must
+ * either serve all acknowledged events or report why it cannot, and must never delete a broker's
+ * data.
  *
- * <p>{@code -Dottla.damages=N} runs more, {@code -Dottla.seed=N} the same again.
+ * <p>Startup must succeed whenever {@link IdentityDamage} requires it. In other cases the brokers
+ * may also start without electing a leader, if a majority has lost acknowledged entries.
+ *
+ * <p>{@code -Dottla.damages=N} sets the number of iterations, and {@code -Dottla.seed=N} replays a
+ * run.
  */
 @Execution(ExecutionMode.CONCURRENT)
 class IdentityDamageTest {
-  private static final int DAMAGES = Integer.getInteger("ottla.damages", 2);
+  private static final int ITERATIONS = Integer.getInteger("ottla.damages", 2);
 
   @TempDir Path temp;
 
   private final AckedEvents events = new AckedEvents("c1");
   private final SystemDisk disk = new SystemDisk();
-  private int served;
-  private int leaderless;
+  private int servedRuns;
+  private int leaderlessRuns;
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void nothingAckedIsLostAndNothingIsDeleted(int brokers) throws IOException {
+  void randomDamageLosesNoAckedEventAndDeletesNoData(int brokers) throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
-    Path old = temp.resolve("old");
-    Path now = temp.resolve("now");
-    makeData(brokers, now, old);
+    Path stale = temp.resolve("old");
+    Path current = temp.resolve("now");
+    createData(brokers, current, stale);
 
-    for (int i = 0; i < DAMAGES; i++) {
-      judge(new Random(seed + i), "seed %d".formatted(seed + i), brokers, now, old);
+    for (int i = 0; i < ITERATIONS; i++) {
+      damageAndVerify(new Random(seed + i), "seed %d".formatted(seed + i), brokers, current, stale);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 3})
-  void oneFileOfEachPairMayBeDamaged(int brokers) throws IOException {
+  void toleratesDamageToOneCopyOfEachIdentityFile(int brokers) throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
-    Path old = temp.resolve("old");
-    Path now = temp.resolve("now");
-    makeData(brokers, now, old);
+    Path stale = temp.resolve("old");
+    Path current = temp.resolve("now");
+    createData(brokers, current, stale);
 
-    for (int i = 0; i < DAMAGES; i++) {
+    for (int i = 0; i < ITERATIONS; i++) {
       Random random = new Random(seed + i);
-      Path data = copyOf(now);
-      IdentityHarm harm = new IdentityHarm(brokers);
+      Path data = copyOf(current);
+      IdentityDamage damage = new IdentityDamage(brokers);
       for (Path file : identityFiles(data)) {
         if (file.toString().endsWith(".json")) {
-          Path one = random.nextBoolean() ? file : copyBeside(file);
-          harm.file(data, one, damageFile(random, data, one, old));
+          Path victim = random.nextBoolean() ? file : redundantCopyOf(file);
+          damage.recordFile(data, victim, damageFile(random, data, victim, stale));
         }
       }
 
-      assertThat(harm.mustServe()).as("seed %d: %s", seed + i, harm).isTrue();
-      startAndJudge(data, "seed %d: %s".formatted(seed + i, harm), harm);
+      assertThat(damage.mustServe()).as("seed %d: %s", seed + i, damage).isTrue();
+      startAndVerify(data, "seed %d: %s".formatted(seed + i, damage), damage);
       disk.deleteTree(data);
     }
 
-    assertThat(served).isEqualTo(DAMAGES);
+    assertThat(servedRuns).isEqualTo(ITERATIONS);
   }
 
   @Test
-  void aBrokerThatLostItsDirectoryOrItsIdentityIsMadeAgain() throws IOException {
-    Path old = temp.resolve("old");
-    Path now = temp.resolve("now");
-    makeData(3, now, old);
+  void rebuildsBrokerThatLostDirectoryOrIdentity() throws IOException {
+    Path stale = temp.resolve("old");
+    Path current = temp.resolve("now");
+    createData(3, current, stale);
 
     for (String lost : List.of("directory", "identity")) {
-      Path data = copyOf(now);
+      Path data = copyOf(current);
       Path broker = data.resolve("c1/broker-2");
       if (lost.equals("directory")) {
         disk.deleteTree(broker);
@@ -100,141 +103,148 @@ class IdentityDamageTest {
         Files.delete(broker.resolve("broker.json"));
         Files.delete(broker.resolve("broker.copy"));
       }
-      IdentityHarm harm = new IdentityHarm(3);
-      harm.broker(2, "lost " + lost);
+      IdentityDamage damage = new IdentityDamage(3);
+      damage.recordBroker(2, "lost " + lost);
 
-      startAndJudge(data, harm.toString(), harm);
+      startAndVerify(data, damage.toString(), damage);
       disk.deleteTree(data);
     }
 
-    assertThat(served).isEqualTo(2);
+    assertThat(servedRuns).isEqualTo(2);
   }
 
-  /** Without the cluster's files, the copy looks like a broker that crashed in its last start. */
+  /**
+   * Without the cluster files, the stale copy looks like a broker that crashed during its last
+   * startup.
+   */
   @Test
-  void anOldCopyThatPassesForCurrentMakesNoMajority() throws IOException {
-    Path old = temp.resolve("old");
+  void undetectedStaleCopyDoesNotCountTowardsQuorum() throws IOException {
+    Path stale = temp.resolve("old");
     Path data = temp.resolve("now");
-    makeData(3, data, old);
-    IdentityHarm harm = new IdentityHarm(3);
+    createData(3, data, stale);
+    IdentityDamage damage = new IdentityDamage(3);
     disk.deleteTree(data.resolve("c1/broker-1"));
-    harm.broker(1, "deleted broker-1");
+    damage.recordBroker(1, "deleted broker-1");
     disk.deleteTree(data.resolve("c1/broker-3"));
-    AckedEvents.copyTree(old.resolve("c1/broker-3"), data.resolve("c1/broker-3"));
-    harm.broker(3, "old broker-3");
+    AckedEvents.copyTree(stale.resolve("c1/broker-3"), data.resolve("c1/broker-3"));
+    damage.recordBroker(3, "stale broker-3");
     for (String file : List.of("c1/cluster.json", "c1/cluster.copy")) {
       Files.delete(data.resolve(file));
-      harm.file(data, data.resolve(file), "deleted " + file);
+      damage.recordFile(data, data.resolve(file), "deleted " + file);
     }
 
-    startAndJudge(data, harm.toString(), harm);
+    startAndVerify(data, damage.toString(), damage);
 
-    assertThat(leaderless).isEqualTo(1);
+    assertThat(leaderlessRuns).isEqualTo(1);
 
-    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.system())) {
-      TestDeployment.value(recover.recoverAllGroups("c1", 2, true));
+    try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
+      TestDeployment.value(recovery.recoverAllGroups("c1", 2, true));
     }
-    startAndJudge(data, "after the recovery", harm);
+    startAndVerify(data, "after the recovery", damage);
 
-    assertThat(served).isEqualTo(1);
+    assertThat(servedRuns).isEqualTo(1);
   }
 
-  private void judge(Random random, String seed, int brokers, Path now, Path old)
+  private void damageAndVerify(Random random, String context, int brokers, Path current, Path stale)
       throws IOException {
-    Path data = copyOf(now);
-    IdentityHarm harm = damage(random, brokers, data, old);
-    String what = seed + ": " + harm;
-    List<String> marks = mark(data, brokers);
+    Path data = copyOf(current);
+    IdentityDamage damage = damageRandomly(random, brokers, data, stale);
+    String description = context + ": " + damage;
+    List<String> markers = createMarkers(data, brokers);
 
-    startAndJudge(data, what, harm);
+    startAndVerify(data, description, damage);
 
-    assertThat(marks).as(what).isSubsetOf(names(data));
+    assertThat(markers).as(description).isSubsetOf(fileNames(data));
     disk.deleteTree(data);
   }
 
-  private Path copyOf(Path now) throws IOException {
+  private Path copyOf(Path current) throws IOException {
     Path data = Files.createDirectory(temp.resolve("data"));
-    AckedEvents.copyTree(now, data);
+    AckedEvents.copyTree(current, data);
     return data;
   }
 
-  private static Path copyBeside(Path json) {
+  private static Path redundantCopyOf(Path json) {
     return json.resolveSibling(json.getFileName().toString().replace(".json", ".copy"));
   }
 
-  /** The old state has one start and some events less than the one of now. */
-  private void makeData(int brokers, Path now, Path old) throws IOException {
-    try (var deployment = TestDeployment.open(now)) {
+  /** Creates a data directory, and a stale copy of it that lacks one startup and some events. */
+  private void createData(int brokers, Path current, Path stale) throws IOException {
+    try (var deployment = TestDeployment.open(current)) {
       deployment.createCluster("c1", brokers);
       deployment.createTopic("t", 3);
       events.publish(deployment, 10);
     }
-    AckedEvents.copyTree(now, old);
-    try (var deployment = TestDeployment.open(now)) {
+    AckedEvents.copyTree(current, stale);
+    try (var deployment = TestDeployment.open(current)) {
       deployment.awaitReady();
       events.publish(deployment, 10);
     }
   }
 
-  private IdentityHarm damage(Random random, int brokers, Path data, Path old) throws IOException {
-    IdentityHarm harm = new IdentityHarm(brokers);
-    boolean oldDirectory = random.nextInt(3) == 0;
-    if (oldDirectory) {
+  private IdentityDamage damageRandomly(Random random, int brokers, Path data, Path stale)
+      throws IOException {
+    IdentityDamage damage = new IdentityDamage(brokers);
+    boolean useStaleDirectory = random.nextInt(3) == 0;
+    if (useStaleDirectory) {
       int id = random.nextInt(brokers) + 1;
       String broker = "c1/broker-" + id;
       disk.deleteTree(data.resolve(broker));
-      AckedEvents.copyTree(old.resolve(broker), data.resolve(broker));
-      harm.broker(id, "old " + broker);
+      AckedEvents.copyTree(stale.resolve(broker), data.resolve(broker));
+      damage.recordBroker(id, "stale " + broker);
       if (brokers == 1) {
-        // Nobody else knows better: without its identity it would be as good as the current one.
-        return harm;
+        // Do no further damage: with no peers and no identity files, the stale copy would be
+        // indistinguishable from the current directory.
+        return damage;
       }
     }
     for (int i = random.nextInt(3); i > 0; i--) {
-      damageDirectory(random, brokers, data, harm);
+      damageDirectory(random, brokers, data, damage);
     }
     List<Path> files = identityFiles(data);
     for (int i = random.nextInt(4); i > 0; i--) {
       Path file = files.get(random.nextInt(files.size()));
       if (Files.exists(file)) {
-        harm.file(data, file, damageFile(random, data, file, oldDirectory ? null : old));
+        damage.recordFile(
+            data, file, damageFile(random, data, file, useStaleDirectory ? null : stale));
       }
     }
-    return harm;
+    return damage;
   }
 
-  private void damageDirectory(Random random, int brokers, Path data, IdentityHarm harm)
+  private void damageDirectory(Random random, int brokers, Path data, IdentityDamage damage)
       throws IOException {
     int id = random.nextInt(brokers) + 1;
     int otherId = random.nextInt(brokers) + 1;
-    Path one = data.resolve("c1/broker-" + id);
+    Path directory = data.resolve("c1/broker-" + id);
     Path other = data.resolve("c1/broker-" + otherId);
     switch (random.nextInt(3)) {
       case 0 -> {
-        disk.deleteTree(one);
-        harm.broker(id, "deleted " + one.getFileName());
+        disk.deleteTree(directory);
+        damage.recordBroker(id, "deleted " + directory.getFileName());
       }
       case 1 -> {
-        if (Files.exists(one) && Files.exists(other) && !one.equals(other)) {
-          Files.move(one, data.resolve("between"));
-          Files.move(other, one);
+        if (Files.exists(directory) && Files.exists(other) && !directory.equals(other)) {
+          Files.move(directory, data.resolve("between"));
+          Files.move(other, directory);
           Files.move(data.resolve("between"), other);
-          String what = "swapped " + one.getFileName() + " " + other.getFileName();
-          harm.broker(id, what);
-          harm.broker(otherId, what);
+          String description = "swapped " + directory.getFileName() + " " + other.getFileName();
+          damage.recordBroker(id, description);
+          damage.recordBroker(otherId, description);
         }
       }
       default -> {
-        Files.deleteIfExists(one.resolve("broker.json"));
-        Files.deleteIfExists(one.resolve("broker.copy"));
-        harm.broker(id, "no identity in " + one.getFileName());
+        Files.deleteIfExists(directory.resolve("broker.json"));
+        Files.deleteIfExists(directory.resolve("broker.copy"));
+        damage.recordBroker(id, "no identity in " + directory.getFileName());
       }
     }
   }
 
   private static List<Path> identityFiles(Path data) throws IOException {
-    try (Stream<Path> all = Files.walk(data)) {
-      return all.filter(
+    try (Stream<Path> paths = Files.walk(data)) {
+      return paths
+          .filter(
               path ->
                   path.getFileName()
                       .toString()
@@ -244,18 +254,18 @@ class IdentityDamageTest {
     }
   }
 
-  private static String damageFile(Random random, Path data, Path file, Path old)
+  private static String damageFile(Random random, Path data, Path file, Path stale)
       throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     String name = data.relativize(file).toString();
-    return switch (random.nextInt(old == null ? 4 : 5)) {
+    return switch (random.nextInt(stale == null ? 4 : 5)) {
       case 0 -> {
         Files.delete(file);
         yield "deleted " + name;
       }
       case 1 -> {
         Files.write(file, Arrays.copyOf(bytes, random.nextInt(bytes.length)));
-        yield "cut " + name;
+        yield "truncated " + name;
       }
       case 2 -> {
         Files.write(file, new byte[bytes.length]);
@@ -264,81 +274,100 @@ class IdentityDamageTest {
       case 3 -> {
         bytes[random.nextInt(bytes.length)] ^= (byte) (1 << random.nextInt(8));
         Files.write(file, bytes);
-        yield "flipped " + name;
+        yield "flipped a bit in " + name;
       }
       default -> {
-        Path before = old.resolve(data.relativize(file).toString());
-        if (Files.exists(before)) {
-          Files.copy(before, file, StandardCopyOption.REPLACE_EXISTING);
+        Path staleFile = stale.resolve(data.relativize(file).toString());
+        if (Files.exists(staleFile)) {
+          Files.copy(staleFile, file, StandardCopyOption.REPLACE_EXISTING);
         }
-        yield "old " + name;
+        yield "stale " + name;
       }
     };
   }
 
-  /** A file in each directory, found again by its name wherever the directory is moved to. */
-  private static List<String> mark(Path data, int brokers) throws IOException {
-    List<String> marks = new ArrayList<>();
+  /**
+   * Creates a uniquely named file in each broker directory, so that the directory can be found
+   * after a rename. Returns the file names.
+   */
+  private static List<String> createMarkers(Path data, int brokers) throws IOException {
+    List<String> markers = new ArrayList<>();
     for (int broker = 1; broker <= brokers; broker++) {
       Path topics = data.resolve("c1/broker-" + broker + "/topics");
       if (Files.exists(topics)) {
-        marks.add("mark-" + broker);
+        markers.add("mark-" + broker);
         Files.createFile(topics.resolve("mark-" + broker));
       }
     }
-    return marks;
+    return markers;
   }
 
-  private static List<String> names(Path data) throws IOException {
-    try (Stream<Path> all = Files.walk(data)) {
-      return all.map(path -> path.getFileName().toString()).toList();
+  private static List<String> fileNames(Path data) throws IOException {
+    try (Stream<Path> paths = Files.walk(data)) {
+      return paths.map(path -> path.getFileName().toString()).toList();
     }
   }
 
-  /** A start that must succeed may not be refused; whoever refuses says why. */
-  private void startAndJudge(Path data, String what, IdentityHarm harm) throws IOException {
+  /**
+   * Opens the deployment and asserts that it serves all events or, if the damage permits a failure,
+   * reports the reason.
+   */
+  private void startAndVerify(Path data, String description, IdentityDamage damage)
+      throws IOException {
     try (TestDeployment deployment = TestDeployment.open(data)) {
-      Optional<List<String>> reasons = reasonsOfRefusal(deployment, what);
+      Optional<List<String>> reasons = startupErrors(deployment, description);
       if (reasons.isPresent()) {
-        assertThat(harm.mustServe()).as("%s must be served: %s", what, reasons.get()).isFalse();
+        assertThat(damage.mustServe())
+            .as("%s must be served: %s", description, reasons.get())
+            .isFalse();
         return;
       }
       Readiness readiness = new Readiness(deployment.deployment());
-      if (!harm.mustServe() && mostBrokersAwaitARebuild(deployment)) {
-        await(what)
+      if (!damage.mustServe() && majorityAwaitsRebuild(deployment)) {
+        await(description)
             .untilAsserted(
                 () ->
                     assertThat(readiness.reasonsNotReady())
                         .anyMatch(r -> r.matches(".*no leader.*until they are rebuilt.*")));
-        leaderless++;
+        leaderlessRuns++;
         return;
       }
-      await(what).atMost(Duration.ofSeconds(60)).until(readiness::reasonsNotReady, List::isEmpty);
-      assertThatCode(() -> events.awaitAll(deployment)).as(what).doesNotThrowAnyException();
-      served++;
+      await(description)
+          .atMost(Duration.ofSeconds(60))
+          .until(readiness::reasonsNotReady, List::isEmpty);
+      assertThatCode(() -> events.awaitAll(deployment)).as(description).doesNotThrowAnyException();
+      servedRuns++;
     } catch (IOException e) {
-      assertThat(harm.mustOpen()).as("%s must not stop the process: %s", what, e).isFalse();
-      assertThat(e).as(what).hasMessageMatching("(?s).*(deployment\\.json|--data-dir).*");
+      assertThat(damage.mustOpen())
+          .as("%s must not stop the process: %s", description, e)
+          .isFalse();
+      assertThat(e).as(description).hasMessageMatching("(?s).*(deployment\\.json|--data-dir).*");
     }
   }
 
-  /** Such brokers run, but have less than they acked. So they do not vote (decision 13). */
-  private static boolean mostBrokersAwaitARebuild(TestDeployment deployment) {
+  /**
+   * Returns whether a majority of the brokers are running but have lost acknowledged entries, and
+   * therefore do not vote (decision 13).
+   */
+  private static boolean majorityAwaitsRebuild(TestDeployment deployment) {
     List<Broker> brokers = deployment.deployment().find("c1").orElseThrow().brokers();
     long waiting =
         brokers.stream()
             .flatMap(broker -> broker.raft().flatMap(raft -> raft.outOfSyncReason(0)).stream())
-            .filter(why -> why.contains("is rebuilt"))
+            .filter(reason -> reason.contains("is rebuilt"))
             .count();
     return waiting * 2 > brokers.size();
   }
 
-  /** Why the cluster, or most of its brokers, are not started; empty if they are. */
-  private static Optional<List<String>> reasonsOfRefusal(TestDeployment deployment, String what) {
-    List<OfflineCluster> notServed = new DescribeClusters(deployment.deployment()).notServed();
-    if (!notServed.isEmpty()) {
-      assertThat(notServed).as(what).allMatch(each -> !each.reason().isEmpty());
-      return Optional.of(notServed.stream().map(OfflineCluster::reason).toList());
+  /**
+   * Returns why the cluster or a majority of its brokers did not start, or empty if they started.
+   */
+  private static Optional<List<String>> startupErrors(
+      TestDeployment deployment, String description) {
+    List<OfflineCluster> offline = new DescribeClusters(deployment.deployment()).notServed();
+    if (!offline.isEmpty()) {
+      assertThat(offline).as(description).allMatch(cluster -> !cluster.reason().isEmpty());
+      return Optional.of(offline.stream().map(OfflineCluster::reason).toList());
     }
     List<Broker> brokers = deployment.deployment().find("c1").orElseThrow().brokers();
     long running = brokers.stream().filter(b -> b.state() == BrokerState.RUNNING).count();
@@ -347,7 +376,7 @@ class IdentityDamageTest {
     }
     List<String> reasons = new Readiness(deployment.deployment()).reasonsNotReady();
     assertThat(reasons)
-        .as(what)
+        .as(description)
         .anyMatch(reason -> reason.contains("is not started, and nothing was touched"));
     return Optional.of(reasons);
   }

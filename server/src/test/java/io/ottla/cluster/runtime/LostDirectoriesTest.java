@@ -1,12 +1,12 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.cluster.directory.space.Shortage;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Identity files and whole directories go missing, rot, or come back as they were long ago. */
+/** Tests startup with identity files and broker directories that are missing, corrupt or stale. */
 @Execution(ExecutionMode.CONCURRENT)
 @Tag("slow")
 class LostDirectoriesTest {
@@ -39,7 +39,7 @@ class LostDirectoriesTest {
 
   private final AckedEvents events = new AckedEvents("c1");
 
-  private void makeCluster(int brokers, Path... dataDirectories) throws IOException {
+  private void createCluster(int brokers, Path... dataDirectories) throws IOException {
     try (var deployment = TestDeployment.open(dataDirectories)) {
       deployment.createCluster("c1", brokers);
       deployment.createTopic("t", 3);
@@ -47,7 +47,7 @@ class LostDirectoriesTest {
     }
   }
 
-  private void serves(Path... dataDirectories) throws IOException {
+  private void assertServesAllEvents(Path... dataDirectories) throws IOException {
     try (var deployment = TestDeployment.open(dataDirectories)) {
       deployment.awaitReady();
       events.awaitAll(deployment);
@@ -57,29 +57,29 @@ class LostDirectoriesTest {
   }
 
   @Test
-  void theOnlyBrokerWithoutBrokerJsonKeepsItsData() throws IOException {
-    makeCluster(1, data);
+  void singleBrokerKeepsDataWithoutBrokerJson() throws IOException {
+    createCluster(1, data);
     Files.delete(data.resolve("c1/broker-1/broker.json"));
 
-    serves(data);
+    assertServesAllEvents(data);
   }
 
   @Test
-  void theOnlyBrokerWithoutAnyIdentityKeepsItsData() throws IOException {
-    makeCluster(1, data);
+  void singleBrokerKeepsDataWithoutIdentityFiles() throws IOException {
+    createCluster(1, data);
     deleteIdentity(data.resolve("c1/broker-1"));
 
-    serves(data);
+    assertServesAllEvents(data);
   }
 
   @Test
-  void brokersThatAllLackTheirIdentityKeepTheirData() throws IOException {
-    makeCluster(3, data);
+  void brokersKeepDataIfAllLackIdentityFiles() throws IOException {
+    createCluster(3, data);
     for (int broker = 1; broker <= 3; broker++) {
       deleteIdentity(data.resolve("c1/broker-" + broker));
     }
 
-    serves(data);
+    assertServesAllEvents(data);
   }
 
   private static void deleteIdentity(Path broker) throws IOException {
@@ -88,14 +88,14 @@ class LostDirectoriesTest {
   }
 
   @Test
-  void oneBrokerWithoutIdentityIsSetAsideAndRebuilt() throws IOException {
-    makeCluster(3, data);
+  void quarantinesAndRebuildsOneBrokerWithoutIdentity() throws IOException {
+    createCluster(3, data);
     deleteIdentity(data.resolve("c1/broker-2"));
     Files.writeString(data.resolve("c1/broker-2/topics/mark"), "still there");
 
-    serves(data);
+    assertServesAllEvents(data);
 
-    assertThat(setAside(data.resolve("c1"), 2))
+    assertThat(quarantinedDirectories(data.resolve("c1"), 2))
         .singleElement()
         .satisfies(
             path -> {
@@ -104,7 +104,7 @@ class LostDirectoriesTest {
             });
   }
 
-  private static List<Path> setAside(Path cluster, int broker) throws IOException {
+  private static List<Path> quarantinedDirectories(Path cluster, int broker) throws IOException {
     try (Stream<Path> entries = Files.list(cluster)) {
       return entries
           .filter(
@@ -115,8 +115,8 @@ class LostDirectoriesTest {
   }
 
   @Test
-  void whatTooFewOthersCouldRebuildIsNotTouched() throws IOException {
-    makeCluster(3, data);
+  void leavesDirectoryUnchangedIfTooFewPeersCanRebuildIt() throws IOException {
+    createCluster(3, data);
     deleteIdentity(data.resolve("c1/broker-2"));
     AckedEvents.copyTree(data.resolve("c1/broker-3"), otherData.resolve("kept"));
     new SystemDisk().deleteTree(data.resolve("c1/broker-3"));
@@ -127,44 +127,44 @@ class LostDirectoriesTest {
           .anyMatch(reason -> reason.contains("broker 3") && reason.contains("missing"));
       assertThat(data.resolve("c1/broker-2/topics")).exists();
       assertThat(data.resolve("c1/broker-3")).doesNotExist();
-      assertThat(setAside(data.resolve("c1"), 2)).isEmpty();
+      assertThat(quarantinedDirectories(data.resolve("c1"), 2)).isEmpty();
 
       AckedEvents.copyTree(otherData.resolve("kept"), data.resolve("c1/broker-3"));
-      var control = new Clusters(deployment.deployment());
-      value(control.startBroker("c1", 3));
-      value(control.startBroker("c1", 2));
+      var clusters = new Clusters(deployment.deployment());
+      value(clusters.startBroker("c1", 3));
+      value(clusters.startBroker("c1", 2));
       deployment.awaitReady();
       events.awaitAll(deployment);
-      AckedEvents.awaitWhole(deployment, "c1", 2);
+      AckedEvents.awaitInSync(deployment, "c1", 2);
     }
-    assertThat(setAside(data.resolve("c1"), 2)).hasSize(1);
+    assertThat(quarantinedDirectories(data.resolve("c1"), 2)).hasSize(1);
   }
 
   @Test
-  void brokersReplacedWhileTheProcessRunsAreTheirOwnAtTheNextStart() throws IOException {
-    makeCluster(3, data);
+  void acceptsDirectoriesRebuiltAtRuntimeOnNextStartup() throws IOException {
+    createCluster(3, data);
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
-      var control = new Clusters(deployment.deployment());
+      var clusters = new Clusters(deployment.deployment());
       for (int broker = 1; broker <= 2; broker++) {
-        value(control.stopBroker("c1", broker, StopMode.CLEAN));
+        value(clusters.stopBroker("c1", broker, StopMode.CLEAN));
         new SystemDisk().deleteTree(data.resolve("c1/broker-" + broker));
-        value(control.startBroker("c1", broker));
-        AckedEvents.awaitWhole(deployment, "c1", broker);
+        value(clusters.startBroker("c1", broker));
+        AckedEvents.awaitInSync(deployment, "c1", broker);
       }
     }
     Files.writeString(data.resolve("c1/broker-1/topics/mark"), "still there");
 
-    serves(data);
+    assertServesAllEvents(data);
 
     assertThat(data.resolve("c1/broker-1/topics/mark")).hasContent("still there");
-    assertThat(setAside(data.resolve("c1"), 1)).isEmpty();
-    assertThat(setAside(data.resolve("c1"), 2)).isEmpty();
+    assertThat(quarantinedDirectories(data.resolve("c1"), 1)).isEmpty();
+    assertThat(quarantinedDirectories(data.resolve("c1"), 2)).isEmpty();
   }
 
   @Test
-  void anOldCopyOfADirectoryIsSetAsideAndDoesNotVote() throws IOException {
-    makeCluster(3, data);
+  void quarantinesStaleDirectoryCopy() throws IOException {
+    createCluster(3, data);
     AckedEvents.copyTree(data.resolve("c1/broker-2"), otherData.resolve("old"));
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
@@ -173,16 +173,16 @@ class LostDirectoriesTest {
     new SystemDisk().deleteTree(data.resolve("c1/broker-2"));
     AckedEvents.copyTree(otherData.resolve("old"), data.resolve("c1/broker-2"));
 
-    serves(data);
+    assertServesAllEvents(data);
 
-    assertThat(setAside(data.resolve("c1"), 2))
+    assertThat(quarantinedDirectories(data.resolve("c1"), 2))
         .singleElement()
         .satisfies(path -> assertThat(path.toString()).endsWith("-older-copy"));
   }
 
   @Test
-  void anOldCopyWithoutEnoughOthersIsRefusedInsteadOfElectedWith() throws IOException {
-    makeCluster(3, data);
+  void rejectsStaleCopyWithoutEnoughIntactPeers() throws IOException {
+    createCluster(3, data);
     AckedEvents.copyTree(data.resolve("c1/broker-2"), otherData.resolve("old"));
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
@@ -198,32 +198,32 @@ class LostDirectoriesTest {
     }
     Files.move(otherData.resolve("broker-1"), data.resolve("c1/broker-1"));
 
-    serves(data);
+    assertServesAllEvents(data);
   }
 
   @Test
-  void anotherDataDirectoryMovesNoBroker() throws IOException {
-    makeCluster(3, data);
+  void addingDataDirectoryMovesNoBroker() throws IOException {
+    createCluster(3, data);
 
-    serves(data, otherData);
-    serves(otherData, data);
-    serves(data);
+    assertServesAllEvents(data, otherData);
+    assertServesAllEvents(otherData, data);
+    assertServesAllEvents(data);
 
     assertThat(otherData.resolve("c1/broker-2")).doesNotExist();
   }
 
   @Test
-  void theOnlyDataDirectoryMayHaveAnotherPath() throws IOException {
-    makeCluster(3, data.resolve("before"));
+  void singleDataDirectoryCanBeMoved() throws IOException {
+    createCluster(3, data.resolve("before"));
     new SystemDisk().deleteTree(data.resolve("before/c1/broker-2"));
     Files.move(data.resolve("before"), data.resolve("after"));
 
-    serves(data.resolve("after"));
+    assertServesAllEvents(data.resolve("after"));
   }
 
   @Test
-  void aDeploymentThatWasMovedStartsAgainAfterBrokersOfItWereRefused() throws IOException {
-    makeCluster(3, data);
+  void movedDeploymentStartsOnceMissingBrokersAreRestored() throws IOException {
+    createCluster(3, data);
     Path moved = otherData.resolve("moved");
     AckedEvents.copyTree(data, moved);
     for (int broker = 2; broker <= 3; broker++) {
@@ -242,64 +242,64 @@ class LostDirectoriesTest {
       AckedEvents.copyTree(
           data.resolve("c1/broker-" + broker), moved.resolve("c1/broker-" + broker));
     }
-    serves(moved);
+    assertServesAllEvents(moved);
   }
 
   @Test
-  void aStartWithoutTheDataDirectoryOfABrokerIsRefused() throws IOException {
-    makeCluster(3, data, otherData);
+  void startupFailsIfDataDirectoryOfBrokerIsOmitted() throws IOException {
+    createCluster(3, data, otherData);
 
     assertThatThrownBy(() -> TestDeployment.open(data))
         .hasMessageContaining("broker 2")
         .hasMessageContaining("--data-dir");
     assertThat(data.resolve("c1/broker-2")).doesNotExist();
 
-    serves(data, otherData);
+    assertServesAllEvents(data, otherData);
   }
 
   @Test
-  void aDamagedBrokerFileIsNoOtherBrokersMatter() throws IOException {
-    makeCluster(3, data);
+  void corruptBrokerFileDoesNotAffectOtherBrokers() throws IOException {
+    createCluster(3, data);
     for (String name : List.of("broker.json", "broker.copy")) {
       Path file = data.resolve("c1/broker-2").resolve(name);
       if (Files.exists(file)) {
-        flip(file, 30);
+        flipBit(file, 30);
       }
     }
 
-    serves(data);
+    assertServesAllEvents(data);
   }
 
-  private static void flip(Path file, int position) throws IOException {
+  private static void flipBit(Path file, int position) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
     bytes[position] ^= 1;
     Files.write(file, bytes);
   }
 
   @Test
-  void aClusterFileThatIsLostOrDamagedIsRestored() throws IOException {
-    makeCluster(3, data);
+  void restoresMissingOrCorruptClusterFile() throws IOException {
+    createCluster(3, data);
 
     Files.delete(data.resolve("c1/cluster.json"));
-    serves(data);
-    flip(data.resolve("c1/cluster.json"), 20);
-    serves(data);
+    assertServesAllEvents(data);
+    flipBit(data.resolve("c1/cluster.json"), 20);
+    assertServesAllEvents(data);
     String text = Files.readString(data.resolve("c1/cluster.json"));
     Files.writeString(
         data.resolve("c1/cluster.json"), text.replace("\"number\" : 0", "\"number\" : 1"));
-    serves(data);
+    assertServesAllEvents(data);
     for (String name : List.of("cluster.json", "cluster.copy")) {
       Files.write(data.resolve("c1").resolve(name), new byte[0]);
     }
-    serves(data);
+    assertServesAllEvents(data);
 
     assertThat(data.resolve("c1/cluster.json"))
         .hasContent(Files.readString(data.resolve("c1/cluster.copy")));
   }
 
   @Test
-  void aClusterWithoutAnyWholeFileIsRefusedAndTheOthersAreServed() throws IOException {
-    makeCluster(1, data);
+  void clusterWithoutIntactIdentityIsOfflineWhileOthersAreServed() throws IOException {
+    createCluster(1, data);
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
     }
@@ -311,57 +311,60 @@ class LostDirectoriesTest {
     try (var deployment = TestDeployment.open(data)) {
       assertThat(new DescribeClusters(deployment.deployment()).notServed())
           .singleElement()
-          .satisfies(each -> assertThat(each.logDirectory()).isEqualTo("c2"));
+          .satisfies(offline -> assertThat(offline.logDirectory()).isEqualTo("c2"));
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady())
           .anyMatch(reason -> reason.contains("log_directory c2 is damaged"));
       events.awaitAll(deployment);
-      assertRequestsWithoutAClusterMeanNoOther(deployment);
-      assertThat(refusal(new Clusters(deployment.deployment()).delete("c2")).code())
+      assertNoFallbackToHealthyCluster(deployment);
+      assertThat(error(new Clusters(deployment.deployment()).delete("c2")).code())
           .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     }
     assertThat(data.resolve("c2/broker-1/raft")).exists();
   }
 
-  /** There were two clusters before one was damaged: a client that names none may mean that one. */
-  private static void assertRequestsWithoutAClusterMeanNoOther(TestDeployment deployment) {
+  /**
+   * A request without a cluster name may be intended for the damaged cluster, so it must not
+   * default to the healthy one.
+   */
+  private static void assertNoFallbackToHealthyCluster(TestDeployment deployment) {
     var describe = new DescribeTopics(deployment.deployment());
     assertThat(value(describe.one(Optional.empty(), "t")).cluster()).isEqualTo("c1");
-    assertThat(refusal(describe.one(Optional.of("c1"), "u")).code())
+    assertThat(error(describe.one(Optional.of("c1"), "u")).code())
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(refusal(describe.one(Optional.empty(), "u")).code())
+    assertThat(error(describe.one(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
-    ServiceError required =
-        refusal(new Topics(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
-    assertThat(required.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
-    assertThat(required.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
+    ServiceError error =
+        error(new Topics(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
+    assertThat(error.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
+    assertThat(error.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
   }
 
   @Test
-  void aLostDeploymentFileIsMadeAnewFromTheClusters() throws IOException {
-    makeCluster(1, data);
+  void recreatesLostDeploymentFileFromClusters() throws IOException {
+    createCluster(1, data);
 
-    for (boolean damaged : List.of(false, true)) {
+    for (boolean corrupt : List.of(false, true)) {
       for (String name : List.of("deployment.json", "deployment.copy")) {
-        if (damaged) {
-          flip(data.resolve(name), 10);
+        if (corrupt) {
+          flipBit(data.resolve(name), 10);
         } else {
           Files.deleteIfExists(data.resolve(name));
         }
       }
-      serves(data);
+      assertServesAllEvents(data);
     }
 
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c2", 1);
-      assertThat(deployment.deployment().all())
+      assertThat(deployment.deployment().onlineClusters())
           .extracting(cluster -> cluster.identity().number())
           .containsExactly(0, 1);
     }
   }
 
   @Test
-  void aDeploymentIsNeverEmptyInSilence() throws IOException {
-    makeCluster(1, data);
+  void startupFailsInsteadOfCreatingEmptyDeploymentOverExistingData() throws IOException {
+    createCluster(1, data);
     Files.delete(data.resolve("deployment.json"));
     Files.deleteIfExists(data.resolve("deployment.copy"));
     for (String name : List.of("c1/cluster.json", "c1/cluster.copy", "c1/broker-1/broker.json")) {
@@ -375,14 +378,14 @@ class LostDirectoriesTest {
   }
 
   @Test
-  void aBrokerWhoseOwnFileCouldNotBeWrittenIsItsOwnAtTheNextStart() throws IOException {
-    makeCluster(1, data);
-    TroubledDisk disk = new TroubledDisk();
-    disk.setTrouble(
+  void acceptsDirectoryAfterFailedWriteOfBrokerFile() throws IOException {
+    createCluster(1, data);
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    disk.setFault(
         (operation, path) -> {
-          boolean writes = operation == Operation.CREATE || operation == Operation.WRITE;
-          if (writes && path.getFileName().toString().startsWith("broker.")) {
-            throw new IOException("no room for " + path);
+          boolean isWrite = operation == Operation.CREATE || operation == Operation.WRITE;
+          if (isWrite && path.getFileName().toString().startsWith("broker.")) {
+            throw new IOException("injected write failure: " + path);
           }
         });
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
@@ -390,29 +393,29 @@ class LostDirectoriesTest {
       events.publish(deployment, 5);
     }
 
-    serves(data);
+    assertServesAllEvents(data);
     assertThat(data.resolve("c1").toFile().list()).noneMatch(name -> name.contains(".set-aside-"));
   }
 
   @Test
-  void aBrokerWhoseForceFailsWhileItStepsAsideIsNotStartedAgain() {
-    BrokerFailure waits = BrokerFailure.waiting(Shortage.SPACE, "below the floor");
-    BrokerFailure failed = new BrokerFailure(Optional.empty(), "a force failed");
+  void fsyncFailureTakesPrecedenceOverWaitingForSpace() {
+    BrokerFailure waiting = BrokerFailure.waiting(Shortage.SPACE, "below the floor");
+    BrokerFailure failed = new BrokerFailure(Optional.empty(), "fsync failed");
 
-    assertThat(failed.outranks(waits)).isTrue();
-    assertThat(waits.outranks(failed)).isFalse();
-    assertThat(failed.outranks(failed)).isFalse();
+    assertThat(failed.supersedes(waiting)).isTrue();
+    assertThat(waiting.supersedes(failed)).isFalse();
+    assertThat(failed.supersedes(failed)).isFalse();
   }
 
-  /** The demo and the benchmarks keep theirs below the directory that a server takes by itself. */
+  /** The demo and the benchmarks store their data below the server's default data directory. */
   @Test
-  void anotherDeploymentBelowADataDirectoryIsLeftAlone() throws IOException {
-    Path inner = data.resolve("demo-1/data");
-    makeCluster(1, Files.createDirectories(inner));
+  void ignoresDeploymentNestedInDataDirectory() throws IOException {
+    Path nested = data.resolve("demo-1/data");
+    createCluster(1, Files.createDirectories(nested));
 
     for (int start = 0; start < 2; start++) {
       try (var deployment = TestDeployment.open(data)) {
-        assertThat(deployment.deployment().all()).hasSize(start);
+        assertThat(deployment.deployment().onlineClusters()).hasSize(start);
         assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
         if (start == 0) {
           deployment.createCluster("c2", 1);
@@ -420,22 +423,22 @@ class LostDirectoriesTest {
       }
     }
 
-    serves(inner);
+    assertServesAllEvents(nested);
   }
 
   @Test
-  void aCopyOfAClusterIsNamedAndLeftAlone() throws IOException {
-    makeCluster(1, data);
+  void reportsCopyOfClusterAsOfflineAndReservesItsDirectory() throws IOException {
+    createCluster(1, data);
     AckedEvents.copyTree(data.resolve("c1"), data.resolve("backup/of-c1"));
 
     try (var deployment = TestDeployment.open(data)) {
       assertThat(new DescribeClusters(deployment.deployment()).notServed())
           .singleElement()
-          .satisfies(each -> assertThat(each.logDirectory()).isEqualTo("backup/of-c1"));
+          .satisfies(offline -> assertThat(offline.logDirectory()).isEqualTo("backup/of-c1"));
       deployment.awaitReady();
       events.awaitAll(deployment);
       assertThat(
-              refusal(
+              error(
                       new Clusters(deployment.deployment())
                           .create(TestDeployment.clusterRequest("backup", 1)))
                   .code())
@@ -444,12 +447,12 @@ class LostDirectoriesTest {
   }
 
   @Test
-  void aNewerBuildsFilesAreNotTouched() throws IOException {
-    makeCluster(1, data);
+  void rejectsFilesOfNewerVersionWithoutModifyingThem() throws IOException {
+    createCluster(1, data);
     for (String name : List.of("deployment.json", "deployment.copy")) {
       Path file = data.resolve(name);
       if (Files.exists(file)) {
-        Files.write(file, NewerFiles.deployment(Files.readString(file)));
+        Files.write(file, NewerFormatFiles.deployment(Files.readString(file)));
       }
     }
     String cluster = Files.readString(data.resolve("c1/cluster.json"));

@@ -27,7 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** What becomes of metadata commands whose fate the group does not know. */
+/** Tests the retry rules for metadata commands whose outcome is unknown. */
 class MetadataGroupTest {
   private static final TopicConfig CONFIG =
       new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000);
@@ -46,14 +46,14 @@ class MetadataGroupTest {
           List.of());
 
   /**
-   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
-   * machine.
+   * A timeout that the tests let expire. It must be long enough for the first attempt to start,
+   * even on a busy machine.
    */
-  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Loses track of all that is submitted. */
-  private static final class Forgetful implements ReplicationGroup {
-    private final AtomicInteger submitted = new AtomicInteger();
+  /** Reports an unknown outcome for every proposal. */
+  private static final class UnknownOutcomeGroup implements ReplicationGroup {
+    private final AtomicInteger submissions = new AtomicInteger();
 
     @Override
     public int number() {
@@ -67,8 +67,8 @@ class MetadataGroupTest {
 
     @Override
     public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
-      submitted.incrementAndGet();
-      return CompletableFuture.completedFuture(new ProposalOutcome.Unknown("lost by the test"));
+      submissions.incrementAndGet();
+      return CompletableFuture.completedFuture(new ProposalOutcome.Unknown("injected by the test"));
     }
 
     @Override
@@ -76,32 +76,34 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aCommandThatMayHaveBeenDoneIsNotSentAgainIfTwiceIsNotAsGoodAsOnce() {
+  void doesNotRetryNonIdempotentCommandWithUnknownOutcome() {
     for (MetadataCommand command :
         List.of(
             new MetadataCommand.RegisterConsumer(Optional.empty()),
             new MetadataCommand.RegisterProducer("web-1"),
             new MetadataCommand.AlterTopic(new UUID(1, 2), CONFIG, 3))) {
-      Forgetful group = new Forgetful();
+      UnknownOutcomeGroup group = new UnknownOutcomeGroup();
 
-      assertThat(refusal(group, command)).isEqualTo(ErrorCode.NOT_COMMITTED);
+      assertThat(submitExpectingError(group, command)).isEqualTo(ErrorCode.NOT_COMMITTED);
 
-      assertThat(group.submitted).as(command.toString()).hasValue(1);
+      assertThat(group.submissions).as(command.toString()).hasValue(1);
     }
   }
 
   @Test
-  void aCommandThatMayBeDoneTwiceIsSentAgain() {
-    Forgetful group = new Forgetful();
+  void retriesIdempotentCommandWithUnknownOutcome() {
+    UnknownOutcomeGroup group = new UnknownOutcomeGroup();
 
-    assertThat(refusal(group, new MetadataCommand.UnregisterConsumer(7)))
+    assertThat(submitExpectingError(group, new MetadataCommand.UnregisterConsumer(7)))
         .isEqualTo(ErrorCode.NOT_COMMITTED);
 
-    assertThat(group.submitted).hasValueGreaterThan(1);
+    assertThat(group.submissions).hasValueGreaterThan(1);
   }
 
-  /** Ends its first term with the first command, whose outcome nobody ever tells. */
-  private static final class Silenced implements ReplicationGroup {
+  /**
+   * Moves to a new term on the first proposal and never completes it. Later proposals are applied.
+   */
+  private static final class FailoverGroup implements ReplicationGroup {
     private final AtomicInteger term = new AtomicInteger(1);
 
     @Override
@@ -115,13 +117,13 @@ class MetadataGroupTest {
     }
 
     @Override
-    public CompletableFuture<ProposalOutcome> submit(long ofTerm, ByteBuffer payload) {
+    public CompletableFuture<ProposalOutcome> submit(long expectedTerm, ByteBuffer payload) {
       return term.getAndIncrement() == 1
           ? new CompletableFuture<>()
-          : CompletableFuture.completedFuture(new ProposalOutcome.Applied(2, applied(payload)));
+          : CompletableFuture.completedFuture(new ProposalOutcome.Applied(2, apply(payload)));
     }
 
-    private static MetadataResult applied(ByteBuffer payload) {
+    private static MetadataResult apply(ByteBuffer payload) {
       try {
         return new MetadataStateMachine(_ -> {}).apply(new Entry(2, 2, 0, payload));
       } catch (IOException e) {
@@ -134,8 +136,8 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aCommandWhoseLeaderIsGoneIsSentToTheNextOne() {
-    MetadataGroup metadata = new MetadataGroup(new Silenced(), ClusterView.empty(), _ -> {});
+  void resubmitsCommandAfterLeaderChange() {
+    MetadataGroup metadata = new MetadataGroup(new FailoverGroup(), ClusterView.empty(), _ -> {});
 
     assertThat(
             metadata.submit(
@@ -144,16 +146,18 @@ class MetadataGroupTest {
   }
 
   @Test
-  void aClusterWithoutItsFirstEntryRefusesForNow() {
-    Silenced group = new Silenced();
+  void uninitializedClusterRejectsCommandAsNotReady() {
+    FailoverGroup group = new FailoverGroup();
     group.term.set(2);
 
-    assertThat(refusal(group, new MetadataCommand.CreateTopic(new UUID(1, 2), "t", 1, CONFIG)))
+    assertThat(
+            submitExpectingError(
+                group, new MetadataCommand.CreateTopic(new UUID(1, 2), "t", 1, CONFIG)))
         .isEqualTo(ErrorCode.NOT_READY);
   }
 
-  private static ErrorCode refusal(ReplicationGroup group, MetadataCommand command) {
+  private static ErrorCode submitExpectingError(ReplicationGroup group, MetadataCommand command) {
     MetadataGroup metadata = new MetadataGroup(group, ClusterView.empty(), _ -> {});
-    return TestDeployment.refusal(metadata.submit(command, WAITED_OUT)).code();
+    return TestDeployment.error(metadata.submit(command, SUBMIT_TIMEOUT)).code();
   }
 }

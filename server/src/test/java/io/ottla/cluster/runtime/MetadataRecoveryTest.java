@@ -9,38 +9,45 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The settings of a topic whose metadata and partitions disagree after a recovery. */
+/**
+ * Tests how a topic's settings are merged when its metadata and its partitions differ after a
+ * recovery.
+ */
 class MetadataRecoveryTest {
   @Test
-  void settingsRemoveWhatBothWouldRemoveAndNothingElse() {
-    List<TopicConfig> all = new ArrayList<>();
+  void mergedConfigDeletesOnlyWhatBothConfigsWouldDelete() {
+    List<TopicConfig> configs = new ArrayList<>();
     for (CleanupPolicy policy : CleanupPolicy.values()) {
       for (double hours : new double[] {-1, 0.1, 168}) {
         for (long bytes : new long[] {-1, 10, 1_000}) {
-          all.add(TopicConfig.defaults(hours).withRetentionBytes(bytes).withCleanupPolicy(policy));
+          configs.add(
+              TopicConfig.defaults(hours).withRetentionBytes(bytes).withCleanupPolicy(policy));
         }
       }
     }
 
-    for (TopicConfig one : all) {
-      assertThat(MetadataRecovery.keepingMore(one, PartitionConfig.of(one))).isEqualTo(one);
-      for (TopicConfig other : all) {
-        TopicConfig both = MetadataRecovery.keepingMore(one, PartitionConfig.of(other));
+    for (TopicConfig first : configs) {
+      assertThat(MetadataRecovery.mergeRetention(first, PartitionConfig.of(first)))
+          .isEqualTo(first);
+      for (TopicConfig second : configs) {
+        TopicConfig merged = MetadataRecovery.mergeRetention(first, PartitionConfig.of(second));
 
-        assertThat(both.compacted()).isEqualTo(one.compacted() && other.compacted());
-        assertThat(keptMs(both)).isEqualTo(Math.max(keptMs(one), keptMs(other)));
-        assertThat(keptBytes(both)).isEqualTo(Math.max(keptBytes(one), keptBytes(other)));
+        assertThat(merged.compacted()).isEqualTo(first.compacted() && second.compacted());
+        assertThat(retentionMs(merged))
+            .isEqualTo(Math.max(retentionMs(first), retentionMs(second)));
+        assertThat(retentionBytes(merged))
+            .isEqualTo(Math.max(retentionBytes(first), retentionBytes(second)));
       }
     }
   }
 
-  private static long keptMs(TopicConfig config) {
+  private static long retentionMs(TopicConfig config) {
     return config.retentionEnabled() && config.retentionMs() >= 0
         ? config.retentionMs()
         : Long.MAX_VALUE;
   }
 
-  private static long keptBytes(TopicConfig config) {
+  private static long retentionBytes(TopicConfig config) {
     long bytes = config.retentionBytes();
     return config.retentionEnabled() && bytes >= 0 ? bytes : Long.MAX_VALUE;
   }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.runtime;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -35,7 +35,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** The same sequence again, after everything that may happen in between. */
+/**
+ * Tests that retries of an idempotent producer never create duplicates, across leader changes,
+ * checkpoints, restarts, rebuilds and producer expiry.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 class RetrySafetyTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -47,129 +50,133 @@ class RetrySafetyTest {
   private final InstantSource clock = new TestTime(nowMs::get);
 
   @Test
-  void aRetryIsAnsweredAsItsFirstTryAfterALeaderChangeACheckpointAndARestart() throws IOException {
+  void retryReturnsOriginalResultAfterLeaderChangeCheckpointAndRestart() throws IOException {
     long producer;
-    List<ProduceResult> first = new ArrayList<>();
+    List<ProduceResult> originalResults = new ArrayList<>();
     try (var deployment = TestDeployment.open(config())) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", PARTITIONS);
       producer = register(deployment);
       for (long sequence = 0; sequence < 20; sequence++) {
-        first.add(value(publish(deployment, producer, sequence, "v" + sequence)));
+        originalResults.add(value(publish(deployment, producer, sequence, "v" + sequence)));
       }
 
       nowMs.addAndGet(5_000);
-      assertThat(again(deployment, producer)).isEqualTo(first);
+      assertThat(resendAll(deployment, producer)).isEqualTo(originalResults);
       value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
-      assertThat(again(deployment, producer)).as("another leader").isEqualTo(first);
+      assertThat(resendAll(deployment, producer))
+          .as("after a leader change")
+          .isEqualTo(originalResults);
       value(new Clusters(deployment.deployment()).startBroker("c1", 1));
       checkpoint(deployment);
       value(new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH));
       value(new Clusters(deployment.deployment()).startBroker("c1", 2));
-      assertThat(again(deployment, producer)).as("a checkpoint").isEqualTo(first);
+      assertThat(resendAll(deployment, producer))
+          .as("after a checkpoint")
+          .isEqualTo(originalResults);
     }
     try (var deployment = TestDeployment.open(config())) {
       deployment.awaitReady();
 
-      assertThat(again(deployment, producer)).as("a restart").isEqualTo(first);
-      assertThat(events(deployment)).isEqualTo(20);
-      ServiceError reused = refusal(publish(deployment, producer, 3, "something else"));
-      assertThat(reused.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-      assertThat(reused.appended()).contains(Appended.NO);
+      assertThat(resendAll(deployment, producer)).as("after a restart").isEqualTo(originalResults);
+      assertThat(eventCount(deployment)).isEqualTo(20);
+      ServiceError error = error(publish(deployment, producer, 3, "something else"));
+      assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
+      assertThat(error.appended()).contains(Appended.NO);
       assertThat(register(deployment)).isGreaterThan(producer);
     }
   }
 
   @Test
-  void aReplicaThatIsRebuiltRemembersToo() throws IOException {
+  void rebuiltReplicaRetainsProducerState() throws IOException {
     long producer;
-    List<ProduceResult> first = new ArrayList<>();
+    List<ProduceResult> originalResults = new ArrayList<>();
     try (var deployment = TestDeployment.open(config())) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", PARTITIONS);
       producer = register(deployment);
       for (long sequence = 0; sequence < 20; sequence++) {
-        first.add(value(publish(deployment, producer, sequence, "v" + sequence)));
+        originalResults.add(value(publish(deployment, producer, sequence, "v" + sequence)));
       }
     }
     new SystemDisk().deleteTree(data.resolve("c1/broker-2"));
 
     try (var deployment = TestDeployment.open(config())) {
       deployment.awaitReady();
-      AckedEvents.awaitWhole(deployment, "c1", 2);
+      AckedEvents.awaitInSync(deployment, "c1", 2);
       value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
 
-      assertThat(again(deployment, producer)).isEqualTo(first);
-      assertThat(events(deployment)).isEqualTo(20);
+      assertThat(resendAll(deployment, producer)).isEqualTo(originalResults);
+      assertThat(eventCount(deployment)).isEqualTo(20);
     }
   }
 
   @Test
-  void aProducerThatWasIdleForSevenDaysIsRefusedAndNothingIsDoubled() throws IOException {
-    long idle;
-    long busy;
+  void rejectsProducerIdleForSevenDaysWithoutCreatingDuplicates() throws IOException {
+    long idleProducer;
+    long busyProducer;
     try (var deployment = TestDeployment.open(config())) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", PARTITIONS);
-      idle = register(deployment);
-      busy = register(deployment);
-      value(publish(deployment, idle, 1, "idle"));
-      value(publish(deployment, busy, 1, "busy"));
+      idleProducer = register(deployment);
+      busyProducer = register(deployment);
+      value(publish(deployment, idleProducer, 1, "idle"));
+      value(publish(deployment, busyProducer, 1, "busy"));
       nowMs.addAndGet(Duration.ofDays(7).toMillis() - 1);
-      value(publish(deployment, busy, 1, "busy"));
+      value(publish(deployment, busyProducer, 1, "busy"));
       sweep(deployment);
-      value(publish(deployment, idle, 1, "idle"));
+      value(publish(deployment, idleProducer, 1, "idle"));
       nowMs.addAndGet(Duration.ofDays(7).toMillis() - 1);
-      value(publish(deployment, busy, 1, "busy"));
+      value(publish(deployment, busyProducer, 1, "busy"));
       nowMs.addAndGet(2);
-      TestDeployment.untilDone(() -> sweep(deployment), () -> !remembers(deployment, idle));
+      TestDeployment.repeatUntil(
+          () -> sweep(deployment), () -> !hasProducerState(deployment, idleProducer));
 
-      assertThat(expired(publish(deployment, idle, 1, "idle"))).isTrue();
-      assertThat(expired(publish(deployment, idle, 2, "more"))).isTrue();
-      value(publish(deployment, busy, 1, "busy"));
-      assertThat(remembers(deployment, idle)).isFalse();
-      assertThat(remembers(deployment, busy)).isTrue();
+      assertThat(isExpiredError(publish(deployment, idleProducer, 1, "idle"))).isTrue();
+      assertThat(isExpiredError(publish(deployment, idleProducer, 2, "more"))).isTrue();
+      value(publish(deployment, busyProducer, 1, "busy"));
+      assertThat(hasProducerState(deployment, idleProducer)).isFalse();
+      assertThat(hasProducerState(deployment, busyProducer)).isTrue();
     }
     try (var deployment = TestDeployment.open(config())) {
       deployment.awaitReady();
 
-      assertThat(expired(publish(deployment, idle, 1, "idle"))).isTrue();
-      value(publish(deployment, busy, 1, "busy"));
-      assertThat(events(deployment)).isEqualTo(2);
+      assertThat(isExpiredError(publish(deployment, idleProducer, 1, "idle"))).isTrue();
+      value(publish(deployment, busyProducer, 1, "busy"));
+      assertThat(eventCount(deployment)).isEqualTo(2);
     }
   }
 
   @Test
-  void aPartitionRemembersTheLast1024SequencesOfEachProducerAndRefusesOlderOnes()
-      throws IOException {
+  void deduplicatesLast1024SequencesPerProducerAndRejectsOlderOnes() throws IOException {
     try (var deployment = TestDeployment.open(config())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
-      long busy = register(deployment);
-      long calm = register(deployment);
-      ProduceResult ofCalm = value(publish(deployment, calm, 0, "calm"));
-      ProduceResult second = null;
+      long busyProducer = register(deployment);
+      long quietProducer = register(deployment);
+      ProduceResult quietResult = value(publish(deployment, quietProducer, 0, "calm"));
+      ProduceResult secondResult = null;
       for (long sequence = 0; sequence < 1025; sequence++) {
-        ProduceResult result = value(publish(deployment, busy, sequence, "busy"));
-        second = sequence == 1 ? result : second;
+        ProduceResult result = value(publish(deployment, busyProducer, sequence, "busy"));
+        secondResult = sequence == 1 ? result : secondResult;
       }
 
-      assertThat(value(publish(deployment, busy, 1, "busy"))).isEqualTo(second);
+      assertThat(value(publish(deployment, busyProducer, 1, "busy"))).isEqualTo(secondResult);
       for (String text : List.of("busy", "something else")) {
-        ServiceError refusal = refusal(publish(deployment, busy, 0, text));
-        assertThat(refusal.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
-        assertThat(refusal.appended()).contains(Appended.UNKNOWN);
-        ServiceError ofStream = uploadRefusal(deployment, busy, text);
-        assertThat(ofStream.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
-        assertThat(ofStream.appended()).contains(Appended.UNKNOWN);
+        ServiceError error = error(publish(deployment, busyProducer, 0, text));
+        assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
+        assertThat(error.appended()).contains(Appended.UNKNOWN);
+        ServiceError streamError = uploadError(deployment, busyProducer, text);
+        assertThat(streamError.code()).isEqualTo(ErrorCode.SEQUENCE_TOO_OLD);
+        assertThat(streamError.appended()).contains(Appended.UNKNOWN);
       }
-      assertThat(value(publish(deployment, calm, 0, "calm"))).isEqualTo(ofCalm);
-      assertThat(events(deployment)).isEqualTo(1026);
+      assertThat(value(publish(deployment, quietProducer, 0, "calm"))).isEqualTo(quietResult);
+      assertThat(eventCount(deployment)).isEqualTo(1026);
     }
   }
 
-  /** Why a stream of one line is refused under sequence 0. */
-  private ServiceError uploadRefusal(TestDeployment deployment, long producer, String text) {
+  /** Uploads a single-event stream with sequence 0 and returns the resulting error. */
+  private ServiceError uploadError(TestDeployment deployment, long producer, String text) {
     ProduceStream stream =
         value(
             new ProduceEvents(deployment.deployment(), clock)
@@ -183,46 +190,49 @@ class RetrySafetyTest {
   }
 
   @Test
-  void aProducerOfNobodyOrOfAnotherClusterIsUnknown() throws IOException {
+  void rejectsProducerThatIsNotRegisteredInCluster() throws IOException {
     try (var deployment = TestDeployment.open(config())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", PARTITIONS);
       long producer = register(deployment);
       deployment.createCluster("c2", 1);
-      long other =
+      long foreignProducer =
           value(
                   new RegisterProducer(deployment.deployment())
                       .register(Optional.of("c2"), "another cluster's"))
               .id();
 
-      for (long id : new long[] {producer + 1, other, 0, -1, 1L << 40}) {
-        ServiceError refusal = refusal(publish(deployment, id, 1, "x"));
-        assertThat(refusal.code()).as("%d", id).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-        assertThat(refusal.appended()).contains(Appended.NO);
+      for (long id : new long[] {producer + 1, foreignProducer, 0, -1, 1L << 40}) {
+        ServiceError error = error(publish(deployment, id, 1, "x"));
+        assertThat(error.code()).as("%d", id).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+        assertThat(error.appended()).contains(Appended.NO);
       }
-      assertThat(events(deployment)).isZero();
+      assertThat(eventCount(deployment)).isZero();
     }
   }
 
-  private static boolean expired(ServiceResult<ProduceResult> answer) {
-    ServiceError refusal = refusal(answer);
-    assertThat(refusal.appended()).contains(Appended.UNKNOWN);
-    return refusal.code() == ErrorCode.PRODUCER_EXPIRED;
+  private static boolean isExpiredError(ServiceResult<ProduceResult> result) {
+    ServiceError error = error(result);
+    assertThat(error.appended()).contains(Appended.UNKNOWN);
+    return error.code() == ErrorCode.PRODUCER_EXPIRED;
   }
 
-  private static boolean remembers(TestDeployment deployment, long producer) {
+  private static boolean hasProducerState(TestDeployment deployment, long producer) {
     return cluster(deployment).dataGroups().stream()
         .anyMatch(
-            group -> TestDeployment.awaitLed(group).producersLastUsedMs().containsKey(producer));
+            group ->
+                TestDeployment.awaitLeaderReplica(group)
+                    .producersLastUsedMs()
+                    .containsKey(producer));
   }
 
   private static Cluster cluster(TestDeployment deployment) {
-    return deployment.deployment().all().getFirst();
+    return deployment.deployment().onlineClusters().getFirst();
   }
 
   private static void sweep(TestDeployment deployment) {
     deployment.awaitReady();
-    cluster(deployment).upkeep().producerExpiry().sweep();
+    cluster(deployment).maintenance().producerExpiry().sweep();
   }
 
   private static void checkpoint(TestDeployment deployment) throws IOException {
@@ -234,7 +244,7 @@ class RetrySafetyTest {
     }
   }
 
-  private List<ProduceResult> again(TestDeployment deployment, long producer) {
+  private List<ProduceResult> resendAll(TestDeployment deployment, long producer) {
     List<ProduceResult> results = new ArrayList<>();
     for (long sequence = 0; sequence < 20; sequence++) {
       results.add(value(publish(deployment, producer, sequence, "v" + sequence)));
@@ -242,7 +252,9 @@ class RetrySafetyTest {
     return results;
   }
 
-  /** Every third has a key; the others' partition follows from their sequence. */
+  /**
+   * Publishes one event. Every third sequence has a key; the others are partitioned by sequence.
+   */
   private ServiceResult<ProduceResult> publish(
       TestDeployment deployment, long producer, long sequence, String text) {
     return new ProduceEvents(deployment.deployment(), clock)
@@ -266,18 +278,18 @@ class RetrySafetyTest {
         .id();
   }
 
-  private static long events(TestDeployment deployment) {
+  private static long eventCount(TestDeployment deployment) {
     Topic topic = cluster(deployment).view().topic("t").orElseThrow();
-    long events = 0;
+    long count = 0;
     for (int partition = 0; partition < topic.partitions(); partition++) {
       var group = cluster(deployment).dataGroup(topic.groupOfPartition().get(partition));
-      events +=
+      count +=
           TestDeployment.awaitLeaderReader(group)
               .range(topic.id(), partition)
               .orElseThrow()
               .endOffset();
     }
-    return events;
+    return count;
   }
 
   private Deployment.Config config() {

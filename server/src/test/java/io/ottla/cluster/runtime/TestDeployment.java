@@ -27,7 +27,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
 
-/** A deployment in a directory of the test's, with small limits and quick intervals. */
+/** An in-process deployment for tests, with small limits and short maintenance intervals. */
 public final class TestDeployment implements AutoCloseable {
   private final Deployment deployment;
 
@@ -35,12 +35,12 @@ public final class TestDeployment implements AutoCloseable {
     this.deployment = deployment;
   }
 
-  /** Opens it over one data directory; open it again over the same one to see what survives. */
+  /** Opens a deployment on the given data directories. Reopen them to simulate a restart. */
   public static TestDeployment open(Path... dataDirectories) throws IOException {
     return open(config(dataDirectories));
   }
 
-  /** The same by a clock of the test's. */
+  /** Opens a deployment that uses the given clock. */
   public static TestDeployment open(InstantSource clock, Path... dataDirectories)
       throws IOException {
     return open(config(new SystemDisk(), clock, dataDirectories));
@@ -69,34 +69,34 @@ public final class TestDeployment implements AutoCloseable {
             ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)));
   }
 
-  /** Checkpoints are taken at a clean stop only. */
+  /** Opens a deployment that takes checkpoints only on a clean shutdown. */
   public static TestDeployment openWithoutCheckpoints(Path data) throws IOException {
     return open(configWithoutCheckpoints(data));
   }
 
   static Deployment.Config configWithoutCheckpoints(Path data) {
-    ReplicationSettings usual = ReplicationSettings.forTests();
-    Deployment.Config tests = config(data);
+    ReplicationSettings defaults = ReplicationSettings.forTests();
+    Deployment.Config base = config(data);
     return new Deployment.Config(
-        tests.dataDirectories(),
-        tests.address().host(),
-        tests.address().port(),
-        tests.disk(),
-        tests.clock(),
+        base.dataDirectories(),
+        base.address().host(),
+        base.address().port(),
+        base.disk(),
+        base.clock(),
         new BrokerSettings(
             new ReplicationSettings(
-                usual.electionTimeoutMin(),
-                usual.electionTimeoutMax(),
-                usual.firstElectionTimeoutMin(),
-                usual.firstElectionTimeoutMax(),
+                defaults.electionTimeoutMin(),
+                defaults.electionTimeoutMax(),
+                defaults.firstElectionTimeoutMin(),
+                defaults.firstElectionTimeoutMax(),
                 1024 * 1024,
                 4 * 1024,
                 1L << 30,
                 Duration.ofHours(1),
                 1L << 30,
                 10_000,
-                usual.stallTimeout(),
-                usual.leaderBalanceInterval()),
+                defaults.stallTimeout(),
+                defaults.leaderBalanceInterval()),
             100,
             50,
             Duration.ofMillis(50),
@@ -107,7 +107,7 @@ public final class TestDeployment implements AutoCloseable {
     return deployment;
   }
 
-  /** Waits until every group has a leader. */
+  /** Waits up to 20 seconds until every group has a leader. */
   public void awaitReady() {
     var readiness = new Readiness(deployment);
     Awaitility.await()
@@ -116,44 +116,48 @@ public final class TestDeployment implements AutoCloseable {
   }
 
   /**
-   * Waits for what a server waits for before it says that it is ready. After a start, leaderships
-   * return to their preferred brokers, and each move ends a coordinator with its positions.
+   * Waits for the preferred leaders, as the server does before it reports readiness. After startup,
+   * leadership moves back to the preferred brokers, and each transfer stops a group coordinator and
+   * discards its consumer positions.
    */
-  public void awaitSpreadLeaders() {
+  public void awaitPreferredLeaders() {
     awaitReady();
     assertThatCode(() -> new Readiness(deployment).awaitSpreadLeaders(Duration.ofSeconds(20)))
         .doesNotThrowAnyException();
     awaitReady();
   }
 
-  /** The leader's reader of a group, whose leadership may be on its way back at this instant. */
+  /** Waits until the group has a local leader, and returns that leader's reader. */
   static PartitionReader awaitLeaderReader(DataGroup group) {
-    return awaitLed(group).reader();
+    return awaitLeaderReplica(group).reader();
   }
 
-  /** The same for all that the leader's duties read. */
-  public static LeaderReplica awaitLed(DataGroup group) {
+  /**
+   * Waits until the group has a local leader, and returns that leader's replica. A group is briefly
+   * leaderless while leadership moves back to its preferred broker.
+   */
+  public static LeaderReplica awaitLeaderReplica(DataGroup group) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(20))
-        .until(group::ledHere, Optional::isPresent)
+        .until(group::localLeader, Optional::isPresent)
         .orElseThrow();
   }
 
   /**
-   * Does periodic work again and again until it has had its effect: a group without a leader at
-   * this instant is passed over, and it is its turn the next time.
+   * Runs a maintenance task repeatedly until the condition holds, for up to 40 seconds. One run may
+   * not suffice, because such tasks skip groups that currently have no leader.
    */
-  public static void untilDone(Runnable work, Callable<Boolean> done) {
+  public static void repeatUntil(Runnable task, Callable<Boolean> condition) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(40))
         .until(
             () -> {
-              work.run();
-              return done.call();
+              task.run();
+              return condition.call();
             });
   }
 
-  /** The broker that leads a group, whose leadership may be on its way back at this instant. */
+  /** Waits until the group has a leader, and returns its broker id. */
   public static int awaitLeader(DataGroup group) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(20))
@@ -162,7 +166,7 @@ public final class TestDeployment implements AutoCloseable {
         .brokerId();
   }
 
-  /** A cluster with default settings. */
+  /** Creates a cluster with default settings. */
   public ClusterDescription createCluster(String name, int brokers) {
     return value(new Clusters(deployment).create(clusterRequest(name, brokers)));
   }
@@ -177,7 +181,7 @@ public final class TestDeployment implements AutoCloseable {
         OptionalInt.empty());
   }
 
-  /** A topic with default settings. */
+  /** Creates a topic with default settings. */
   public TopicDescription createTopic(String name, int partitions) {
     return value(new Topics(deployment).create(topicRequest(name, partitions)));
   }
@@ -196,20 +200,21 @@ public final class TestDeployment implements AutoCloseable {
         Optional.empty());
   }
 
-  /** The value, or the refusal as a failure. */
-  public static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  /** Asserts that the result is a success and returns its value. */
+  public static <T> T value(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError refusal) ->
-          throw new AssertionError("refused: " + refusal);
+      case ServiceResult.Rejected<T>(ServiceError error) ->
+          throw new AssertionError("expected success, but got: " + error);
     };
   }
 
-  /** The refusal, or the value as a failure. */
-  public static ServiceError refusal(ServiceResult<?> answer) {
-    return switch (answer) {
-      case ServiceResult.Ok<?>(Object value) -> throw new AssertionError("not refused: " + value);
-      case ServiceResult.Rejected<?>(ServiceError refusal) -> refusal;
+  /** Asserts that the result is an error and returns that error. */
+  public static ServiceError error(ServiceResult<?> result) {
+    return switch (result) {
+      case ServiceResult.Ok<?>(Object value) ->
+          throw new AssertionError("expected an error, but got: " + value);
+      case ServiceResult.Rejected<?>(ServiceError error) -> error;
     };
   }
 

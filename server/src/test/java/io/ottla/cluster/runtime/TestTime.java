@@ -5,7 +5,10 @@ import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** An honest time that the test moves: both clocks show it. */
+/**
+ * A time source that the test controls. The wall clock and the monotonic clock advance together, so
+ * a change counts as elapsed time and not as a clock jump.
+ */
 public record TestTime(LongSupplier nowMs) implements TimeSource {
   @Override
   public Instant instant() {

@@ -3,7 +3,7 @@ package io.ottla.cluster.runtime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.identity.QuarantinedDirectory;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -13,9 +13,12 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A broker starts with directories of partitions that do not say whose they are. */
+/**
+ * Tests broker startup with partition directories whose metadata file is missing, corrupt or
+ * unreadable.
+ */
 class UnknownPartitionsTest {
-  private static final String METADATA = "partition.metadata";
+  private static final String METADATA_FILE = "partition.metadata";
 
   @TempDir Path data;
 
@@ -23,18 +26,18 @@ class UnknownPartitionsTest {
   private Path topics;
 
   @BeforeEach
-  void makeCluster() throws IOException {
+  void createCluster() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 3);
       events.publish(deployment, 10);
     }
     topics = data.resolve("c1/broker-1/topics");
-    Files.write(topics.resolve("t-0").resolve(METADATA), new byte[] {1, 2, 3});
+    Files.write(topics.resolve("t-0").resolve(METADATA_FILE), new byte[] {1, 2, 3});
   }
 
   @Test
-  void whatNoGroupTakesIsSetAsideAndSaid() throws IOException {
+  void quarantinesAndReportsDirectoryThatBelongsToNoGroup() throws IOException {
     Path unknown = Files.createDirectory(topics.resolve("lost-0"));
     Files.write(unknown.resolve("00000000000000000000.log"), new byte[1234]);
     Path file = Files.write(topics.resolve("note.txt"), new byte[] {1});
@@ -43,11 +46,11 @@ class UnknownPartitionsTest {
       deployment.awaitReady();
       events.awaitAll(deployment);
 
-      List<QuarantinedDirectory> aside = setAside(deployment);
-      assertThat(aside).hasSize(1);
-      assertThat(aside.getFirst().reason()).isEqualTo("unknown-partitions");
-      assertThat(aside.getFirst().sizeBytes()).isEqualTo(1234);
-      assertThat(aside.getFirst().path().resolve("topics/lost-0/00000000000000000000.log"))
+      List<QuarantinedDirectory> quarantined = quarantinedDirectories(deployment);
+      assertThat(quarantined).hasSize(1);
+      assertThat(quarantined.getFirst().reason()).isEqualTo("unknown-partitions");
+      assertThat(quarantined.getFirst().sizeBytes()).isEqualTo(1234);
+      assertThat(quarantined.getFirst().path().resolve("topics/lost-0/00000000000000000000.log"))
           .hasSize(1234);
       assertThat(unknown).doesNotExist();
       assertThat(file).exists();
@@ -55,11 +58,11 @@ class UnknownPartitionsTest {
   }
 
   @Test
-  void metadataThatCannotBeReadIsNotTakenForMissing() throws IOException {
-    TroubledDisk disk = new TroubledDisk();
-    disk.setTrouble(
+  void doesNotTreatUnreadableMetadataAsMissing() throws IOException {
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    disk.setFault(
         (operation, path) -> {
-          if (operation == Operation.READ && path.endsWith(METADATA)) {
+          if (operation == Operation.READ && path.endsWith(METADATA_FILE)) {
             throw new IOException("Input/output error: " + path);
           }
         });
@@ -67,16 +70,16 @@ class UnknownPartitionsTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       Broker broker = deployment.deployment().find("c1").orElseThrow().brokers().getFirst();
       assertThat(broker.state()).isEqualTo(BrokerState.FAILED);
-      assertThat(setAside(deployment)).isEmpty();
+      assertThat(quarantinedDirectories(deployment)).isEmpty();
     }
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       events.awaitAll(deployment);
-      assertThat(setAside(deployment)).isEmpty();
+      assertThat(quarantinedDirectories(deployment)).isEmpty();
     }
   }
 
-  private static List<QuarantinedDirectory> setAside(TestDeployment deployment) {
+  private static List<QuarantinedDirectory> quarantinedDirectories(TestDeployment deployment) {
     return TestDeployment.value(new DescribeClusters(deployment.deployment()).one("c1"))
         .setAside()
         .orElseThrow();

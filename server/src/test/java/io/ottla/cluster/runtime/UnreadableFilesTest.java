@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.ClusterDescription.BrokerDescription;
 import io.ottla.service.admin.DescribeClusters;
 import java.io.IOException;
@@ -20,14 +20,17 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** What cannot be read while the process starts stops only what it belongs to. */
+/**
+ * Tests that a read error during startup affects only the broker, cluster or deployment that owns
+ * the file.
+ */
 @Execution(ExecutionMode.CONCURRENT)
 class UnreadableFilesTest {
   @TempDir Path data;
 
   private final AckedEvents events = new AckedEvents("c1");
 
-  private void makeClusters() throws IOException {
+  private void createClusters() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
@@ -36,11 +39,11 @@ class UnreadableFilesTest {
     }
   }
 
-  private static TroubledDisk failing(BiPredicate<Operation, Path> which) {
-    TroubledDisk disk = new TroubledDisk();
-    disk.setTrouble(
+  private static FaultInjectingDisk failingDisk(BiPredicate<Operation, Path> shouldFail) {
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    disk.setFault(
         (operation, path) -> {
-          if (which.test(operation, path)) {
+          if (shouldFail.test(operation, path)) {
             throw new IOException("Input/output error: " + path);
           }
         });
@@ -52,10 +55,10 @@ class UnreadableFilesTest {
   }
 
   @Test
-  void aBrokerWhoseFilesCannotBeReadFailsAlone() throws IOException {
-    makeClusters();
-    TroubledDisk disk =
-        failing(
+  void unreadableBrokerFilesFailOnlyThatBroker() throws IOException {
+    createClusters();
+    FaultInjectingDisk disk =
+        failingDisk(
             (operation, path) ->
                 operation == Operation.READ && path.toString().contains("/c1/broker-2/"));
 
@@ -73,10 +76,10 @@ class UnreadableFilesTest {
   }
 
   @Test
-  void aBrokerWhoseFilesCannotBeReadForWantOfDescriptorsComesBack() throws IOException {
-    makeClusters();
-    TroubledDisk disk = new TroubledDisk();
-    disk.setTrouble(
+  void brokerStartsOnceFileDescriptorsAreAvailable() throws IOException {
+    createClusters();
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    disk.setFault(
         (operation, path) -> {
           if (operation == Operation.READ && path.toString().contains("/c1/broker-2/")) {
             throw new IOException("Too many open files");
@@ -86,21 +89,21 @@ class UnreadableFilesTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       Broker broker = deployment.deployment().find("c1").orElseThrow().brokers().get(1);
       await().until(() -> broker.state() == BrokerState.WAITING);
-      // The broker tries to start again and again, and has no failure during a try.
+      // The broker keeps retrying its startup, and reports no failure during an attempt.
       BrokerFailure failure = await().until(broker::failure, Optional::isPresent).orElseThrow();
       assertThat(failure.wireReason()).isEqualTo("waiting_for_descriptors");
 
-      disk.setTrouble((_, _) -> {});
+      disk.setFault((_, _) -> {});
 
       await().atMost(Duration.ofSeconds(30)).until(() -> broker.state() == BrokerState.RUNNING);
     }
   }
 
   @Test
-  void aClusterWhoseDirectoryCannotBeListedIsNotServedAndTheOthersAre() throws IOException {
-    makeClusters();
-    TroubledDisk disk =
-        failing(
+  void unreadableClusterIsOfflineWhileOthersAreServed() throws IOException {
+    createClusters();
+    FaultInjectingDisk disk =
+        failingDisk(
             (operation, path) ->
                 (operation == Operation.LIST && isNamed(path, "c2"))
                     || (operation == Operation.READ && path.toString().contains("/c2/")));
@@ -108,16 +111,16 @@ class UnreadableFilesTest {
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       assertThat(new DescribeClusters(deployment.deployment()).notServed())
           .singleElement()
-          .satisfies(each -> assertThat(each.reason()).contains("Input/output error"));
+          .satisfies(offline -> assertThat(offline.reason()).contains("Input/output error"));
       events.awaitAll(deployment);
     }
   }
 
   @Test
-  void copiesThatCannotBeReadOrWrittenKeepNothingFromBeingServed() throws IOException {
-    makeClusters();
-    TroubledDisk disk =
-        failing(
+  void toleratesOneInaccessibleCopyOfEachIdentityFile() throws IOException {
+    createClusters();
+    FaultInjectingDisk disk =
+        failingDisk(
             (operation, path) ->
                 (operation == Operation.READ || operation == Operation.WRITE)
                     && isNamed(path, "deployment.json", "cluster.json", "broker.json"));
@@ -130,10 +133,10 @@ class UnreadableFilesTest {
   }
 
   @Test
-  void aStartIsRefusedWhenNoCopyOfTheDeploymentsFileCanBeRead() throws IOException {
-    makeClusters();
-    TroubledDisk disk =
-        failing((operation, path) -> isNamed(path, "deployment.json", "deployment.copy"));
+  void startupFailsIfNoCopyOfDeploymentFileIsReadable() throws IOException {
+    createClusters();
+    FaultInjectingDisk disk =
+        failingDisk((operation, path) -> isNamed(path, "deployment.json", "deployment.copy"));
 
     assertThatThrownBy(() -> TestDeployment.open(TestDeployment.config(disk, data)))
         .isInstanceOf(IOException.class)
@@ -141,16 +144,16 @@ class UnreadableFilesTest {
   }
 
   @Test
-  void whoRecoversSeesTheOthersBesideABrokerThatCannotBeRead() throws IOException {
-    makeClusters();
-    TroubledDisk disk =
-        failing(
+  void recoveryReportContinuesPastUnreadableBroker() throws IOException {
+    createClusters();
+    FaultInjectingDisk disk =
+        failingDisk(
             (operation, path) ->
                 operation == Operation.READ && path.toString().contains("/c1/broker-2/"));
 
     List<String> report;
-    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.system())) {
-      report = recover.report();
+    try (var recovery = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
+      report = recovery.report();
     }
 
     assertThat(report)

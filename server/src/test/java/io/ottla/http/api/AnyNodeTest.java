@@ -152,7 +152,7 @@ class AnyNodeTest {
     assertThat(
             nodes
                 .deployment(4)
-                .all()
+                .onlineClusters()
                 .getFirst()
                 .brokers()
                 .getFirst()

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.listener.KafkaPorts;
-import io.ottla.cluster.membership.DeploymentView.Listed;
+import io.ottla.cluster.membership.DeploymentView.ClusterEntry;
 import io.ottla.cluster.runtime.Cluster;
 import io.ottla.state.metadata.ClusterIdentity;
 import java.io.ByteArrayOutputStream;
@@ -79,7 +79,9 @@ class MovingLeadTest {
   }
 
   private static Optional<Cluster> cluster(int node, String name) {
-    return nodes.deployment(node).all().stream().filter(c -> c.name().equals(name)).findAny();
+    return nodes.deployment(node).onlineClusters().stream()
+        .filter(c -> c.name().equals(name))
+        .findAny();
   }
 
   private static void createTopic(String cluster, String name) {
@@ -139,7 +141,7 @@ class MovingLeadTest {
 
   private static boolean holdsRestored(Cluster c1) {
     return c1.dataGroups().stream()
-        .flatMap(group -> group.ledHere().stream())
+        .flatMap(group -> group.localLeader().stream())
         .flatMap(led -> led.configs().keySet().stream())
         .anyMatch(partition -> c1.view().topic(partition.topicId()).isEmpty());
   }
@@ -260,7 +262,7 @@ class MovingLeadTest {
     delete("/cluster/g");
   }
 
-  private static boolean isG(Listed listed) {
+  private static boolean isG(ClusterEntry listed) {
     return listed.identity().name().equals("g");
   }
 

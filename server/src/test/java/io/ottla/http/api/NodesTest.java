@@ -143,7 +143,7 @@ class NodesTest {
     int asked = nodes.leading() % 3 + 1;
     String tokens = "\"line\"\n".repeat(300_000);
 
-    nodes.nodes(asked).controller().shareTokens("", tokens);
+    nodes.nodes(asked).controller().replicateTokens("", tokens);
 
     eventually(
         () -> {

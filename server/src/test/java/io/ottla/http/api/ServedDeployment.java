@@ -43,7 +43,7 @@ final class ServedDeployment implements AutoCloseable {
   }
 
   static ServedDeployment open(Path dataDirectory) throws IOException {
-    return open(dataDirectory, DiskReserve.usual());
+    return open(dataDirectory, DiskReserve.automatic());
   }
 
   static ServedDeployment open(Path dataDirectory, DiskReserve reserve) throws IOException {
@@ -66,7 +66,7 @@ final class ServedDeployment implements AutoCloseable {
       throws IOException {
     return open(
         dataDirectory,
-        DiskReserve.usual(),
+        DiskReserve.automatic(),
         new HttpServer.Config("127.0.0.1", 0).securedBy(security));
   }
 
@@ -76,7 +76,7 @@ final class ServedDeployment implements AutoCloseable {
         Deployment.open(
             new Deployment.Config(
                 List.of(dataDirectory),
-                new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutUsualPort("127.0.0.1")),
+                new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
                 new SystemDisk(),
                 InstantSource.system(),
                 new BrokerSettings(
@@ -113,7 +113,9 @@ final class ServedDeployment implements AutoCloseable {
 
   /** Nothing here opens ports for Kafka's clients, so a cluster that wants some is never ready. */
   void wantNoKafkaPorts() {
-    deployment.all().forEach(cluster -> cluster.places().ports().choose(KafkaPorts.NONE));
+    deployment
+        .onlineClusters()
+        .forEach(cluster -> cluster.locator().ports().reconfigure(KafkaPorts.NONE));
   }
 
   /** Shows these numbers as those of Kafka's clients. */
@@ -129,7 +131,7 @@ final class ServedDeployment implements AutoCloseable {
    * Returns the time that an entry would get now. It may be a millisecond behind the wall clock.
    */
   long guardedMs() {
-    return deployment.all().getFirst().clock().millis();
+    return deployment.onlineClusters().getFirst().clock().millis();
   }
 
   /** The number of requests under way, including streams. */
@@ -143,7 +145,7 @@ final class ServedDeployment implements AutoCloseable {
 
   /** What a server does first when it stops. */
   void stopListening() {
-    deployment.endWaits();
+    deployment.endLongPolls();
     server.stop();
   }
 

@@ -55,7 +55,7 @@ final class ServedNodes implements AutoCloseable {
               new Deployment.Config(
                   List.of(directory),
                   new ServerAddress(
-                      "127.0.0.1", server.port(), KafkaAddress.withoutUsualPort("127.0.0.1")),
+                      "127.0.0.1", server.port(), KafkaAddress.withoutDefaultPort("127.0.0.1")),
                   new SystemDisk(),
                   clock,
                   new BrokerSettings(
@@ -64,7 +64,7 @@ final class ServedNodes implements AutoCloseable {
                       50,
                       Duration.ofMillis(50),
                       Duration.ofMillis(50)),
-                  DiskReserve.usual()),
+                  DiskReserve.automatic()),
               () -> join(directory, join, own, clock, server));
       Services useCases =
           Services.of(deployment, clock, new WebhookClient(new TargetRules(true, List.of())));
@@ -88,7 +88,7 @@ final class ServedNodes implements AutoCloseable {
                     new SystemDisk(),
                     clock,
                     ReplicationSettings.production(),
-                    NodeConfig.NodePolicy.USUAL),
+                    NodeConfig.NodePolicy.DEFAULT),
                 () -> false,
                 server::waitsFor));
       } catch (InterruptedException e) {
@@ -98,7 +98,7 @@ final class ServedNodes implements AutoCloseable {
 
     void close() throws IOException {
       deployment.nodes().ifPresent(local -> local.quorum().stepDown());
-      deployment.endWaits();
+      deployment.endLongPolls();
       server.stop();
       useCases.close();
       deployment.close();
@@ -194,7 +194,7 @@ final class ServedNodes implements AutoCloseable {
         .pollDelay(Duration.ZERO)
         .until(
             () -> {
-              nodes(leading()).quorum().handTo(node);
+              nodes(leading()).quorum().transferLeadershipTo(node);
               return leading() == node;
             });
   }

@@ -110,7 +110,7 @@ class SplitTest {
         .isEqualTo(2 * PARTITIONS);
     assertThat(send("GET", "/search?topic=t", null).ok(200).findValuesAsString("value"))
         .hasSize(3 * PARTITIONS);
-    assertThat(nodes.deployment(2).all().getFirst().places().here())
+    assertThat(nodes.deployment(2).onlineClusters().getFirst().locator().localBrokers())
         .hasSize(2)
         .allMatch(broker -> broker.raft().orElseThrow().rebuildsStarted() == 0);
   }

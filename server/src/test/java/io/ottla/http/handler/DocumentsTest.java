@@ -140,10 +140,10 @@ class DocumentsTest {
   void clusters() throws Exception {
     var unlisted =
         new OfflineCluster(
-            "old", Optional.empty(), OfflineCluster.NotServedState.UNLISTED, "it is not listed");
+            "old", Optional.empty(), OfflineCluster.OfflineState.UNLISTED, "it is not listed");
     var damaged =
         new OfflineCluster(
-            "c2", Optional.of("c2"), OfflineCluster.NotServedState.DAMAGED, "its file is torn");
+            "c2", Optional.of("c2"), OfflineCluster.OfflineState.DAMAGED, "its file is torn");
     ClusterDescription plain = cluster(Optional.empty(), Optional.empty());
 
     assertThat(

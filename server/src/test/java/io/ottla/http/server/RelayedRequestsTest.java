@@ -82,7 +82,7 @@ class RelayedRequestsTest {
     }
     Awaitility.await()
         .atMost(SOON)
-        .until(() -> nodes.stream().allMatch(node -> node.quorum().leadingNode().isPresent()));
+        .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
   }
 
   private static HttpServer.Config config() {
@@ -118,7 +118,7 @@ class RelayedRequestsTest {
             new SystemDisk(),
             InstantSource.system(),
             ReplicationSettings.production(),
-            NodeConfig.NodePolicy.USUAL),
+            NodeConfig.NodePolicy.DEFAULT),
         () -> false,
         _ -> {});
   }
@@ -151,7 +151,7 @@ class RelayedRequestsTest {
         .until(
             () -> {
               node.quorum().stepDown();
-              return node.quorum().leadingNode().stream()
+              return node.quorum().controllerId().stream()
                   .anyMatch(leading -> leading != node.members().id());
             });
     return handled(node);
@@ -174,7 +174,7 @@ class RelayedRequestsTest {
   }
 
   private int leading() {
-    return nodes.getFirst().quorum().leadingNode().orElseThrow();
+    return nodes.getFirst().quorum().controllerId().orElseThrow();
   }
 
   private int following() {

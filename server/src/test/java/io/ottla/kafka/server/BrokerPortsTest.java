@@ -92,13 +92,13 @@ class BrokerPortsTest {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50)),
-                DiskReserve.usual()));
+                DiskReserve.automatic()));
     useCases = Services.of(deployment, InstantSource.system());
     server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), useCases);
   }
 
   private void close() throws IOException {
-    deployment.endWaits();
+    deployment.endLongPolls();
     ports.close();
     server.close();
     useCases.close();
@@ -202,7 +202,7 @@ class BrokerPortsTest {
     openWithoutPorts();
     await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> deployment.all().getFirst().reasonsNotReady().isEmpty());
+        .until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
 
     String reason = "cluster c1: the ports for Kafka's clients are not open yet";
     assertThat(useCases.readiness().reasonsNotReady()).contains(reason);

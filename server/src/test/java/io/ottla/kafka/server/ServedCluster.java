@@ -88,7 +88,7 @@ final class ServedCluster implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    deployment.endWaits();
+    deployment.endLongPolls();
     useCases.close();
     deployment.close();
   }

@@ -262,7 +262,7 @@ final class RecoveryModel implements Explorer.Model<Group> {
 
   /**
    * A node learns who has the place of the replaced one, forces that, and closes its links to the
-   * former: {@code Membership.renewMembers}, {@code NodeLinks}.
+   * former: {@code Membership.updateMembers}, {@code NodeLinks}.
    */
   private void fenceReplacedNode(Group state, int process, List<Step> steps) {
     Replica replica = state.replica(process);

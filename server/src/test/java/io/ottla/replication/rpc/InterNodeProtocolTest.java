@@ -73,7 +73,7 @@ class InterNodeProtocolTest {
     var rules = (QueueRules) JsonSamples.sample(QueueRules.class);
     for (Class<?> type : QueueQuery.class.getPermittedSubclasses()) {
       addCall(
-          new LeaderQuery.AboutQueue<>(
+          new LeaderQuery.QueuePartitionsQuery<>(
               List.of(), rules, 1, (QueueQuery<?>) JsonSamples.sample(type)));
     }
     for (Class<?> type : Class.forName(LEADER_RPC).getDeclaredClasses()) {

@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -93,11 +93,11 @@ class AnswerMemoryTest {
     long consumer = value(it.tryCreate(Optional.empty(), "t")).consumerId();
     MemoryPool none = new MemoryPool(100);
 
-    var refused = refusal(poll(Poll.as(consumer), limits(MEBIBYTE, none)));
+    var refused = error(poll(Poll.as(consumer), limits(MEBIBYTE, none)));
 
     assertThat(refused.code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(refused.attributes()).hasAtLeastOneElementOfType(ErrorDetail.RetryAfter.class);
-    assertThat(refusal(fetch(0, limits(MEBIBYTE, none))).code()).isEqualTo(ErrorCode.OVERLOADED);
+    assertThat(error(fetch(0, limits(MEBIBYTE, none))).code()).isEqualTo(ErrorCode.OVERLOADED);
     assertThat(none.reservedBytes()).isZero();
     assertThat(Consuming.texts(it.poll(Poll.as(consumer)))).hasSize(1);
   }

@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -165,11 +165,11 @@ class ConsumeTest {
   void aGarbledCursorIsRefusedByName() {
     long id = it.poll(Poll.subscribe(topic)).consumerId();
 
-    var refused = refusal(it.tryPoll(Poll.as(id).after("AAAA")));
+    var refused = error(it.tryPoll(Poll.as(id).after("AAAA")));
 
     assertThat(refused.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
     assertThat(refused.attributes()).contains(new ErrorDetail.Field("cursor"));
-    assertThat(refusal(it.commits.commit(new CommitRequest.UpToCursor(id, "?"))).attributes())
+    assertThat(error(it.commits.commit(new CommitRequest.UpToCursor(id, "?"))).attributes())
         .contains(new ErrorDetail.Field("cursor"));
   }
 
@@ -202,7 +202,7 @@ class ConsumeTest {
     await().until(() -> isWaiting(id));
     var newer = Consuming.meanwhile(() -> it.poll(Poll.as(id).within(10, Duration.ofSeconds(60))));
 
-    assertThat(refusal(older.get()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
+    assertThat(error(older.get()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     it.publish(topic, 0, "a");
     assertThat(texts(newer.get())).containsExactly("a");
   }
@@ -212,13 +212,13 @@ class ConsumeTest {
     it.publish(topic, 0, "a", "b");
     long id = it.poll(Poll.subscribe(topic)).consumerId();
 
-    assertThat(refusal(commit(id, offset(0, 1), offset(1, 7))).code())
+    assertThat(error(commit(id, offset(0, 1), offset(1, 7))).code())
         .isEqualTo(ErrorCode.OFFSET_BEYOND_END);
-    assertThat(refusal(commit(id, offset(0, 1), offset(2, 0))).code())
+    assertThat(error(commit(id, offset(0, 1), offset(2, 0))).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
-    assertThat(refusal(commit(id, offset(0, 1), offset(0, 2))).attributes())
+    assertThat(error(commit(id, offset(0, 1), offset(0, 2))).attributes())
         .contains(new ErrorDetail.Index(1));
-    assertThat(refusal(commit(id, offset(0, -1))).attributes())
+    assertThat(error(commit(id, offset(0, -1))).attributes())
         .contains(new ErrorDetail.Field("offset"));
     assertThat(it.committed(id, 0)).isEqualTo(-1);
     assertThat(value(commit(id, offset(0, 1))).committed())
@@ -234,7 +234,7 @@ class ConsumeTest {
     var reset =
         new CommitRequest.Reset(
             Optional.empty(), group, topic, Optional.of(new StartFrom.Earliest()), List.of());
-    assertThat(refusal(it.commits.commit(reset)).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
+    assertThat(error(it.commits.commit(reset)).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
 
     it.nowMs.addAndGet(46_000);
     CommitResult result =
@@ -286,7 +286,7 @@ class ConsumeTest {
     value(new Topics(it.deployment.deployment()).delete(Optional.empty(), topic));
     it.deployment.createTopic(topic, 2);
 
-    ServiceError refused = refusal(it.fetches.fetch(again));
+    ServiceError refused = error(it.fetches.fetch(again));
     assertThat(refused.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     assertThat(refused.attributes()).contains(new ErrorDetail.Field("topic_id"));
   }
@@ -300,7 +300,7 @@ class ConsumeTest {
       var reset =
           new CommitRequest.Reset(
               Optional.empty(), group, topic, Optional.of(new StartFrom.Latest()), List.of());
-      assertThat(refusal(it.commits.commit(reset)).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
+      assertThat(error(it.commits.commit(reset)).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     }
 
     PollResult first = it.poll(Poll.subscribe(topic));
@@ -328,18 +328,16 @@ class ConsumeTest {
   void whatDoesNotExistIsNamed() {
     long id = it.poll(Poll.subscribe(topic)).consumerId();
 
-    assertThat(refusal(it.tryPoll(Poll.as(1L << 31))).code())
-        .isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
-    assertThat(refusal(it.tryPoll(Poll.as(1L << 40))).code())
-        .isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
-    assertThat(refusal(it.tryPoll(Poll.subscribe("nope"))).code())
+    assertThat(error(it.tryPoll(Poll.as(1L << 31))).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    assertThat(error(it.tryPoll(Poll.as(1L << 40))).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    assertThat(error(it.tryPoll(Poll.subscribe("nope"))).code())
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(refusal(it.tryPoll(Poll.as(id).group("other"))).attributes())
+    assertThat(error(it.tryPoll(Poll.as(id).group("other"))).attributes())
         .contains(new ErrorDetail.Field("group"));
-    assertThat(refusal(it.tryPoll(Poll.subscribe(topic).group("consumer-" + id))).attributes())
+    assertThat(error(it.tryPoll(Poll.subscribe(topic).group("consumer-" + id))).attributes())
         .contains(new ErrorDetail.Field("group"));
     var unknown = new OffsetsRequest.OfGroup(Optional.empty(), "nobody", Optional.empty());
-    assertThat(refusal(it.offsets.describe(unknown)).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
+    assertThat(error(it.offsets.describe(unknown)).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
   }
 
   @Test
@@ -360,7 +358,7 @@ class ConsumeTest {
     assertThat(value(fetch(0, Optional.empty(), latest, Duration.ZERO)).nextOffset()).isEqualTo(3);
     var sinceEver = Optional.<StartFrom>of(new StartFrom.At(1));
     assertThat(value(fetch(0, Optional.empty(), sinceEver, Duration.ZERO)).records()).hasSize(3);
-    assertThat(refusal(fetch(2, Optional.of(0L), Optional.empty(), Duration.ZERO)).code())
+    assertThat(error(fetch(2, Optional.of(0L), Optional.empty(), Duration.ZERO)).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -51,7 +51,7 @@ class ConsumeThroughFaultsTest {
     try (Consuming it = Consuming.open(data)) {
       it.deployment.awaitReady();
 
-      assertThat(refusal(it.tryCommit(id)).code()).isEqualTo(ErrorCode.POSITION_LOST);
+      assertThat(error(it.tryCommit(id)).code()).isEqualTo(ErrorCode.POSITION_LOST);
       assertThat(it.committed(id, 0)).isEqualTo(1);
       assertThat(texts(it.poll(Poll.as(id)))).containsExactly("b", "c");
       assertThat(texts(it.poll(Poll.as(id).after(cursor)))).containsExactly("c");

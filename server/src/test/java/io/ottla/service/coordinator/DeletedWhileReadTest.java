@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -83,10 +83,10 @@ class DeletedWhileReadTest {
 
     /** Long before their time is over: {@code get} can be interrupted, and the test has a limit. */
     private void endWith(ErrorCode code) throws Exception {
-      assertThat(refusal(streamed.get()).code()).isEqualTo(code);
-      assertThat(refusal(tailed.get()).code()).isEqualTo(code);
-      assertThat(refusal(polled.get()).code()).isEqualTo(code);
-      assertThat(refusal(fetched.get()).code()).isEqualTo(code);
+      assertThat(error(streamed.get()).code()).isEqualTo(code);
+      assertThat(error(tailed.get()).code()).isEqualTo(code);
+      assertThat(error(polled.get()).code()).isEqualTo(code);
+      assertThat(error(fetched.get()).code()).isEqualTo(code);
     }
 
     @Override
@@ -136,8 +136,8 @@ class DeletedWhileReadTest {
     }
 
     @Override
-    public Optional<ServingCluster> clusterOfId(long id) {
-      return real.clusterOfId(id);
+    public Optional<ServingCluster> clusterForClientId(long id) {
+      return real.clusterForClientId(id);
     }
 
     @Override
@@ -165,8 +165,8 @@ class DeletedWhileReadTest {
       value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
       it.deployment.createTopic("t", 1);
 
-      assertThat(refusal(next(idle)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-      assertThat(refusal(next(owner)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+      assertThat(error(next(idle)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+      assertThat(error(next(owner)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }
   }
 
@@ -183,7 +183,7 @@ class DeletedWhileReadTest {
       it.publish("t", 0, "x");
 
       for (EventStream each : new EventStream[] {stream, tail}) {
-        ServiceError refused = refusal(next(each));
+        ServiceError refused = error(next(each));
         assertThat(refused.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
         assertThat(refused.detail()).contains("made again");
       }

@@ -155,18 +155,18 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     }
 
     @Override
-    public Optional<LeaderReplica> ledHere() {
-      return real.ledHere();
+    public Optional<LeaderReplica> localLeader() {
+      return real.localLeader();
     }
 
     @Override
-    public boolean isLedElsewhere() {
+    public boolean hasRemoteLeader() {
       return replication.isLedElsewhere();
     }
 
     @Override
-    public boolean provesLead() {
-      return !isLedElsewhere();
+    public boolean confirmLeadership() {
+      return !hasRemoteLeader();
     }
   }
 
@@ -189,7 +189,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     }
 
     @Override
-    public int mostIds() {
+    public int maxDedupIds() {
       return Integer.MAX_VALUE;
     }
 
@@ -203,8 +203,8 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     }
 
     @Override
-    public boolean viewIsCurrent() {
-      return real.viewIsCurrent();
+    public boolean isViewCurrent() {
+      return real.isViewCurrent();
     }
 
     @Override
@@ -238,7 +238,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
   }
 
   @Override
-  public Optional<ServingCluster> clusterOfId(long id) {
+  public Optional<ServingCluster> clusterForClientId(long id) {
     return Optional.of(cluster);
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -114,8 +114,8 @@ class MembersTest {
 
     assertThat(value(it.consumers.one(stayer)).membership().assignment()).hasSize(2);
     assertThat(state()).isEqualTo(GroupState.STABLE);
-    assertThat(refusal(it.deletes.delete(leaver)).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
-    assertThat(refusal(it.consumers.one(leaver)).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    assertThat(error(it.deletes.delete(leaver)).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    assertThat(error(it.consumers.one(leaver)).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
   }
 
   @Test
@@ -126,7 +126,7 @@ class MembersTest {
 
     value(it.deletes.delete(id));
 
-    assertThat(refusal(waiting.get()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    assertThat(error(waiting.get()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
   }
 
   @Test
@@ -161,7 +161,7 @@ class MembersTest {
 
     SeekResult result = value(seek(id, 0, 1));
 
-    assertThat(refusal(waiting.get()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
+    assertThat(error(waiting.get()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     assertThat(result.positions()).containsExactly(new SeekResult.SoughtOffset(topic, 0, 1));
     assertThat(texts(it.poll(Poll.as(id)))).containsExactly("b", "c");
   }
@@ -193,9 +193,9 @@ class MembersTest {
     long other = value(it.tryCreate(Optional.of(group), topic)).consumerId();
     it.poll(Poll.as(owner));
 
-    assertThat(refusal(seek(owner, 0, 2)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
-    assertThat(refusal(seek(other, 0, 0)).code()).isEqualTo(ErrorCode.NOT_ASSIGNED);
-    assertThat(refusal(seek(owner, 2, 0)).code()).isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
+    assertThat(error(seek(owner, 0, 2)).code()).isEqualTo(ErrorCode.OFFSET_BEYOND_END);
+    assertThat(error(seek(other, 0, 0)).code()).isEqualTo(ErrorCode.NOT_ASSIGNED);
+    assertThat(error(seek(owner, 2, 0)).code()).isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(texts(it.poll(Poll.as(owner)))).isEmpty();
   }
 
@@ -243,13 +243,13 @@ class MembersTest {
     long id = value(it.tryCreate(Optional.of(group), topic)).consumerId();
     it.poll(Poll.as(id));
     value(it.tryCommit(id));
-    assertThat(refusal(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
+    assertThat(error(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_ACTIVE);
 
     it.nowMs.addAndGet(46_000);
     value(deleteGroup()); // at once, and not only after the next step of the timer
 
-    assertThat(refusal(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
-    assertThat(refusal(it.groups.one(Optional.empty(), group)).code())
+    assertThat(error(deleteGroup()).code()).isEqualTo(ErrorCode.GROUP_NOT_FOUND);
+    assertThat(error(it.groups.one(Optional.empty(), group)).code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
     assertThat(cluster().view().consumer(id)).isEmpty();
     assertThat(value(it.groups.list(Optional.empty(), Which.ALL)))

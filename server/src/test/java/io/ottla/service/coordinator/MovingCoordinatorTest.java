@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -117,7 +117,7 @@ class MovingCoordinatorTest {
           faulty.hideLeader(1);
         };
 
-    var refused = refusal(it.polls.poll(Consuming.request(waiting), whileItWaits));
+    var refused = error(it.polls.poll(Consuming.request(waiting), whileItWaits));
 
     assertThat(refused.code()).isEqualTo(ErrorCode.NO_LEADER);
     assertThat(texts(it.poll(Poll.as(id)))).containsExactly("c");

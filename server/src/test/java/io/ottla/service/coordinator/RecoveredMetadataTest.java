@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
@@ -10,12 +10,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
-import io.ottla.cluster.reassignment.SingleServer;
+import io.ottla.cluster.reassignment.MigrationSource;
 import io.ottla.cluster.runtime.Cluster;
-import io.ottla.cluster.runtime.RecoverDeployment;
+import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
+import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
-import io.ottla.cluster.runtime.TroubledDisk;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.platform.result.ServiceResult;
@@ -60,7 +60,7 @@ class RecoveredMetadataTest {
   private static final Duration LONG = Duration.ofSeconds(20);
   private static final String LAST = "the last entry";
   private static final Set<Operation> CHANGES =
-      Set.of(Operation.CREATE, Operation.WRITE, Operation.FORCE, Operation.NAME);
+      Set.of(Operation.CREATE, Operation.WRITE, Operation.FORCE, Operation.RENAME_OR_MKDIR);
 
   private final Disk disk = new SystemDisk();
   @TempDir private Path temp;
@@ -156,7 +156,7 @@ class RecoveredMetadataTest {
                   assertThat(texts(it.poll(Poll.subscribe(aside))))
                       .containsExactly("read", "unread"));
       var coordinating = cluster(it).dataGroup(GroupCoordinators.dataGroupOf("g", 3));
-      var groups = TestDeployment.awaitLed(coordinating).groups();
+      var groups = TestDeployment.awaitLeaderReplica(coordinating).groups();
       assertThat(groups.group("g").orElseThrow().offsets()).isNotEmpty();
       value(new Topics(it.deployment.deployment()).delete(Optional.empty(), aside));
     }
@@ -169,7 +169,9 @@ class RecoveredMetadataTest {
       Topic topic = topic(it, "t");
       var forEver = topic.config().withRetentionHours(-1);
       submit(it, new MetadataCommand.AlterTopic(topic.id(), forEver, 3));
-      await().atMost(LONG).until(() -> cluster(it).upkeep().reconciler().isServed(topic(it, "t")));
+      await()
+          .atMost(LONG)
+          .until(() -> cluster(it).maintenance().reconciler().isServed(topic(it, "t")));
       it.publish("t", 2, "in a new partition");
       await().atMost(LONG).until(() -> configOf(it, topic, 0).retentionMs() == -1);
       loseFrom(it, "alter_topic");
@@ -210,7 +212,7 @@ class RecoveredMetadataTest {
       given = kafkaProducer(it);
     }
     disk.deleteTree(broker);
-    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.system())) {
+    try (var recover = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
       value(recover.adopt("c1", 1, older, true));
     }
 
@@ -254,9 +256,9 @@ class RecoveredMetadataTest {
       loseFrom(it, "allocate_producer_ids");
     }
     value(recover(disk, data));
-    TroubledDisk failing = new TroubledDisk();
+    FaultInjectingDisk failing = new FaultInjectingDisk();
     AtomicInteger attempts = new AtomicInteger();
-    failing.setTrouble(
+    failing.setFault(
         (operation, path) -> {
           if (CHANGES.contains(operation) && path.toString().contains("/cluster.")) {
             attempts.addAndGet(Thread.currentThread().getName().startsWith("recovery") ? 1 : 0);
@@ -268,8 +270,8 @@ class RecoveredMetadataTest {
       await().atMost(LONG).until(() -> attempts.get() > 0);
       assertThat(new Readiness(it.deployment.deployment()).reasonsNotReady())
           .anyMatch(reason -> reason.contains("recovered by hand"));
-      assertThat(refusal(httpProducer(it)).code().retriable()).isTrue();
-      assertThat(refusal(it.tryPoll(Poll.subscribe("t"))).code().retriable()).isTrue();
+      assertThat(error(httpProducer(it)).code().retriable()).isTrue();
+      assertThat(error(it.tryPoll(Poll.subscribe("t"))).code().retriable()).isTrue();
     }
 
     try (Consuming it = open()) {
@@ -285,11 +287,11 @@ class RecoveredMetadataTest {
     }
     value(recover(disk, data));
 
-    assertThatThrownBy(() -> SingleServer.open(disk, List.of(data), 1, temp))
+    assertThatThrownBy(() -> MigrationSource.open(disk, List.of(data), 1, temp))
         .hasMessageContaining("start this server alone");
 
     open().close();
-    assertThat(SingleServer.open(disk, List.of(data), 1, temp).hasClusters()).isTrue();
+    assertThat(MigrationSource.open(disk, List.of(data), 1, temp).hasClusters()).isTrue();
   }
 
   @Test
@@ -303,12 +305,12 @@ class RecoveredMetadataTest {
     List<UUID> nodes = List.of(own.uuid(), UUID.randomUUID(), UUID.randomUUID());
     files.write(own.memberOf(UUID.randomUUID(), nodes, List.of()));
 
-    assertThat(refusal(recover(disk, data)).detail()).contains("--standalone");
+    assertThat(error(recover(disk, data)).detail()).contains("--standalone");
   }
 
   private Consuming open() throws IOException {
     Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data));
-    it.deployment.awaitSpreadLeaders();
+    it.deployment.awaitPreferredLeaders();
     return it;
   }
 
@@ -344,16 +346,16 @@ class RecoveredMetadataTest {
   }
 
   private static ServiceResult<List<String>> recover(Disk disk, Path data) throws IOException {
-    try (var recover = RecoverDeployment.open(List.of(data), disk, InstantSource.system())) {
+    try (var recover = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
       return recover.recoverGroup("c1", 0, 1, true);
     }
   }
 
   /** Lets this change of the disk fail, and all later ones. Returns whether there was one. */
   private boolean recoverUpTo(int step) {
-    TroubledDisk failing = new TroubledDisk();
+    FaultInjectingDisk failing = new FaultInjectingDisk();
     AtomicInteger steps = new AtomicInteger();
-    failing.setTrouble(
+    failing.setFault(
         (operation, _) -> {
           if (CHANGES.contains(operation) && steps.incrementAndGet() >= step) {
             throw new IOException("no power");
@@ -368,7 +370,7 @@ class RecoveredMetadataTest {
   }
 
   private static Cluster cluster(Consuming it) {
-    return it.deployment.deployment().all().getFirst();
+    return it.deployment.deployment().onlineClusters().getFirst();
   }
 
   private static Topic topic(Consuming it, String name) {
@@ -376,7 +378,7 @@ class RecoveredMetadataTest {
   }
 
   private static PartitionConfig configOf(Consuming it, Topic topic, int partition) {
-    var configs = TestDeployment.awaitLed(cluster(it).dataGroup(1)).configs();
+    var configs = TestDeployment.awaitLeaderReplica(cluster(it).dataGroup(1)).configs();
     return configs.get(new PartitionId(topic.id(), partition));
   }
 

@@ -8,7 +8,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
-import io.ottla.cluster.runtime.RecoverDeployment;
+import io.ottla.cluster.runtime.OfflineRecovery;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.service.admin.Clusters;
@@ -81,12 +81,12 @@ class RecoveredPartitionTest {
       loseTheEnd(it, "event-" + DAMAGED, "event-" + (EVENTS - 1));
     }
     try (var recover =
-        RecoverDeployment.open(List.of(data), new SystemDisk(), InstantSource.system())) {
+        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
       value(recover.recoverAllGroups("c1", 1, true));
     }
 
     try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
-      it.deployment.awaitSpreadLeaders();
+      it.deployment.awaitPreferredLeaders();
       PollResult first = next(it, Poll.as(early));
       assertThat(first.records()).isEmpty();
       assertThat(first.skipped()).containsExactly(LOST);
@@ -119,14 +119,14 @@ class RecoveredPartitionTest {
     int written = 1 + GroupCoordinators.dataGroupOf("lost-id", BROKERS) % BROKERS;
     try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
       it.deployment.createCluster("c1", BROKERS);
-      it.deployment.awaitSpreadLeaders();
+      it.deployment.awaitPreferredLeaders();
       ServingCluster cluster = it.deployment.deployment().clusters().getFirst();
       beginTransaction(cluster, "kept-id", 1, written);
       beginTransaction(cluster, "lost-id", 2, written);
       loseTheEnd(it, "lost-id", "lost-id");
     }
     try (var recover =
-        RecoverDeployment.open(List.of(data), new SystemDisk(), InstantSource.system())) {
+        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
       value(recover.recoverAllGroups("c1", 1, true));
     }
 
@@ -137,7 +137,7 @@ class RecoveredPartitionTest {
       Callable<Optional<List<Long>>> open =
           () ->
               group
-                  .ledHere()
+                  .localLeader()
                   .map(
                       led ->
                           led.transactions().openTransactions().all().stream()

@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -53,7 +53,7 @@ class RefusedRoundTest {
       long id = it.poll(Poll.subscribe("t").manual()).consumerId();
 
       faulty.next(Fault.ALL_REFUSED);
-      var refused = refusal(it.tryCommit(id));
+      var refused = error(it.tryCommit(id));
       faulty.next(Fault.NONE);
 
       assertThat(refused.code()).isEqualTo(ErrorCode.NO_LEADER);
@@ -74,8 +74,7 @@ class RefusedRoundTest {
       var upTo = new CommitRequest.UpToCursor(id, first.cursor());
       for (Fault fault : List.of(Fault.LOST, Fault.LOST_BUT_APPLIED)) {
         faulty.next(fault);
-        assertThat(refusal(it.commits.commit(upTo)).code())
-            .isEqualTo(ErrorCode.COORDINATOR_CHANGED);
+        assertThat(error(it.commits.commit(upTo)).code()).isEqualTo(ErrorCode.COORDINATOR_CHANGED);
         await().until(() -> it.tryPoll(Poll.as(id)) instanceof ServiceResult.Ok<?>);
         assertThat(it.committed(id, 0)).isEqualTo(fault == Fault.LOST ? -1 : 2);
       }
@@ -95,7 +94,7 @@ class RefusedRoundTest {
       long id = it.poll(Poll.subscribe("t").manual()).consumerId();
 
       faulty.next(fault);
-      assertThat(refusal(it.tryCommit(id)).code()).isEqualTo(ErrorCode.COORDINATOR_CHANGED);
+      assertThat(error(it.tryCommit(id)).code()).isEqualTo(ErrorCode.COORDINATOR_CHANGED);
 
       await().until(() -> it.tryPoll(Poll.as(id)) instanceof ServiceResult.Ok<?>);
       assertThat(value(it.tryCommit(id)).committed())
@@ -110,8 +109,7 @@ class RefusedRoundTest {
         Consuming it = Consuming.over(faulty.deployment(), faulty)) {
       faulty.next(Fault.ALL_REFUSED);
 
-      assertThat(refusal(it.tryCreate(Optional.of("g"), "t")).code())
-          .isEqualTo(ErrorCode.NO_LEADER);
+      assertThat(error(it.tryCreate(Optional.of("g"), "t")).code()).isEqualTo(ErrorCode.NO_LEADER);
       faulty.next(Fault.NONE);
 
       var cluster = faulty.deployment().deployment().clusters().getFirst();
@@ -128,7 +126,7 @@ class RefusedRoundTest {
       long id = it.poll(Poll.subscribe("t").manual()).consumerId();
 
       faulty.next(Fault.ALL_REFUSED);
-      assertThat(refusal(it.deletes.delete(id)).code()).isEqualTo(ErrorCode.NO_LEADER);
+      assertThat(error(it.deletes.delete(id)).code()).isEqualTo(ErrorCode.NO_LEADER);
       faulty.next(Fault.NONE);
 
       it.publish("t", 0, "c");
@@ -169,7 +167,7 @@ class RefusedRoundTest {
                 first.from());
 
         faulty.next(Fault.ALL_REFUSED);
-        assertThat(refusal(it.tryPoll(another)).code()).isEqualTo(ErrorCode.NO_LEADER);
+        assertThat(error(it.tryPoll(another)).code()).isEqualTo(ErrorCode.NO_LEADER);
         faulty.next(Fault.NONE);
 
         it.publish("t", 0, "b");

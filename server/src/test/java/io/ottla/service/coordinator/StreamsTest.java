@@ -1,7 +1,7 @@
 package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.awaitLeader;
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -306,12 +306,12 @@ class StreamsTest {
       long id = stream.consumerId().orElseThrow();
       var waiting = Consuming.meanwhile(() -> next(stream));
       it.poll(Poll.as(id));
-      assertThat(refusal(waiting.join()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
+      assertThat(error(waiting.join()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     }
     try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
       var waiting = Consuming.meanwhile(() -> next(stream));
       value(it.deletes.delete(stream.consumerId().orElseThrow()));
-      assertThat(refusal(waiting.join()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+      assertThat(error(waiting.join()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
     }
   }
 
@@ -353,7 +353,7 @@ class StreamsTest {
 
       new Topics(it.deployment.deployment()).delete(Optional.empty(), topic);
 
-      assertThat(refusal(next(stream)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+      assertThat(error(next(stream)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }
   }
 
@@ -380,7 +380,7 @@ class StreamsTest {
         EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
 
-      assertThat(refusal(next(partition)).code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+      assertThat(error(next(partition)).code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
       StreamPart part = value(next(stream));
       assertThat(texts(part)).containsExactly("c");
       assertThat(part.skipped())

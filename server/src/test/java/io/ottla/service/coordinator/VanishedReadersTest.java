@@ -1,6 +1,6 @@
 package io.ottla.service.coordinator;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static io.ottla.service.coordinator.Consuming.texts;
 import static java.nio.charset.StandardCharsets.US_ASCII;
@@ -171,7 +171,7 @@ class VanishedReadersTest {
                     vanish::complete));
     vanish.join().run();
 
-    assertThat(refusal(waiting.join()).detail()).contains("nobody waits");
+    assertThat(error(waiting.join()).detail()).contains("nobody waits");
     it.publish(topic, 0, "a");
     it.nowMs.addAndGet(46_000);
     assertThat(readBy(it.poll(member))).containsExactly("a");
@@ -188,7 +188,7 @@ class VanishedReadersTest {
                     Consuming.request(member.within(10, Duration.ofSeconds(60))),
                     vanish::complete));
     vanish.join().run();
-    refusal(waiting.join());
+    error(waiting.join());
 
     String group = member.group().orElseThrow();
     await().until(() -> value(it.groups.one(Optional.empty(), group)).members(), List::isEmpty);

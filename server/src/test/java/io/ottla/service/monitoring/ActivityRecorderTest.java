@@ -181,6 +181,7 @@ class ActivityRecorderTest {
   private Optional<ClusterActivity> activity(int back) {
     var intervals = recorder.lastHour().measured().intervals();
     Optional<Interval> interval = intervals.get(intervals.size() - back);
-    return interval.flatMap(one -> one.of(deployment.deployment().all().getFirst().id()));
+    return interval.flatMap(
+        one -> one.of(deployment.deployment().onlineClusters().getFirst().id()));
   }
 }

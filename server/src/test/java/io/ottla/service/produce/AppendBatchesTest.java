@@ -57,17 +57,17 @@ class AppendBatchesTest {
     try (TestDeployment deployment = TestDeployment.open(new TestTime(nowMs::get), directory)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
-      Cluster cluster = deployment.deployment().all().getFirst();
+      Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       assertThat(append(deployment, 0, 0, "a")).isEqualTo(new Appended(0));
 
       nowMs.addAndGet(DAY.toMillis() - 1_000);
       deployment.awaitReady();
-      cluster.upkeep().producerExpiry().sweep();
+      cluster.maintenance().producerExpiry().sweep();
       assertThat(append(deployment, 0, 1, "b")).isEqualTo(new Appended(1));
 
       nowMs.addAndGet(DAY.toMillis() + 1_000);
-      TestDeployment.untilDone(
-          () -> cluster.upkeep().producerExpiry().sweep(),
+      TestDeployment.repeatUntil(
+          () -> cluster.maintenance().producerExpiry().sweep(),
           () -> cluster.producerMemory().usedBytes() == 0);
       assertThat(reason(append(deployment, 0, 2, "c"))).isEqualTo(Reason.PRODUCER_EXPIRED);
       assertThat(append(deployment, 1, 0, "c")).isEqualTo(new Appended(2));
@@ -89,7 +89,7 @@ class AppendBatchesTest {
   private CommandResult appendOnce(
       TestDeployment deployment, int epoch, int sequence, String... values)
       throws InterruptedException {
-    Cluster cluster = deployment.deployment().all().getFirst();
+    Cluster cluster = deployment.deployment().onlineClusters().getFirst();
     AppendBatches use = new AppendBatches(deployment.deployment(), counts);
     Topic topic = TestDeployment.value(use.topic(cluster, "t"));
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);

@@ -181,7 +181,7 @@ class ProduceEventsTest {
                   new Event(1, null, buffer("b".repeat(size)), List.of(), 1),
                   new Event(0, null, buffer("c".repeat(size)), List.of(), 1)));
 
-      ScriptedGroup.Submitted entry = cluster.first.next();
+      ScriptedGroup.Submission entry = cluster.first.next();
       entry.succeed();
       cluster.second.next().succeed();
 
@@ -201,7 +201,7 @@ class ProduceEventsTest {
                 List.of(new Event(0, null, buffer("a"), List.of(), 1)),
                 WAITED_OUT,
                 Optional.empty()));
-    ScriptedGroup.Submitted inFlight = cluster.first.next();
+    ScriptedGroup.Submission inFlight = cluster.first.next();
 
     ServiceError refusal = refusal(answer);
     inFlight.succeed();
@@ -221,7 +221,7 @@ class ProduceEventsTest {
                 new Event(0, null, buffer("b"), List.of(), 1),
                 new Event(1, null, buffer("c"), List.of(), 1)));
     cluster.first.next().succeed();
-    cluster.second.next().loseTrack(true);
+    cluster.second.next().completeAsUnknown(true);
 
     List<EventResult> results = value(answer).events();
 
@@ -235,7 +235,7 @@ class ProduceEventsTest {
 
   @Test
   void anUnknownOutcomeOutweighsACertainOne() {
-    cluster.first.lead(null);
+    cluster.first.setLeadership(null);
     var answer =
         start(
             new ProduceRequest(
@@ -246,7 +246,7 @@ class ProduceEventsTest {
                     new Event(1, null, buffer("b"), List.of(), 1)),
                 WAITED_OUT,
                 Optional.empty()));
-    cluster.second.next().loseTrack(false);
+    cluster.second.next().completeAsUnknown(false);
 
     ServiceError refusal = refusal(answer);
 
@@ -256,11 +256,11 @@ class ProduceEventsTest {
 
   @Test
   void withoutALeaderItTriesAgainUntilThereIsOne() {
-    cluster.first.lead(null);
+    cluster.first.setLeadership(null);
     var answer = start(request(new Event(0, null, buffer("a"), List.of(), 1)));
 
-    cluster.first.lead(new Leadership(2, 2));
-    cluster.first.next().refuse();
+    cluster.first.setLeadership(new Leadership(2, 2));
+    cluster.first.next().reject();
     cluster.first.next().succeed();
 
     assertThat(value(answer).events()).containsExactly(new Committed(0, 0, 1));
@@ -269,7 +269,7 @@ class ProduceEventsTest {
 
   @Test
   void withoutALeaderInTimeNothingIsAppended() {
-    cluster.first.lead(null);
+    cluster.first.setLeadership(null);
 
     ServiceError refusal =
         refusal(
@@ -290,7 +290,7 @@ class ProduceEventsTest {
   /** A further attempt would show, as it would meet a closed accumulator. */
   @Test
   void noAttemptBeginsAfterTheDeadline() {
-    cluster.first.lead(null);
+    cluster.first.setLeadership(null);
     cluster.betweenAttempts =
         () -> {
           Awaitility.await().pollDelay(WAITED_OUT).until(() -> true);
@@ -310,9 +310,9 @@ class ProduceEventsTest {
 
   @Test
   void aTopicDeletedMeanwhileIsNotFound() {
-    cluster.first.missing.add(0);
+    cluster.first.missingPartitions.add(0);
     var answer = start(request(new Event(0, null, buffer("a"), List.of(), 1)));
-    ScriptedGroup.Submitted inFlight = cluster.first.next();
+    ScriptedGroup.Submission inFlight = cluster.first.next();
 
     cluster.change(new MetadataCommand.DeleteTopic(liked));
     inFlight.succeed();
@@ -324,12 +324,12 @@ class ProduceEventsTest {
 
   @Test
   void aPartitionThatIsNotReadyYetIsTriedAgain() {
-    cluster.first.missing.add(0);
+    cluster.first.missingPartitions.add(0);
     var answer = start(request(new Event(0, null, buffer("a"), List.of(), 1)));
 
     cluster.first.next().succeed();
-    cluster.first.missing.clear();
-    ScriptedGroup.Submitted again = cluster.first.next();
+    cluster.first.missingPartitions.clear();
+    ScriptedGroup.Submission again = cluster.first.next();
     again.succeed();
 
     assertThat(value(answer).events()).containsExactly(new Committed(0, 0, 1));

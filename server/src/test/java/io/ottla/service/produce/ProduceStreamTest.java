@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -63,12 +63,12 @@ class ProduceStreamTest {
   private void answer(ScriptedGroup group, Random dice) {
     try {
       while (!closed) {
-        ScriptedGroup.Submitted entry = group.nextWithin(10);
+        ScriptedGroup.Submission entry = group.poll(10);
         if (entry != null) {
           switch (faulty ? dice.nextInt(6) : 5) {
-            case 0 -> entry.refuse();
-            case 1 -> entry.loseTrack(true);
-            case 2 -> entry.loseTrack(false);
+            case 0 -> entry.reject();
+            case 1 -> entry.completeAsUnknown(true);
+            case 2 -> entry.completeAsUnknown(false);
             default -> entry.succeed();
           }
         }
@@ -224,7 +224,7 @@ class ProduceStreamTest {
   @Test
   void anUnknownProducerIsRefusedBeforeTheBodyIsRead() {
     ServiceError refusal =
-        refusal(
+        error(
             produce.open(
                 new StreamRequest(
                     Optional.empty(),
@@ -282,7 +282,7 @@ class ProduceStreamTest {
     assertThat(stream.check(new Event(4, null, null, List.of(), 1)).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(
-            refusal(
+            error(
                     produce.open(
                         new StreamRequest(
                             Optional.empty(), "__consumer_offsets", TIMEOUT, Optional.empty())))

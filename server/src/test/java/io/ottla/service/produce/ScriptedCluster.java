@@ -67,7 +67,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
     }
 
     @Override
-    public Optional<LeaderReplica> ledHere() {
+    public Optional<LeaderReplica> localLeader() {
       return Optional.empty();
     }
   }
@@ -120,7 +120,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
   }
 
   @Override
-  public int mostIds() {
+  public int maxDedupIds() {
     return Integer.MAX_VALUE;
   }
 
@@ -130,7 +130,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
   }
 
   @Override
-  public boolean viewIsCurrent() {
+  public boolean isViewCurrent() {
     return true;
   }
 
@@ -155,7 +155,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
   }
 
   @Override
-  public Optional<ServingCluster> clusterOfId(long id) {
+  public Optional<ServingCluster> clusterForClientId(long id) {
     return Optional.of(this);
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.service.produce;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -86,13 +86,13 @@ class SequencedProduceTest {
 
   @Test
   void aRetryAppendsOnlyTheSharesThatFailed() {
-    cluster.second.lead(null);
+    cluster.second.setLeadership(null);
     var first = start(WAITED_OUT, 7, event(0, "a"), event(1, "b"), event(0, "c"));
     cluster.first.next().succeed();
     var firstResult = value(first.join());
     // The last attempt may still be in a round, which must end before there is a leader.
     cluster.dataGroup(2).accumulator().submitAndAwait(List.of());
-    cluster.second.lead(new Leadership(2, 2));
+    cluster.second.setLeadership(new Leadership(2, 2));
 
     var retry = start(7, event(0, "a"), event(1, "b"), event(0, "c"));
     cluster.first.next().succeed();
@@ -134,13 +134,13 @@ class SequencedProduceTest {
 
     var asJson = start(7, event(0, "a"), event(0, "b"));
     cluster.first.next().succeed();
-    ServiceError there = refusal(asJson.join());
+    ServiceError there = error(asJson.join());
     var others = start(7, event(0, "a"), event(0, "x"));
     cluster.first.next().succeed();
 
     assertThat(there.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
     assertThat(there.appended()).contains(Appended.UNKNOWN);
-    assertThat(refusal(others.join()).appended()).contains(Appended.NO);
+    assertThat(error(others.join()).appended()).contains(Appended.NO);
     assertThat(log(0)).containsExactly("a", "between", "b");
   }
 
@@ -150,7 +150,7 @@ class SequencedProduceTest {
       long sequence = applied ? 1 : 2;
       var answer = start(sequence, event(0, "v" + sequence));
 
-      cluster.first.next().loseTrack(applied);
+      cluster.first.next().completeAsUnknown(applied);
       cluster.first.next().succeed();
 
       assertThat(value(answer.join()).events())
@@ -163,10 +163,10 @@ class SequencedProduceTest {
   void whatMayHaveBeenAppendedStaysUnknownWhateverTheLastTrySays() {
     var answer = start(WAITED_OUT, 1, event(0, "a"));
     var entry = cluster.first.next();
-    cluster.first.lead(null);
-    entry.loseTrack(true);
+    cluster.first.setLeadership(null);
+    entry.completeAsUnknown(true);
 
-    ServiceError refusal = refusal(answer.join());
+    ServiceError refusal = error(answer.join());
 
     assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
     assertThat(refusal.appended()).contains(Appended.UNKNOWN);
@@ -193,7 +193,7 @@ class SequencedProduceTest {
       var retry = start(Duration.ofSeconds(20), 7, other.toArray(new Event[0]));
       cluster.first.next().succeed();
 
-      ServiceError refusal = refusal(retry.join());
+      ServiceError refusal = error(retry.join());
       assertThat(refusal.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
       assertThat(refusal.appended()).contains(Appended.NO);
     }
@@ -257,7 +257,7 @@ class SequencedProduceTest {
     held.succeed();
     value(hold.join());
     while (!(first.isDone() && second.isDone() && again.isDone())) {
-      var entry = cluster.first.nextWithin(50);
+      var entry = cluster.first.poll(50);
       if (entry != null) {
         entry.succeed();
       }
@@ -278,8 +278,8 @@ class SequencedProduceTest {
                 Duration.ofSeconds(20),
                 Optional.of(new ProducerSequence(producer + 1, 0))));
 
-    assertThat(refusal(answer).code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-    assertThat(refusal(answer).appended()).contains(Appended.NO);
+    assertThat(error(answer).code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+    assertThat(error(answer).appended()).contains(Appended.NO);
     assertThat(cluster.first.isIdle()).isTrue();
   }
 

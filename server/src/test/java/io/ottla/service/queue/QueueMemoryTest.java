@@ -38,7 +38,7 @@ class QueueMemoryTest {
       throws Exception {
     BrokerSettings settings =
         BrokerSettings.production()
-            .with(MemoryBudget.ofHeap(1L << 30).withBrokers(1).withProducers(3000, 10));
+            .withMemory(MemoryBudget.ofHeap(1L << 30).withBrokers(1).withProducers(3000, 10));
     var config =
         new Deployment.Config(
             List.of(data), "127.0.0.1", 8080, new SystemDisk(), InstantSource.system(), settings);
@@ -50,7 +50,7 @@ class QueueMemoryTest {
       var alternating =
           IntStream.range(0, 10)
               .mapToObj(i -> new Event(0, null, null, List.of(), 1, null, 60_000L << (i % 2)));
-      assertThat(TestDeployment.refusal(publish(use, alternating.toList())).code())
+      assertThat(TestDeployment.error(publish(use, alternating.toList())).code())
           .as("one request that would fill the memory")
           .isEqualTo(ErrorCode.TOO_MANY_DELAYED);
       ServedQueue hoarding = create(use, "hoarding");
@@ -62,7 +62,7 @@ class QueueMemoryTest {
       }
 
       assertThat(held).isBetween(5, 10);
-      assertThat(TestDeployment.refusal(publish(use, 60_000)).code())
+      assertThat(TestDeployment.error(publish(use, 60_000)).code())
           .isEqualTo(ErrorCode.TOO_MANY_DELAYED);
       assertThat(take(use, other, 50)).isEqualTo(4);
       value(use.queues(Permissions.ALL, Action.OPERATE).delete(hoarding));

@@ -70,11 +70,11 @@ enum SeededBug {
   /** A node goes on to listen to another one whose place was given away. */
   REPLACED_NODE_HEARD(
       new Trial.OfDuty(
-          "io.ottla.cluster.membership.NodeLinksTest#aNodeThatWasReplacedIsNotHeardAnyMore")),
+          "io.ottla.cluster.membership.NodeLinksTest#disconnectsAndRejectsReplacedNode")),
   /** A node forgets in a power cut that another one was replaced. */
   REPLACEMENT_NOT_FORCED(
       new Trial.OfDuty(
-          "io.ottla.cluster.directory.identity.NodeFilesTest#aPowerCutBringsNoReplacedNodeBack")),
+          "io.ottla.cluster.directory.identity.NodeFilesTest#nodeReplacementSurvivesPowerFailure")),
 
   /** A group forgets which promises it has kept. */
   PROMISE_FORGOTTEN(

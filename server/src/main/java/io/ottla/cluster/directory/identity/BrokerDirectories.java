@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.ClusterFile.Home;
-import io.ottla.cluster.directory.identity.ClusterFile.Stay;
+import io.ottla.cluster.directory.identity.ClusterFile.AssignmentState;
+import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.platform.disk.Disk;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.GroupSpec;
@@ -24,28 +24,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides before each start of a broker which directory belongs to it. Recreates a broker whose
- * directory is missing.
+ * Validates a broker's directory before each start, and recreates the broker if the directory is
+ * missing or invalid.
  *
- * <h2>What is always true</h2>
+ * <h2>Invariants</h2>
  *
  * <ul>
- *   <li>Nothing is deleted because something is missing. A directory in a broker's place that is
- *       not its current one is set aside by a rename.
- *   <li>A broker is recreated only while, in each of its groups, more than half of the other
- *       members have their directories. Otherwise nothing is changed and its start is refused.
- *   <li>{@code cluster.json} durably holds the new incarnation before the broker is recreated. The
- *       new directory holds it before the broker hosts anything. If the former directory comes
- *       back, it is recognized by its old incarnation.
- *   <li>Each start raises the broker's generation, first in {@code cluster.json} and then in the
- *       broker's directory. A copy made before the last start is recognized by its lower
- *       generation. The directory of a broker that was merely down is not mistaken for a copy.
+ *   <li>A missing file never causes a deletion. A stale or foreign directory at a broker's path is
+ *       quarantined by renaming it.
+ *   <li>A broker is recreated only if, in each of its groups, more than half of the other members
+ *       have valid directories. Otherwise its start is rejected and nothing is modified.
+ *   <li>A new incarnation is durable in {@code cluster.json} before the broker is recreated, and in
+ *       the new directory before the broker hosts any replica. If the previous directory reappears,
+ *       it is detected by its old incarnation.
+ *   <li>Each start increments the broker's generation, first in {@code cluster.json} and then in
+ *       the broker directory. A copy taken before the last start is detected by its lower
+ *       generation, while the directory of a broker that was merely down stays valid.
  * </ul>
  *
  * <h2>Threads</h2>
  *
- * Thread-safe. One lock is held while files are read and written. Only threads that start this
- * cluster's brokers or end the cluster wait for it, never threads that serve requests.
+ * Thread-safe. A single lock is held during file I/O. Only threads that start this cluster's
+ * brokers or close the cluster contend for it, never request threads.
  */
 public final class BrokerDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerDirectories.class);
@@ -54,7 +54,7 @@ public final class BrokerDirectories {
   private final ClusterFiles clusterFiles;
   private final BrokerFiles brokerFiles;
 
-  private final Quarantine setAside;
+  private final Quarantine quarantine;
   private final List<Path> dataDirectories;
 
   /** Guards the fields below, and the files. */
@@ -63,43 +63,43 @@ public final class BrokerDirectories {
   private ClusterFile current;
   private DirectoryInspector inspector;
 
-  /** The brokers whose directories were made or found when the cluster was opened. */
-  private final Set<Integer> first = new TreeSet<>();
+  /** The brokers whose directories were created or found when the cluster was opened. */
+  private final Set<Integer> initialLocalBrokers = new TreeSet<>();
 
-  /** Whether the cluster has ended, so that its directories may be gone, or somebody else's. */
-  private boolean hasEnded;
+  /** Whether the cluster is closed. Its directories may then have been deleted or reused. */
+  private boolean closed;
 
   /**
-   * The decisions that {@link #create} or {@link #open} made for all brokers together. Each is kept
-   * until the broker's first start.
+   * The decisions made by {@link #create} or {@link #open}, by broker id. Each is consumed by the
+   * broker's first start.
    */
-  private final Map<Integer, HomeDecision> decided = new HashMap<>();
+  private final Map<Integer, StartDecision> pendingDecisions = new HashMap<>();
 
   /**
-   * The disk and the data directories that hold a cluster's homes, and the cluster's clock.
+   * The disk, clock and data directories used by a cluster's brokers.
    *
-   * @param isSpread whether the cluster is on several nodes, so that only some brokers live here
+   * @param isMultiNode whether the cluster spans several nodes, so that only some brokers are local
    */
   public record Storage(
-      Disk disk, GuardedClock clock, List<Path> dataDirectories, boolean isSpread) {
-    /** Creates the storage of a cluster whose brokers all live here. */
+      Disk disk, GuardedClock clock, List<Path> dataDirectories, boolean isMultiNode) {
+    /** Creates the storage of a single-node cluster. */
     public Storage(Disk disk, GuardedClock clock, List<Path> dataDirectories) {
       this(disk, clock, dataDirectories, false);
     }
   }
 
-  private sealed interface HomeDecision {
-    record Start(boolean known) implements HomeDecision {}
+  private sealed interface StartDecision {
+    record Start(boolean isRejoining) implements StartDecision {}
 
-    record Refuse(BrokerDirectoryException why) implements HomeDecision {}
+    record Reject(BrokerDirectoryException error) implements StartDecision {}
 
-    static Refuse refuse(String reason, @Nullable IOException cause) {
-      return new Refuse(new BrokerDirectoryException(reason, cause));
+    static Reject reject(String reason, @Nullable IOException cause) {
+      return new Reject(new BrokerDirectoryException(reason, cause));
     }
   }
 
   /**
-   * Creates the homes of the cluster that {@code file} describes.
+   * Creates an instance for the cluster described by {@code file}. Performs no I/O.
    *
    * @param groups all groups of the cluster
    */
@@ -108,14 +108,14 @@ public final class BrokerDirectories {
     this.clusterFiles = new ClusterFiles(storage.disk(), storage.dataDirectories());
     this.brokerFiles = new BrokerFiles(storage.disk());
     this.inspector = new DirectoryInspector(storage.disk(), storage.dataDirectories(), groups);
-    this.setAside = new Quarantine(storage.disk(), storage.clock());
+    this.quarantine = new Quarantine(storage.disk(), storage.clock());
     this.dataDirectories = List.copyOf(storage.dataDirectories());
 
-    this.current = DirectoryInspector.moved(file, storage.dataDirectories());
+    this.current = DirectoryInspector.relocate(file, storage.dataDirectories());
   }
 
-  /** Writes a new cluster's first file, which says that the cluster is still being created. */
-  public void announce() throws IOException {
+  /** Writes the initial {@code cluster.json} of a new cluster, in the {@code CREATING} stage. */
+  public void markCreating() throws IOException {
     lock.lock();
     try {
       write(ClusterFile.ClusterStage.CREATING, current.brokers());
@@ -125,41 +125,50 @@ public final class BrokerDirectories {
   }
 
   /**
-   * Creates the directories of a new cluster's brokers.
+   * Creates the directories of a new cluster's local brokers.
    *
-   * @param known whether these brokers were part of the cluster before, and have lost everything
+   * @param isLocal tests whether a broker id is assigned to this node
+   * @param isRejoining whether the brokers were members of the cluster before and have lost all
+   *     their data
    */
-  public void create(IntPredicate isHere, boolean known) throws IOException {
+  public void create(IntPredicate isLocal, boolean isRejoining) throws IOException {
     lock.lock();
     try {
-      current.brokers().stream().map(Home::id).filter(isHere::test).forEach(first::add);
-      List<Home> homes = new ArrayList<>();
-      for (Home home : current.brokers()) {
-        homes.add(
-            first.contains(home.id())
-                ? home.startingFrom(0).movedTo(inspector.firstPlace(home.id()).toString()).started()
-                : home);
+      current.brokers().stream()
+          .map(BrokerEntry::id)
+          .filter(isLocal::test)
+          .forEach(initialLocalBrokers::add);
+      List<BrokerEntry> entries = new ArrayList<>();
+      for (BrokerEntry entry : current.brokers()) {
+        entries.add(
+            initialLocalBrokers.contains(entry.id())
+                ? entry
+                    .startingFrom(0)
+                    .withDataDirectory(inspector.defaultDataDirectory(entry.id()).toString())
+                    .started()
+                : entry);
       }
-      write(ClusterFile.ClusterStage.CREATING, homes);
-      if (first.isEmpty()) { // Otherwise the brokers' files make the cluster's directory durable.
+      write(ClusterFile.ClusterStage.CREATING, entries);
+      // With local brokers, writing their identity files makes this directory durable.
+      if (initialLocalBrokers.isEmpty()) {
         storage.disk().createDirectoriesDurably(current.mainDirectory(dataDirectories));
       }
-      for (Home home : here()) {
-        writeBroker(home.id());
-        decided.put(home.id(), new HomeDecision.Start(known));
+      for (BrokerEntry entry : localEntries()) {
+        writeBroker(entry.id());
+        pendingDecisions.put(entry.id(), new StartDecision.Start(isRejoining));
       }
     } finally {
       lock.unlock();
     }
   }
 
-  /** Marks the cluster as complete. From then on, a start never removes it. */
-  public void ready() throws IOException {
+  /** Marks the cluster as fully created, so that startup no longer removes it as incomplete. */
+  public void markReady() throws IOException {
     lock.lock();
     try {
       write(ClusterFile.ClusterStage.READY, current.brokers());
-      for (Home home : here()) {
-        writeBroker(home.id());
+      for (BrokerEntry entry : localEntries()) {
+        writeBroker(entry.id());
       }
     } finally {
       lock.unlock();
@@ -167,19 +176,19 @@ public final class BrokerDirectories {
   }
 
   /**
-   * Marks the cluster for removal. If it is not removed now, the next start removes it.
+   * Marks the cluster for deletion. If the deletion is interrupted, the next startup completes it.
    *
-   * @throws IOException if the mark cannot be written everywhere. Then either the mark was taken
-   *     back, or {@link #isReady} is false.
+   * @throws IOException if not all copies can be written; either the change was then rolled back,
+   *     or {@link #isReady} returns false
    */
-  public void deleting() throws IOException {
+  public void markDeleting() throws IOException {
     lock.lock();
     try {
-      ClusterFile before = current;
+      ClusterFile previous = current;
       try {
-        write(ClusterFile.ClusterStage.DELETING, before.brokers());
+        write(ClusterFile.ClusterStage.DELETING, previous.brokers());
       } catch (IOException e) {
-        takeBack(before, e);
+        rollBack(previous, e);
         throw e;
       }
     } finally {
@@ -187,38 +196,38 @@ public final class BrokerDirectories {
     }
   }
 
-  private void takeBack(ClusterFile before, IOException failure) {
-    if (before.state() != ClusterFile.ClusterStage.READY) {
+  private void rollBack(ClusterFile previous, IOException failure) {
+    if (previous.state() != ClusterFile.ClusterStage.READY) {
       return;
     }
     try {
-      write(ClusterFile.ClusterStage.READY, before.brokers());
+      write(ClusterFile.ClusterStage.READY, previous.brokers());
     } catch (IOException e) {
       failure.addSuppressed(e);
-      current = current.next(ClusterFile.ClusterStage.DELETING, before.brokers());
+      current = current.nextRevision(ClusterFile.ClusterStage.DELETING, previous.brokers());
     }
   }
 
-  /** Returns whether the cluster is complete and not marked for removal. */
+  /** Returns whether the cluster is fully created and not marked for deletion. */
   public boolean isReady() {
     return current().state() == ClusterFile.ClusterStage.READY;
   }
 
-  /** Returns the choice of ports for Kafka's clients. */
+  /** Returns the Kafka port setting; see {@link ClusterFile#kafkaPort}. */
   public int kafkaPort() {
     return current().kafkaPort();
   }
 
-  /** Writes another choice of ports for Kafka's clients. */
-  public void listenOn(int kafkaPort) throws IOException {
+  /** Persists a new Kafka port setting. */
+  public void setKafkaPort(int kafkaPort) throws IOException {
     lock.lock();
     try {
-      int before = current.kafkaPort();
+      int previous = current.kafkaPort();
       current = current.withKafkaPort(kafkaPort);
       try {
         write(current.state(), current.brokers());
       } catch (IOException e) {
-        current = current.withKafkaPort(before);
+        current = current.withKafkaPort(previous);
         throw e;
       }
     } finally {
@@ -227,46 +236,52 @@ public final class BrokerDirectories {
   }
 
   /**
-   * Takes the identity after a split, unless it is known. If it cannot be written now, the next
-   * write has it.
+   * Switches to the cluster's identity after a split. Idempotent. If the write fails, the change is
+   * persisted by the next write.
    *
-   * @param groups all groups of the larger cluster
+   * @param groups all groups of the cluster after the split
    */
-  public void splitInto(ClusterIdentity larger, List<GroupSpec> groups) {
+  public void splitInto(ClusterIdentity newIdentity, List<GroupSpec> groups) {
     lock.lock();
     try {
-      if (larger.brokers().size() > current.brokers().size()) {
-        current = current.splitInto(larger);
+      if (newIdentity.brokers().size() > current.brokers().size()) {
+        current = current.splitInto(newIdentity);
         inspector = new DirectoryInspector(storage.disk(), dataDirectories, groups);
-        if (!hasEnded) {
+        if (!closed) {
           write(current.state(), current.brokers());
         }
       }
     } catch (IOException e) {
-      LOG.warn("the split cannot be written down yet: cluster={}", name(), e);
+      LOG.warn(
+          "failed to persist split, deferring to the next write: cluster={}", clusterName(), e);
     } finally {
       lock.unlock();
     }
   }
 
-  /** Returns what is known of recoveries by hand that concerned the metadata. */
-  public ClusterFile.Recovered recovered() {
+  /** Returns the state of the last unclean recovery of the metadata. */
+  public ClusterFile.RecoveryState recoveryState() {
     return current().lastRecovery();
   }
 
-  /** Notes durably that the metadata fits the data groups again, unless the cluster has ended. */
-  public void endRecovery(long skippedTo) throws IOException {
+  /**
+   * Durably records that the metadata is consistent with the data groups again. Does nothing if the
+   * cluster is closed.
+   *
+   * @param skippedTo the value to which the id counter was advanced
+   */
+  public void completeRecovery(long skippedTo) throws IOException {
     lock.lock();
     try {
-      if (hasEnded) {
+      if (closed) {
         return;
       }
-      ClusterFile.Recovered before = current.lastRecovery();
-      current = current.with(new ClusterFile.Recovered(false, skippedTo));
+      ClusterFile.RecoveryState previous = current.lastRecovery();
+      current = current.withRecoveryState(new ClusterFile.RecoveryState(false, skippedTo));
       try {
         write(current.state(), current.brokers());
       } catch (IOException e) {
-        current = current.with(before);
+        current = current.withRecoveryState(previous);
         throw e;
       }
     } finally {
@@ -274,55 +289,57 @@ public final class BrokerDirectories {
     }
   }
 
-  /** Says that the cluster has ended. A recovery that ends later writes nothing. */
-  public void end() {
+  /** Marks the cluster as closed, so that a recovery that completes later writes nothing. */
+  public void markClosed() {
     lock.lock();
     try {
-      hasEnded = true;
+      closed = true;
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * Decides for all brokers together which directories belong to them, before the first broker
+   * Validates the directories of all brokers together. Must be called before the first broker
    * starts.
    *
-   * @throws BrokerDirectoryException if a broker's data directory is not among those given; then
-   *     nothing was changed
-   * @throws IOException if no copy of {@code cluster.json} can be written, or if a group's recovery
-   *     is not finished
+   * @throws BrokerDirectoryException if a broker's data directory is not configured; nothing is
+   *     modified in that case
+   * @throws IOException if no copy of {@code cluster.json} can be written, or a group recovery is
+   *     unfinished
    */
   public void open() throws IOException {
     lock.lock();
     try {
-      Optional<String> unfinished = GroupRecovery.unfinished(storage, current);
+      Optional<String> unfinished = GroupRecovery.describeUnfinished(storage, current);
       if (unfinished.isPresent()) {
         throw new IOException(unfinished.get() + ": see ./ottla recover");
       }
-      Map<Integer, DirectoryStatus> found = find(current.brokers());
-      if (storage.isSpread()) { // The others are looked at if they turn out to live here.
-        found.values().removeIf(each -> !(each instanceof DirectoryStatus.Own));
+      Map<Integer, DirectoryStatus> statuses = inspect(current.brokers());
+      // The remaining brokers are inspected later, if they are assigned to this node.
+      if (storage.isMultiNode()) {
+        statuses.values().removeIf(status -> !(status instanceof DirectoryStatus.Valid));
       }
-      first.addAll(found.keySet());
-      for (DirectoryStatus each : found.values()) {
-        if (each instanceof DirectoryStatus.Failed(Path where, BrokerDirectoryException cause)) {
+      initialLocalBrokers.addAll(statuses.keySet());
+      for (DirectoryStatus status : statuses.values()) {
+        if (status
+            instanceof DirectoryStatus.Failed(Path dataDirectory, BrokerDirectoryException cause)) {
           throw cause;
         }
       }
-      clusterFiles.restore(current);
-      decided.putAll(decide(found, found.keySet(), Set.of()));
+      clusterFiles.repair(current);
+      pendingDecisions.putAll(decide(statuses, statuses.keySet(), Set.of()));
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * Makes sure that {@link #directory} belongs to the broker. Must be called before each start of
-   * the broker.
+   * Ensures that {@link #directory} is valid for the broker. Must be called before each broker
+   * start.
    *
-   * @return whether the broker has been part of the cluster before. Then anything missing in its
-   *     directory is lost, and comes from the other brokers.
+   * @return whether the broker was a member of the cluster before; if so, anything missing from its
+   *     directory was lost and must be rebuilt from the other brokers
    * @throws BrokerDirectoryException if the broker must not start
    */
   public boolean prepare(int id) throws IOException {
@@ -330,25 +347,27 @@ public final class BrokerDirectories {
   }
 
   /**
-   * Does the same on one of several nodes, which cannot look at the other brokers' directories.
+   * Like {@link #prepare(int)}, for a multi-node cluster, where remote directories cannot be
+   * inspected.
    *
-   * @param wholeElsewhere the brokers of other nodes that run, and have all their data
+   * @param inSyncRemoteBrokers the ids of the brokers on other nodes that are running and in sync
    */
-  public boolean prepare(int id, Set<Integer> wholeElsewhere) throws IOException {
+  public boolean prepare(int id, Set<Integer> inSyncRemoteBrokers) throws IOException {
     lock.lock();
     try {
-      HomeDecision decision = decided.remove(id);
+      StartDecision decision = pendingDecisions.remove(id);
       if (decision == null) {
         decision =
             decide(
-                    find(storage.isSpread() ? List.of(current.home(id)) : current.brokers()),
+                    inspect(
+                        storage.isMultiNode() ? List.of(current.broker(id)) : current.brokers()),
                     Set.of(id),
-                    wholeElsewhere)
+                    inSyncRemoteBrokers)
                 .get(id);
       }
       return switch (decision) {
-        case HomeDecision.Start(boolean known) -> known;
-        case HomeDecision.Refuse(BrokerDirectoryException why) -> throw why;
+        case StartDecision.Start(boolean isRejoining) -> isRejoining;
+        case StartDecision.Reject(BrokerDirectoryException error) -> throw error;
       };
     } finally {
       lock.unlock();
@@ -359,95 +378,114 @@ public final class BrokerDirectories {
   public Path directory(int id) {
     lock.lock();
     try {
-      return DirectoryInspector.place(dataDirectory(id), current, id);
+      return DirectoryInspector.brokerDirectory(dataDirectory(id), current, id);
     } finally {
       lock.unlock();
     }
   }
 
   private Path dataDirectory(int id) {
-    String written = current.home(id).dataDirectory();
-    boolean isOfOtherMachine = storage.isSpread() && !dataDirectories.contains(Path.of(written));
-    return written.isEmpty() || isOfOtherMachine ? inspector.firstPlace(id) : Path.of(written);
+    String recorded = current.broker(id).dataDirectory();
+    boolean isRemotePath = storage.isMultiNode() && !dataDirectories.contains(Path.of(recorded));
+    return recorded.isEmpty() || isRemotePath
+        ? inspector.defaultDataDirectory(id)
+        : Path.of(recorded);
   }
 
-  /** Returns what the broker's directory here has to do with moves. */
-  public Stay stay(int id) {
-    return current().home(id).stay().orElse(new Stay(0, 0));
+  /** Returns the reassignment state of the broker's local directory. */
+  public AssignmentState assignmentState(int id) {
+    return current().broker(id).assignmentState().orElse(new AssignmentState(0, 0));
   }
 
-  /** Notes durably that the broker stands still for a move. */
-  public void leave(int id, long move) throws IOException {
+  /** Durably records that the broker is stopped for the given reassignment. */
+  public void markLeaving(int id, long reassignmentId) throws IOException {
     lock.lock();
     try {
-      write(current.home(id).with(new Stay(stay(id).since(), move)));
+      write(
+          current
+              .broker(id)
+              .withAssignmentState(
+                  new AssignmentState(assignmentState(id).sinceIndex(), reassignmentId)));
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * Makes this node the broker's home. May be repeated after a crash, for as long as the copy is
-   * there.
+   * Takes over a broker that was reassigned to this node, quarantining any previous directory. May
+   * be retried after a crash as long as {@code copy} still exists.
    *
-   * @param copy becomes the broker's directory. If it does not exist, the next start rebuilds the
-   *     broker
+   * @param sinceIndex the index of the controller quorum entry that assigned the broker to this
+   *     node
+   * @param copy the transferred files, which become the broker directory; if the path does not
+   *     exist, the next start rebuilds the broker
    */
-  public void takeIn(int id, long since, Path copy) throws IOException {
+  public void acceptAssignment(int id, long sinceIndex, Path copy) throws IOException {
     lock.lock();
     try {
-      Path place = directory(id);
+      Path path = directory(id);
       Disk disk = storage.disk();
-      setAside(id, "replaced");
-      decided.remove(id);
+      quarantine(id, "replaced");
+      pendingDecisions.remove(id);
       write(
-          current.home(id).remade(dataDirectory(id).toString()).started().with(new Stay(since, 0)));
+          current
+              .broker(id)
+              .recreatedIn(dataDirectory(id).toString())
+              .started()
+              .withAssignmentState(new AssignmentState(sinceIndex, 0)));
       if (disk.exists(copy)) {
         brokerFiles.write(dataDirectory(id), copy, BrokerFile.of(current, id));
-        disk.rename(copy, place);
-        disk.forceDirectory(place.getParent());
+        disk.rename(copy, path);
+        disk.forceDirectory(path.getParent());
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private void write(Home changed) throws IOException {
-    List<Home> homes = new ArrayList<>(current.brokers());
-    homes.set(changed.id() - 1, changed);
-    write(current.state(), homes);
+  private void write(BrokerEntry entry) throws IOException {
+    List<BrokerEntry> entries = new ArrayList<>(current.brokers());
+    entries.set(entry.id() - 1, entry);
+    write(current.state(), entries);
   }
 
-  /** Sets a broker's directory aside, if there is one. */
-  public void setAside(int id, String reason) throws IOException {
+  /** Quarantines the broker's directory, if it exists. */
+  public void quarantine(int id, String reason) throws IOException {
     if (storage.disk().exists(directory(id))) {
-      setAside.move(directory(id), reason);
+      quarantine.move(directory(id), reason);
     }
-  }
-
-  /** Moves parts of a broker's directory out of it. Their paths are relative to it. */
-  public void setAside(int id, List<Path> parts) throws IOException {
-    setAside.moveParts(directory(id), parts, "unknown-partitions");
   }
 
   /**
-   * Returns the directories that were set aside for all brokers. They are ordered by broker and
-   * data directory, and within these the oldest comes first.
+   * Quarantines the directories of unknown partitions.
+   *
+   * @param parts paths relative to the broker directory
    */
-  public List<QuarantinedDirectory> setAside() throws IOException {
-    List<QuarantinedDirectory> all = new ArrayList<>();
-    int brokers = current().brokers().size();
-    for (int id = 1; id <= brokers; id++) {
-      for (Path dataDirectory : dataDirectories) {
-        all.addAll(setAside.of(DirectoryInspector.place(dataDirectory, current(), id)));
-      }
-    }
-    return all;
+  public void quarantineParts(int id, List<Path> parts) throws IOException {
+    quarantine.moveParts(directory(id), parts, "unknown-partitions");
   }
 
-  /** Returns the homes of the brokers that live on this node. */
-  private List<Home> here() {
-    return current.brokers().stream().filter(home -> first.contains(home.id())).toList();
+  /**
+   * Returns the quarantined directories of all brokers, ordered by broker, then by data directory,
+   * then oldest first.
+   */
+  public List<QuarantinedDirectory> listQuarantined() throws IOException {
+    List<QuarantinedDirectory> quarantined = new ArrayList<>();
+    int brokerCount = current().brokers().size();
+    for (int id = 1; id <= brokerCount; id++) {
+      for (Path dataDirectory : dataDirectories) {
+        quarantined.addAll(
+            quarantine.list(DirectoryInspector.brokerDirectory(dataDirectory, current(), id)));
+      }
+    }
+    return quarantined;
+  }
+
+  /** Returns the {@code cluster.json} entries of the local brokers. */
+  private List<BrokerEntry> localEntries() {
+    return current.brokers().stream()
+        .filter(entry -> initialLocalBrokers.contains(entry.id()))
+        .toList();
   }
 
   private ClusterFile current() {
@@ -459,182 +497,200 @@ public final class BrokerDirectories {
     }
   }
 
-  private Map<Integer, DirectoryStatus> find(List<Home> homes) throws NewerFormatException {
-    Map<Integer, DirectoryStatus> found = new TreeMap<>();
-    for (Home home : homes) {
+  private Map<Integer, DirectoryStatus> inspect(List<BrokerEntry> entries)
+      throws NewerFormatException {
+    Map<Integer, DirectoryStatus> statuses = new TreeMap<>();
+    for (BrokerEntry entry : entries) {
       try {
-        found.put(home.id(), inspector.find(current, home.id()));
+        statuses.put(entry.id(), inspector.inspect(current, entry.id()));
       } catch (NewerFormatException e) {
         throw e;
       } catch (IOException e) {
-        found.put(home.id(), new DirectoryStatus.Failed(dataDirectory(home.id()), e));
+        statuses.put(entry.id(), new DirectoryStatus.Failed(dataDirectory(entry.id()), e));
       }
     }
-    return found;
+    return statuses;
   }
 
-  private Map<Integer, HomeDecision> decide(
-      Map<Integer, DirectoryStatus> found, Set<Integer> starting, Set<Integer> wholeElsewhere) {
-    Set<Integer> own = new TreeSet<>(wholeElsewhere);
-    found.forEach(
-        (id, each) -> {
-          if (each instanceof DirectoryStatus.Own || DirectoryStatus.adopts(id, found)) {
-            own.add(id);
+  private Map<Integer, StartDecision> decide(
+      Map<Integer, DirectoryStatus> statuses,
+      Set<Integer> starting,
+      Set<Integer> inSyncRemoteBrokers) {
+    Set<Integer> validBrokers = new TreeSet<>(inSyncRemoteBrokers);
+    statuses.forEach(
+        (id, status) -> {
+          if (status instanceof DirectoryStatus.Valid
+              || DirectoryStatus.isAdoptable(id, statuses)) {
+            validBrokers.add(id);
           }
         });
-    Map<Integer, HomeDecision> decisions = new HashMap<>();
-    Map<Integer, DirectoryStatus> go = new TreeMap<>();
+    Map<Integer, StartDecision> decisions = new HashMap<>();
+    Map<Integer, DirectoryStatus> startable = new TreeMap<>();
     for (int id : starting) {
-      DirectoryStatus finding = found.get(id);
-      IOException failure =
-          finding instanceof DirectoryStatus.Failed failed ? failed.cause() : null;
-      if (failure == null && (own.contains(id) || inspector.canBeRebuilt(id, own))) {
-        go.put(id, finding);
+      DirectoryStatus status = statuses.get(id);
+      IOException failure = status instanceof DirectoryStatus.Failed failed ? failed.cause() : null;
+      if (failure == null
+          && (validBrokers.contains(id) || inspector.canBeRebuilt(id, validBrokers))) {
+        startable.put(id, status);
       } else {
-        decisions.put(id, HomeDecision.refuse(refusal(id, finding), failure));
+        decisions.put(id, StartDecision.reject(rejectionMessage(id, status), failure));
       }
     }
-    decisions.putAll(settle(go, own));
+    decisions.putAll(recordStarts(startable, validBrokers));
     return decisions;
   }
 
-  private String refusal(int id, DirectoryStatus found) {
-    String place = directory(id).toString();
-    return "broker "
+  private String rejectionMessage(int id, DirectoryStatus status) {
+    String path = directory(id).toString();
+    return "cannot start broker "
         + id
         + " of cluster "
         + current.identity().name()
-        + " is not started, and nothing was touched: "
-        + found.describe(place)
-        + (found instanceof DirectoryStatus.Failed
+        + " (no files were modified): "
+        + status.describe(path)
+        + (status instanceof DirectoryStatus.Failed
             ? ""
-            : "; and too few other brokers have theirs to make it again from. Put the right"
-                + " directory back, or see ./ottla recover");
+            : "; too few other brokers have valid directories to rebuild it. Restore the"
+                + " correct directory, or see ./ottla recover");
   }
 
   /**
-   * Records that these brokers start. Sets aside directories that do not belong to them, and
-   * recreates the brokers concerned.
+   * Records the start of the given brokers. Quarantines invalid directories and recreates the
+   * affected brokers.
    */
-  private Map<Integer, HomeDecision> settle(Map<Integer, DirectoryStatus> go, Set<Integer> own) {
-    Map<Integer, HomeDecision> decisions = new HashMap<>();
-    if (go.isEmpty()) {
+  private Map<Integer, StartDecision> recordStarts(
+      Map<Integer, DirectoryStatus> startable, Set<Integer> validBrokers) {
+    Map<Integer, StartDecision> decisions = new HashMap<>();
+    if (startable.isEmpty()) {
       return decisions;
     }
-    List<Home> homes = new ArrayList<>(current.brokers());
-    go.forEach(
-        (id, finding) -> {
-          String where = finding.dataDirectory().toString();
-          Home home = homes.get(id - 1).movedTo(where);
-          if (!storage.isSpread()) {
-            home = home.with(null); // its entries would mean something else in the next deployment
+    List<BrokerEntry> entries = new ArrayList<>(current.brokers());
+    startable.forEach(
+        (id, status) -> {
+          String dataDirectory = status.dataDirectory().toString();
+          BrokerEntry entry = entries.get(id - 1).withDataDirectory(dataDirectory);
+          if (!storage.isMultiNode()) {
+            // Controller quorum indexes would be meaningless in a future deployment.
+            entry = entry.withAssignmentState(null);
           }
-          homes.set(id - 1, next(home, finding, own.contains(id)));
+          entries.set(id - 1, nextEntry(entry, status, validBrokers.contains(id)));
         });
     try {
-      write(current.state(), homes);
+      write(current.state(), entries);
     } catch (IOException e) {
-      LOG.warn("start of brokers cannot be written down: cluster={}", name(), e);
-      go.forEach((id, finding) -> decisions.put(id, withoutNote(id, own.contains(id), e)));
+      LOG.warn("failed to record broker starts: cluster={}", clusterName(), e);
+      startable.forEach(
+          (id, status) -> decisions.put(id, decideUnrecorded(id, validBrokers.contains(id), e)));
       return decisions;
     }
-    // A broker whose own file could not be written stays marked as starting. Its older file is then
-    // valid too.
-    Set<Integer> noted = new HashSet<>();
-    go.forEach((id, finding) -> decisions.put(id, settleOne(id, finding, own.contains(id), noted)));
-    List<Home> after = new ArrayList<>(homes);
-    for (int id : noted) {
-      after.set(id - 1, homes.get(id - 1).started());
+    // If broker.json cannot be written, the broker stays marked as starting, which keeps its
+    // previous generation valid.
+    Set<Integer> recorded = new HashSet<>();
+    startable.forEach(
+        (id, status) ->
+            decisions.put(id, prepareDirectory(id, status, validBrokers.contains(id), recorded)));
+    List<BrokerEntry> finalEntries = new ArrayList<>(entries);
+    for (int id : recorded) {
+      finalEntries.set(id - 1, entries.get(id - 1).started());
     }
     try {
-      write(current.state(), after);
+      write(current.state(), finalEntries);
     } catch (IOException e) {
-      LOG.warn("start of brokers cannot be written down: cluster={}", name(), e);
+      LOG.warn("failed to record broker starts: cluster={}", clusterName(), e);
     }
     return decisions;
   }
 
-  private static Home next(Home home, DirectoryStatus finding, boolean own) {
-    return switch (finding) {
-      case DirectoryStatus.Own found -> home.startingFrom(found.generation());
-      default -> own ? home.startingFrom(home.generation()) : home.remade(home.dataDirectory());
+  private static BrokerEntry nextEntry(BrokerEntry entry, DirectoryStatus status, boolean isValid) {
+    return switch (status) {
+      case DirectoryStatus.Valid valid -> entry.startingFrom(valid.generation());
+      default ->
+          isValid
+              ? entry.startingFrom(entry.generation())
+              : entry.recreatedIn(entry.dataDirectory());
     };
   }
 
   /**
-   * Decides for a broker whose start could not be recorded, for example on a full disk. A broker
-   * with its own directory starts anyway, but an old copy of it is then detected less reliably.
+   * Handles a start that could not be recorded, for example because the disk is full. A broker with
+   * a valid directory starts anyway, although stale copies of it are then detected less reliably.
    */
-  private static HomeDecision withoutNote(int id, boolean own, IOException failure) {
-    return own
-        ? new HomeDecision.Start(true)
-        : HomeDecision.refuse(
-            "broker " + id + " cannot be made again: cluster.json cannot be written: " + failure,
-            failure);
+  private static StartDecision decideUnrecorded(int id, boolean isValid, IOException failure) {
+    return isValid
+        ? new StartDecision.Start(true)
+        : StartDecision.reject(
+            "cannot recreate broker " + id + ": failed to write cluster.json: " + failure, failure);
   }
 
-  /** Settles one broker. Adds it to {@code noted} once directory and cluster file agree. */
-  private HomeDecision settleOne(int id, DirectoryStatus finding, boolean own, Set<Integer> noted) {
-    Path place = DirectoryInspector.place(finding.dataDirectory(), current, id);
+  /**
+   * Prepares one broker's directory, and adds the broker to {@code recorded} once its identity file
+   * matches {@code cluster.json}.
+   */
+  private StartDecision prepareDirectory(
+      int id, DirectoryStatus status, boolean isValid, Set<Integer> recorded) {
+    Path path = DirectoryInspector.brokerDirectory(status.dataDirectory(), current, id);
     try {
-      if (!own) {
-        makeRoom(id, place, finding);
-      } else if (!(finding
-          instanceof DirectoryStatus.Own(Path dataDirectory, long generation, boolean isWhole))) {
-        LOG.warn("directory without identity adopted: cluster={} broker={}", name(), id);
-      } else if (!isWhole) {
-        LOG.warn("broker.json restored: cluster={} broker={} directory={}", name(), id, place);
+      if (!isValid) {
+        clearForRebuild(id, path, status);
+      } else if (!(status
+          instanceof
+          DirectoryStatus.Valid(Path dataDirectory, long generation, boolean isIntact))) {
+        LOG.warn(
+            "adopted directory without identity file: cluster={} broker={}", clusterName(), id);
+      } else if (!isIntact) {
+        LOG.warn(
+            "broker.json restored: cluster={} broker={} directory={}", clusterName(), id, path);
       }
       writeBroker(id);
-      noted.add(id);
-      if (own) {
-        setAside.prune(place);
+      recorded.add(id);
+      if (isValid) {
+        quarantine.prune(path);
       }
-      return new HomeDecision.Start(true);
+      return new StartDecision.Start(true);
     } catch (IOException e) {
-      LOG.warn("identity of a broker cannot be written: cluster={} broker={}", name(), id, e);
-      return own
-          ? new HomeDecision.Start(true)
-          : HomeDecision.refuse("broker " + id + " cannot be made again: " + e, e);
+      LOG.warn("failed to write broker.json: cluster={} broker={}", clusterName(), id, e);
+      return isValid
+          ? new StartDecision.Start(true)
+          : StartDecision.reject("cannot recreate broker " + id + ": " + e, e);
     }
   }
 
-  private void makeRoom(int id, Path place, DirectoryStatus finding) throws IOException {
-    String reason = finding.whyNotUsed();
-    if (!(finding instanceof DirectoryStatus.Nothing)) {
-      setAside.move(place, reason);
+  private void clearForRebuild(int id, Path path, DirectoryStatus status) throws IOException {
+    String reason = status.reasonCode();
+    if (!(status instanceof DirectoryStatus.Missing)) {
+      quarantine.move(path, reason);
     }
     LOG.warn(
-        "broker is made again and rebuilt from the others: cluster={} broker={} reason={}",
-        name(),
+        "recreating broker from the other replicas: cluster={} broker={} reason={}",
+        clusterName(),
         id,
         reason);
   }
 
   private void writeBroker(int id) throws IOException {
-    Path dataDirectory = Path.of(current.home(id).dataDirectory());
+    Path dataDirectory = Path.of(current.broker(id).dataDirectory());
     brokerFiles.write(
         dataDirectory,
-        DirectoryInspector.place(dataDirectory, current, id),
+        DirectoryInspector.brokerDirectory(dataDirectory, current, id),
         BrokerFile.of(current, id));
   }
 
-  private String name() {
+  private String clusterName() {
     return current.identity().name();
   }
 
   /**
-   * Writes the cluster's file. If this throws, the next write has a higher revision than any copy
-   * that may have been written.
+   * Writes {@code cluster.json}. After a failure, the next write uses a higher revision than any
+   * copy that may have been written.
    */
-  private void write(ClusterFile.ClusterStage state, List<Home> homes) throws IOException {
-    ClusterFile before = current;
-    ClusterFile next = before.next(state, homes);
+  private void write(ClusterFile.ClusterStage state, List<BrokerEntry> entries) throws IOException {
+    ClusterFile previous = current;
+    ClusterFile next = previous.nextRevision(state, entries);
     current = next;
     try {
       clusterFiles.write(next);
     } catch (IOException e) {
-      current = next.next(before.state(), before.brokers());
+      current = next.nextRevision(previous.state(), previous.brokers());
       throw e;
     }
   }

@@ -4,8 +4,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A refusal to start a broker. Either it is unclear which directory belongs to the broker, or the
- * broker cannot be recreated. Nothing was deleted. The message says what can be done.
+ * Thrown when a broker must not start, because its directory cannot be identified or the broker
+ * cannot be recreated. No data has been deleted. The message describes the remedy.
  */
 public final class BrokerDirectoryException extends IOException {
   private static final long serialVersionUID = 1L;
@@ -15,9 +15,9 @@ public final class BrokerDirectoryException extends IOException {
   }
 
   /**
-   * Creates a refusal.
+   * Creates an exception with an optional cause.
    *
-   * @param cause the disk's error, which may be temporary, or null if there was none
+   * @param cause the underlying, possibly transient I/O error, or null
    */
   BrokerDirectoryException(String message, @Nullable IOException cause) {
     super(message, cause);

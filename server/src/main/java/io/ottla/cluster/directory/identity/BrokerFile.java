@@ -1,20 +1,20 @@
 package io.ottla.cluster.directory.identity;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
-import io.ottla.cluster.directory.identity.ClusterFile.Home;
+import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
 /**
- * The content of {@code broker.json}, which says which broker a directory belongs to. Immutable.
+ * The content of {@code broker.json}, which identifies the broker that owns a directory. Immutable.
  *
- * @param version the version of the file format
- * @param incarnation the incarnation of the directory. It equals the one in {@link ClusterFile} if
- *     this is the broker's current directory.
- * @param generation the generation of the last start of the broker that used this directory
- * @param cluster the cluster's file at that time. It restores a lost {@code cluster.json}, and
- *     shows when {@code cluster.json} is an old copy.
+ * @param version the file format version
+ * @param incarnation the incarnation of the directory, which matches the one in {@link ClusterFile}
+ *     unless the directory has been replaced
+ * @param generation the generation of the last broker start from this directory
+ * @param cluster the content of {@code cluster.json} at that start, used to restore the file if it
+ *     is lost and to detect if it is stale
  */
 record BrokerFile(
     @JsonProperty("version") int version,
@@ -30,35 +30,35 @@ record BrokerFile(
   }
 
   static BrokerFile of(ClusterFile cluster, int brokerId) {
-    Home home = cluster.home(brokerId);
+    BrokerEntry entry = cluster.broker(brokerId);
     return new BrokerFile(
         ChecksummedJson.VERSION,
         cluster.identity().clusterId(),
         brokerId,
-        home.incarnation(),
-        home.generation(),
+        entry.incarnation(),
+        entry.generation(),
         cluster);
   }
 
   /**
-   * Returns the reason why this is not the broker's current directory, or empty if it is.
+   * Returns why this is not the broker's current directory, or empty if it is.
    *
-   * <p>A higher generation than the cluster's file has is valid. That file is then an older copy,
-   * since a start always writes the cluster's file first.
+   * <p>A generation higher than the one in {@code cluster.json} is valid. A start always writes
+   * {@code cluster.json} first, so in that case it is the cluster file that is stale.
    */
-  Optional<String> strangeness(ClusterFile file, int id) {
+  Optional<String> mismatchReason(ClusterFile file, int id) {
     if (!clusterId.equals(file.identity().clusterId())) {
       return Optional.of("other-cluster");
     }
     if (brokerId != id) {
       return Optional.of("other-broker");
     }
-    Home home = file.home(id);
-    long oldest = home.starting() ? home.generation() - 1 : home.generation();
+    BrokerEntry entry = file.broker(id);
+    long minGeneration = entry.starting() ? entry.generation() - 1 : entry.generation();
 
-    if (!incarnation.equals(home.incarnation())) {
+    if (!incarnation.equals(entry.incarnation())) {
       return Optional.of("replaced");
     }
-    return generation >= oldest ? Optional.empty() : Optional.of("older-copy");
+    return generation >= minGeneration ? Optional.empty() : Optional.of("older-copy");
   }
 }

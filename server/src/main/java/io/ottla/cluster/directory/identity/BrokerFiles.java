@@ -7,8 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The two copies of {@code broker.json} in a broker's directory. They have one owner at a time: the
- * cluster's {@link BrokerDirectories}, or the code that opens the cluster before those exist.
+ * Reads and writes the two copies of {@code broker.json} in a broker directory.
+ *
+ * <p>Not thread-safe. The files are accessed first by the code that opens the cluster, and then
+ * only by its {@link BrokerDirectories}.
  */
 final class BrokerFiles {
   static final String NAME = "broker.json";
@@ -28,22 +30,21 @@ final class BrokerFiles {
   }
 
   /**
-   * Returns the contents of the copies that are whole, the newest first.
+   * Returns the contents of the intact copies, newest first.
    *
-   * @throws IOException if neither copy is whole and one cannot be read, or if a newer build wrote
-   *     one
+   * @throws IOException if no copy is intact and one is unreadable, or if one has a newer format
    */
   List<BrokerFile> read(Path brokerDirectory) throws IOException {
     RedundantFile<BrokerFile> copies = RedundantFile.read(json, paths(brokerDirectory));
     copies.requireReadable();
-    return copies.whole().values().stream()
+    return copies.intactCopies().values().stream()
         .sorted(Comparator.comparingLong(BrokerFile::generation).reversed())
         .toList();
   }
 
-  /** Returns one sentence for each copy that is damaged or cannot be read. */
-  List<String> damage(Path brokerDirectory) throws NewerFormatException {
-    return RedundantFile.read(json, paths(brokerDirectory)).damage();
+  /** Returns a message for each corrupt or unreadable copy. */
+  List<String> describeDamage(Path brokerDirectory) throws NewerFormatException {
+    return RedundantFile.read(json, paths(brokerDirectory)).describeDamage();
   }
 
   private static List<Path> paths(Path brokerDirectory) {
@@ -51,10 +52,10 @@ final class BrokerFiles {
   }
 
   /**
-   * Writes both copies, which makes the directory the broker's. They are durable when this returns,
-   * as are the names of the directories above them.
+   * Writes both copies, which assigns the directory to the broker. The files and their parent
+   * directories are fsynced before this returns.
    *
-   * @param dataDirectory the data directory that contains the broker's directory
+   * @param dataDirectory the data directory that contains the broker directory
    */
   void write(Path dataDirectory, Path brokerDirectory, BrokerFile file) throws IOException {
     disk.createDirectories(brokerDirectory);

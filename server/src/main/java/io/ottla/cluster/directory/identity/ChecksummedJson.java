@@ -16,21 +16,20 @@ import tools.jackson.databind.ObjectMapper;
 import tools.jackson.databind.SerializationFeature;
 
 /**
- * Reads and writes a small record as a JSON file that people can read, with a checksum that reveals
- * damage. Immutable, thread-safe.
+ * Stores a small record as a human-readable JSON file with a checksum. Immutable and thread-safe.
  *
  * <pre>{@code
  * {
  *   "version" : 2,
- *   …                         the record's fields
- *   "crc32c" : "0a1b2c3d"     always last: CRC-32C of every byte before the comma that precedes it
+ *   …                       the record's fields
+ *   "crc32c" : "0a1b2c3d"   always last: CRC-32C of all bytes before the preceding comma
  * }
  * }</pre>
  *
- * Every later version keeps the last line, so that a newer file can be told from a damaged one. An
- * unknown field counts as damage and is never skipped.
+ * <p>Future versions must keep the checksum line, so that a newer format can be distinguished from
+ * corruption. Unknown fields are treated as corruption rather than ignored.
  *
- * @param <T> the type of the record
+ * @param <T> the record type
  */
 final class ChecksummedJson<T extends Record> {
   /** The version that this build writes. */
@@ -43,9 +42,9 @@ final class ChecksummedJson<T extends Record> {
           .enable(SerializationFeature.INDENT_OUTPUT)
           .build();
 
-  private static final String SEAL = ",\n  \"crc32c\" : \"";
-  private static final String END = "\"\n}\n";
-  private static final int SEAL_DIGITS = 8;
+  private static final String CHECKSUM_PREFIX = ",\n  \"crc32c\" : \"";
+  private static final String CHECKSUM_SUFFIX = "\"\n}\n";
+  private static final int CHECKSUM_DIGITS = 8;
 
   private final Disk disk;
   private final Class<T> type;
@@ -55,33 +54,33 @@ final class ChecksummedJson<T extends Record> {
     this.type = type;
   }
 
-  /** Signals that a file's content cannot be trusted. The message is a clause. */
-  static final class BrokenSealException extends IOException {
+  /** Thrown when a file is corrupt. The message is a fragment to embed in a longer message. */
+  static final class CorruptJsonException extends IOException {
     private static final long serialVersionUID = 1L;
 
-    BrokenSealException(String reason) {
+    CorruptJsonException(String reason) {
       super(reason);
     }
   }
 
   /**
-   * Returns the file's content; empty if there is no such file.
+   * Returns the file's content, or empty if the file does not exist.
    *
-   * @throws BrokenSealException if the file is damaged
-   * @throws NewerFormatException if a newer build wrote the file
+   * @throws CorruptJsonException if the file is corrupt
+   * @throws NewerFormatException if the file has a newer format than this build supports
    */
   Optional<T> read(Path path) throws IOException {
     if (!disk.exists(path)) {
       return Optional.empty();
     }
     String text = new String(disk.readAll(path), StandardCharsets.UTF_8);
-    int seal = text.lastIndexOf(SEAL);
-    if (seal < 0) {
-      throw new BrokenSealException("its checksum is missing");
+    int checksumStart = text.lastIndexOf(CHECKSUM_PREFIX);
+    if (checksumStart < 0) {
+      throw new CorruptJsonException("missing checksum");
     }
-    String body = text.substring(0, seal);
-    if (!text.equals(sealed(body))) {
-      throw new BrokenSealException("its checksum does not match");
+    String body = text.substring(0, checksumStart);
+    if (!text.equals(appendChecksum(body))) {
+      throw new CorruptJsonException("checksum mismatch");
     }
     try {
       JsonNode tree = JSON.readTree(body + "\n}");
@@ -89,19 +88,18 @@ final class ChecksummedJson<T extends Record> {
       if (version > VERSION) {
         throw new NewerFormatException(path, "version", version, VERSION);
       }
-      int level = tree.findPath("format_level").asInt(FeatureLevel.FIRST);
-      if (level > FeatureLevel.NEWEST) {
-        throw new NewerFormatException(path, "format level", level, FeatureLevel.NEWEST);
+      int level = tree.findPath("format_level").asInt(FeatureLevel.INITIAL);
+      if (level > FeatureLevel.LATEST) {
+        throw new NewerFormatException(path, "feature level", level, FeatureLevel.LATEST);
       }
       return Optional.of(JSON.treeToValue(tree, type));
     } catch (JacksonException e) {
-      throw new BrokenSealException(e.getOriginalMessage());
+      throw new CorruptJsonException(e.getOriginalMessage());
     }
   }
 
   /**
-   * Replaces the copies in their order. Their content and names are durable when this returns. If
-   * it throws, some may have been written.
+   * Durably replaces each file, in order. On failure, some files may already have been replaced.
    */
   void write(List<Path> paths, T value) throws IOException {
     for (Path path : paths) {
@@ -109,14 +107,14 @@ final class ChecksummedJson<T extends Record> {
     }
   }
 
-  /** Replaces one copy, and makes its directory if that is missing. */
+  /** Durably replaces one file, creating its directory if necessary. */
   void writeWithDirectory(Path path, T value) throws IOException {
     disk.createDirectories(path.toAbsolutePath().getParent());
     write(List.of(path), value);
   }
 
-  /** Replaces only the copies that have another content, so that a repetition needs no space. */
-  void writeChanged(List<Path> paths, T value) throws IOException {
+  /** Replaces only the files whose content differs, so that a repeated call needs no disk space. */
+  void writeIfChanged(List<Path> paths, T value) throws IOException {
     byte[] bytes = encode(value);
     for (Path path : paths) {
       if (!disk.exists(path) || !Arrays.equals(disk.readAll(path), bytes)) {
@@ -128,14 +126,17 @@ final class ChecksummedJson<T extends Record> {
   byte[] encode(T value) {
     String json = JSON.writeValueAsString(value).replace("\r\n", "\n");
     if (!json.endsWith("\n}")) {
-      throw new IllegalStateException("not an indented object: " + json);
+      throw new IllegalStateException("expected an indented JSON object: " + json);
     }
-    return sealed(json.substring(0, json.length() - 2)).getBytes(StandardCharsets.UTF_8);
+    return appendChecksum(json.substring(0, json.length() - 2)).getBytes(StandardCharsets.UTF_8);
   }
 
-  static String sealed(String body) {
+  static String appendChecksum(String body) {
     CRC32C crc = new CRC32C();
     crc.update(body.getBytes(StandardCharsets.UTF_8));
-    return body + SEAL + String.format("%0" + SEAL_DIGITS + "x", crc.getValue()) + END;
+    return body
+        + CHECKSUM_PREFIX
+        + String.format("%0" + CHECKSUM_DIGITS + "x", crc.getValue())
+        + CHECKSUM_SUFFIX;
   }
 }

@@ -16,42 +16,45 @@ import org.jspecify.annotations.Nullable;
 /**
  * The content of {@code cluster.json}. Immutable.
  *
- * @param version the version of the file format
- * @param revision a number that grows with each write. Of two copies, the one with the higher
- *     revision is valid.
+ * @param version the file format version
+ * @param revision incremented by each write; the copy with the highest revision is authoritative
  * @param identity the cluster's identity
- * @param brokers the home of each broker, with broker k as element k - 1
- * @param kafkaPort the first port for Kafka's clients, or one of the other choices of {@link
+ * @param brokers one entry per broker, with broker k at index k - 1
+ * @param kafkaPort the first Kafka listener port, or one of the special values in {@link
  *     KafkaPorts}
- * @param recovered the state of the last recovery by hand that concerned the metadata, if any
+ * @param recoveryState the state of the last unclean recovery of the metadata, or empty if there
+ *     was none
  */
 public record ClusterFile(
     @JsonProperty("version") int version,
     @JsonProperty("revision") long revision,
     @JsonProperty("state") ClusterStage state,
     @JsonProperty("identity") ClusterIdentity identity,
-    @JsonProperty("brokers") List<Home> brokers,
+    @JsonProperty("brokers") List<BrokerEntry> brokers,
     @JsonProperty("kafka_port") int kafkaPort,
-    @JsonProperty("recovered") Optional<Recovered> recovered) {
+    @JsonProperty("recovered") Optional<RecoveryState> recoveryState) {
   /**
-   * What is known of recoveries by hand in which the metadata may have gone back. It is kept here,
-   * since the next recovery may give up any entry of the metadata.
+   * The state of unclean recoveries that may have rolled back the metadata. It is stored outside
+   * the metadata, because the next recovery could lose any metadata entry.
    *
-   * @param isPending whether no start has ended the last one yet
-   * @param skippedTo the counter up to which ids were left out by the last one that has ended
+   * @param isPending whether the last recovery still has to be completed by a server start
+   * @param skippedTo the value to which the last completed recovery advanced the id counter
    */
-  public record Recovered(
+  public record RecoveryState(
       @JsonProperty("is_pending") boolean isPending, @JsonProperty("skipped_to") long skippedTo) {}
 
   /**
-   * The time of a broker on this node, in indexes of the deployment's group.
+   * The state of a broker's assignment to this node, as indexes in the controller quorum's log.
    *
-   * @param since the entry with which the directory came here; 0 if it was made with the cluster
-   * @param leaving the last move for which the broker was stopped; 0 if there was none
+   * @param sinceIndex the entry that assigned the broker to this node, or 0 for the initial
+   *     assignment
+   * @param outgoingReassignment the last reassignment for which the broker was stopped, or 0 if
+   *     there was none
    */
-  public record Stay(@JsonProperty("since") long since, @JsonProperty("leaving") long leaving) {}
+  public record AssignmentState(
+      @JsonProperty("since") long sinceIndex, @JsonProperty("leaving") long outgoingReassignment) {}
 
-  /** The stages of a cluster's life. */
+  /** The lifecycle stages of a cluster. */
   public enum ClusterStage {
     @JsonProperty("CREATING")
     CREATING,
@@ -62,56 +65,64 @@ public record ClusterFile(
   }
 
   /**
-   * The record of which directory belongs to a broker. The directory holds the same facts in its
-   * {@link BrokerFile}.
+   * Identifies a broker's current directory, which must contain a matching {@link BrokerFile}.
    *
-   * @param id the broker's id, from 1
+   * @param id the broker id, starting at 1
    * @param incarnation a random id that changes whenever the broker is recreated
-   * @param generation a number that each start of the broker raises. A directory with a lower
-   *     generation is an old copy.
-   * @param starting whether the generation was raised here, but perhaps not yet in the directory.
-   *     Then the generation before it is valid too.
-   * @param dataDirectory the absolute path of the data directory that the broker lives in, or an
-   *     empty string if it has none yet
-   * @param stay what the directory has to do with moves; empty if the broker has never come or left
+   * @param generation incremented by each broker start; a directory with a lower generation is
+   *     stale
+   * @param starting whether the directory may not have received the new generation yet, in which
+   *     case the previous generation is also valid
+   * @param dataDirectory the absolute path of the broker's data directory, or an empty string if it
+   *     has none yet
+   * @param assignmentState the reassignment state, or empty if the broker was never reassigned to
+   *     or from this node
    */
-  record Home(
+  record BrokerEntry(
       @JsonProperty("id") int id,
       @JsonProperty("incarnation") UUID incarnation,
       @JsonProperty("generation") long generation,
       @JsonProperty("starting") boolean starting,
       @JsonProperty("data_directory") String dataDirectory,
-      @JsonProperty("stay") @JsonInclude(JsonInclude.Include.NON_ABSENT) Optional<Stay> stay) {
-    Home {
+      @JsonProperty("stay") @JsonInclude(JsonInclude.Include.NON_ABSENT)
+          Optional<AssignmentState> assignmentState) {
+    BrokerEntry {
       Objects.requireNonNull(incarnation, "incarnation");
       Objects.requireNonNull(dataDirectory, "dataDirectory");
     }
 
     /**
-     * Returns the home for a start from a directory of this generation. Until the broker has
-     * started, exactly this generation and the next one are valid, however often a crash ends the
-     * start.
+     * Returns the entry for a start from a directory with the given generation. Until the start
+     * completes, exactly that generation and the next are valid, even across repeated crashes.
      */
-    Home startingFrom(long directoryGeneration) {
-      return new Home(id, incarnation, directoryGeneration + 1, true, dataDirectory, stay);
+    BrokerEntry startingFrom(long directoryGeneration) {
+      return new BrokerEntry(
+          id, incarnation, directoryGeneration + 1, true, dataDirectory, assignmentState);
     }
 
-    Home started() {
-      return new Home(id, incarnation, generation, false, dataDirectory, stay);
+    BrokerEntry started() {
+      return new BrokerEntry(id, incarnation, generation, false, dataDirectory, assignmentState);
     }
 
-    /** Returns the home for a broker that is recreated in this data directory. */
-    Home remade(String where) {
-      return new Home(id, UUID.randomUUID(), Math.max(generation, 1) + 1, true, where, stay);
+    /** Returns the entry for a new incarnation of the broker in the given data directory. */
+    BrokerEntry recreatedIn(String newDataDirectory) {
+      return new BrokerEntry(
+          id,
+          UUID.randomUUID(),
+          Math.max(generation, 1) + 1,
+          true,
+          newDataDirectory,
+          assignmentState);
     }
 
-    Home movedTo(String where) {
-      return new Home(id, incarnation, generation, starting, where, stay);
+    BrokerEntry withDataDirectory(String newDataDirectory) {
+      return new BrokerEntry(
+          id, incarnation, generation, starting, newDataDirectory, assignmentState);
     }
 
-    Home with(@Nullable Stay next) {
-      return new Home(
-          id, incarnation, generation, starting, dataDirectory, Optional.ofNullable(next));
+    BrokerEntry withAssignmentState(@Nullable AssignmentState newState) {
+      return new BrokerEntry(
+          id, incarnation, generation, starting, dataDirectory, Optional.ofNullable(newState));
     }
   }
 
@@ -120,22 +131,24 @@ public record ClusterFile(
     Objects.requireNonNull(identity, "identity");
     brokers = List.copyOf(brokers);
     if (brokers.size() != identity.brokers().size()) {
-      throw new IllegalArgumentException("homes of " + brokers.size() + " brokers");
+      throw new IllegalArgumentException(
+          "broker entry count does not match the cluster identity: " + brokers.size());
     }
     for (int i = 0; i < brokers.size(); i++) {
       if (brokers.get(i).id() != i + 1) {
-        throw new IllegalArgumentException("home of " + brokers.get(i).id() + " at " + i);
+        throw new IllegalArgumentException(
+            "entry of broker " + brokers.get(i).id() + " is out of order at index " + i);
       }
     }
   }
 
   /**
-   * Returns the directory for the cluster's files that exist only once. It is in the data directory
-   * of broker 1, or in the first given data directory if broker 1's is not given.
+   * Returns the directory for cluster-wide files that have only one copy. It is in broker 1's data
+   * directory if that is among {@code dataDirectories}, and otherwise in the first of them.
    */
   public Path mainDirectory(List<Path> dataDirectories) {
-    Path written = Path.of(brokers.getFirst().dataDirectory());
-    Path dataDirectory = dataDirectories.contains(written) ? written : dataDirectories.getFirst();
+    Path recorded = Path.of(brokers.getFirst().dataDirectory());
+    Path dataDirectory = dataDirectories.contains(recorded) ? recorded : dataDirectories.getFirst();
     return dataDirectory.resolve(identity.logDirectory());
   }
 
@@ -146,51 +159,60 @@ public record ClusterFile(
         0,
         ClusterStage.CREATING,
         identity,
-        newHomes(identity),
+        newEntries(identity),
         kafkaPort,
         Optional.empty());
   }
 
-  /** Returns homes that are still to be found or made, with generation 0 and no data directory. */
-  static List<Home> newHomes(ClusterIdentity identity) {
-    List<Home> homes = new ArrayList<>();
+  /** Returns initial entries for all brokers, with generation 0 and no data directory. */
+  static List<BrokerEntry> newEntries(ClusterIdentity identity) {
+    List<BrokerEntry> entries = new ArrayList<>();
     for (BrokerIdentity broker : identity.brokers()) {
-      homes.add(new Home(broker.id(), UUID.randomUUID(), 0, false, "", Optional.empty()));
+      entries.add(new BrokerEntry(broker.id(), UUID.randomUUID(), 0, false, "", Optional.empty()));
     }
-    return homes;
+    return entries;
   }
 
-  ClusterFile next(ClusterStage newState, List<Home> homes) {
+  ClusterFile nextRevision(ClusterStage newState, List<BrokerEntry> entries) {
     return new ClusterFile(
-        ChecksummedJson.VERSION, revision + 1, newState, identity, homes, kafkaPort, recovered);
+        ChecksummedJson.VERSION,
+        revision + 1,
+        newState,
+        identity,
+        entries,
+        kafkaPort,
+        recoveryState);
   }
 
   /**
-   * Returns the file after a split. A new broker lives in the data directory of its parent, whose
-   * files it links.
+   * Returns the file after a split. Each new broker uses its parent's data directory, because it
+   * hard-links the parent's files.
    */
-  ClusterFile splitInto(ClusterIdentity larger) {
-    List<Home> homes = new ArrayList<>(brokers);
-    for (Home child : newHomes(larger).subList(brokers.size(), larger.brokers().size())) {
-      homes.add(child.movedTo(brokers.get((child.id() - 1) % brokers.size()).dataDirectory()));
+  ClusterFile splitInto(ClusterIdentity newIdentity) {
+    List<BrokerEntry> entries = new ArrayList<>(brokers);
+    for (BrokerEntry child :
+        newEntries(newIdentity).subList(brokers.size(), newIdentity.brokers().size())) {
+      entries.add(
+          child.withDataDirectory(brokers.get((child.id() - 1) % brokers.size()).dataDirectory()));
     }
-    return new ClusterFile(version, revision, state, larger, homes, kafkaPort, recovered);
-  }
-
-  ClusterFile withKafkaPort(int other) {
-    return new ClusterFile(version, revision, state, identity, brokers, other, recovered);
-  }
-
-  Recovered lastRecovery() {
-    return recovered.orElse(new Recovered(false, 0));
-  }
-
-  ClusterFile with(Recovered other) {
     return new ClusterFile(
-        version, revision, state, identity, brokers, kafkaPort, Optional.of(other));
+        version, revision, state, newIdentity, entries, kafkaPort, recoveryState);
   }
 
-  Home home(int brokerId) {
+  ClusterFile withKafkaPort(int newPort) {
+    return new ClusterFile(version, revision, state, identity, brokers, newPort, recoveryState);
+  }
+
+  RecoveryState lastRecovery() {
+    return recoveryState.orElse(new RecoveryState(false, 0));
+  }
+
+  ClusterFile withRecoveryState(RecoveryState newState) {
+    return new ClusterFile(
+        version, revision, state, identity, brokers, kafkaPort, Optional.of(newState));
+  }
+
+  BrokerEntry broker(int brokerId) {
     return brokers.get(brokerId - 1);
   }
 }

@@ -11,17 +11,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies of a cluster's {@code cluster.json}. They have one owner at a time.
+ * Reads and writes the redundant copies of {@code cluster.json}. Not thread-safe.
  *
  * <pre>{@code
- * <each data-dir>/<log_directory>/cluster.json     the same everywhere
- * <first data-dir>/<log_directory>/cluster.copy    so that there are always two
- * <data-dir>/<log_directory>/broker-k/broker.json  holds it as it was when broker k last started
+ * <each data-dir>/<log_directory>/cluster.json     identical in all data directories
+ * <first data-dir>/<log_directory>/cluster.copy    guarantees a second copy
+ * <data-dir>/<log_directory>/broker-k/broker.json  embeds a copy from broker k's last start
  * }</pre>
  *
- * The copy with the highest revision is always the valid one, since each write raises the revision.
- * Damaged, missing and older copies are rewritten from it. A cluster without a whole copy is
- * refused, and none of its files is changed.
+ * <p>Each write increments the revision, so the copy with the highest revision is authoritative.
+ * Corrupt, missing and stale copies are rewritten from it. A cluster with no intact copy is not
+ * opened, and its files are left unmodified.
  */
 public final class ClusterFiles {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterFiles.class);
@@ -31,7 +31,7 @@ public final class ClusterFiles {
 
   private final List<Path> dataDirectories;
   private final ClusterSearch search;
-  private final BrokerFiles brokers;
+  private final BrokerFiles brokerFiles;
   private final ChecksummedJson<ClusterFile> json;
 
   /** Creates an instance for the data directories of a deployment. */
@@ -39,24 +39,21 @@ public final class ClusterFiles {
 
     this.dataDirectories = List.copyOf(dataDirectories);
     this.search = new ClusterSearch(disk);
-    this.brokers = new BrokerFiles(disk);
+    this.brokerFiles = new BrokerFiles(disk);
     this.json = new ChecksummedJson<>(disk, ClusterFile.class);
   }
 
-  /** Returns the log directories of all clusters that lie in the data directories. */
+  /** Returns the log directories of all clusters found in the data directories. */
   public List<String> search() throws IOException {
     return search.find(dataDirectories);
   }
 
-  /**
-   * Returns the same as {@link #search}, for callers that do not need a complete answer. If any
-   * directory cannot be read, this logs a warning and returns an empty list.
-   */
-  public List<String> searchIfPossible() {
+  /** Like {@link #search}, but logs a warning and returns an empty list if the search fails. */
+  public List<String> searchBestEffort() {
     try {
       return search.find(dataDirectories);
     } catch (IOException e) {
-      LOG.warn("data directories cannot be searched for clusters that are not listed", e);
+      LOG.warn("failed to scan data directories for unlisted clusters", e);
       return List.of();
     }
   }
@@ -67,55 +64,56 @@ public final class ClusterFiles {
     return name.equals(NAME) || name.equals(COPY_NAME);
   }
 
-  /** The joint result of reading all copies of a cluster's file. */
-  public sealed interface ClusterCopies {
-    /** The newest of the whole copies. */
-    record Whole(ClusterFile file) implements ClusterCopies {}
+  /** The result of reading all copies of {@code cluster.json}. */
+  public sealed interface ReadResult {
+    /** The newest intact copy. */
+    record Intact(ClusterFile file) implements ReadResult {}
 
     /**
-     * The result if no copy is whole, or if the copies contradict each other. The reason is a
-     * clause.
+     * No copy is intact, or the copies conflict. The reason is a fragment to embed in a longer
+     * message.
      */
-    record Damaged(String reason) implements ClusterCopies {}
+    record Damaged(String reason) implements ReadResult {}
   }
 
   /**
-   * Reads all copies, and changes nothing. A copy that cannot be read counts as damaged.
+   * Reads all copies without modifying them. Unreadable copies are treated as damaged.
    *
-   * @throws NewerFormatException if a newer build wrote one of the copies
+   * @throws NewerFormatException if a copy has a newer format than this build supports
    */
-  public ClusterCopies read(String logDirectory) throws NewerFormatException {
-    RedundantFile<ClusterFile> main = readMain(logDirectory);
-    List<String> damage = new ArrayList<>(main.damage());
-    List<ClusterFile> inBrokers = inBrokers(logDirectory, damage);
-    List<ClusterFile> whole = new ArrayList<>(main.whole().values());
-    if (whole.isEmpty()) {
-      whole.addAll(inBrokers);
-      if (whole.isEmpty()) {
-        return new ClusterCopies.Damaged(whyNone(logDirectory, damage));
+  public ReadResult read(String logDirectory) throws NewerFormatException {
+    RedundantFile<ClusterFile> primaryCopies = readPrimaryCopies(logDirectory);
+    List<String> problems = new ArrayList<>(primaryCopies.describeDamage());
+    List<ClusterFile> brokerCopies = readBrokerCopies(logDirectory, problems);
+    List<ClusterFile> intact = new ArrayList<>(primaryCopies.intactCopies().values());
+    if (intact.isEmpty()) {
+      intact.addAll(brokerCopies);
+      if (intact.isEmpty()) {
+        return new ReadResult.Damaged(noIntactCopyMessage(logDirectory, problems));
       }
     }
-    UUID id = whole.getFirst().identity().clusterId();
-    if (whole.stream().anyMatch(file -> !file.identity().clusterId().equals(id))) {
-      return new ClusterCopies.Damaged("its directories hold the cluster.json of several clusters");
+    UUID id = intact.getFirst().identity().clusterId();
+    if (intact.stream().anyMatch(file -> !file.identity().clusterId().equals(id))) {
+      return new ReadResult.Damaged("its copies of cluster.json belong to different clusters");
     }
-    for (ClusterFile file : inBrokers) {
+    for (ClusterFile file : brokerCopies) {
       if (file.identity().clusterId().equals(id)) {
-        whole.add(file);
+        intact.add(file);
       }
     }
     ClusterFile newest =
-        whole.stream().max(Comparator.comparingLong(ClusterFile::revision)).orElseThrow();
+        intact.stream().max(Comparator.comparingLong(ClusterFile::revision)).orElseThrow();
     if (!newest.identity().logDirectory().equals(logDirectory)) {
-      return new ClusterCopies.Damaged(
-          "its cluster.json is that of a cluster in log_directory "
+      return new ReadResult.Damaged(
+          "its cluster.json belongs to a cluster in log_directory "
               + newest.identity().logDirectory()
               + ": was the directory moved or copied?");
     }
-    return new ClusterCopies.Whole(newest);
+    return new ReadResult.Intact(newest);
   }
 
-  private RedundantFile<ClusterFile> readMain(String logDirectory) throws NewerFormatException {
+  private RedundantFile<ClusterFile> readPrimaryCopies(String logDirectory)
+      throws NewerFormatException {
     List<Path> paths = new ArrayList<>();
     for (Path dataDirectory : dataDirectories) {
       paths.add(dataDirectory.resolve(logDirectory).resolve(NAME));
@@ -125,64 +123,63 @@ public final class ClusterFiles {
   }
 
   /**
-   * Returns the copies in the brokers' directories. A directory that cannot be read is left out,
-   * and is described in {@code damage}.
+   * Returns the copies embedded in {@code broker.json} files. Unreadable directories are skipped
+   * and reported in {@code problems}.
    */
-  private List<ClusterFile> inBrokers(String logDirectory, List<String> damage)
+  private List<ClusterFile> readBrokerCopies(String logDirectory, List<String> problems)
       throws NewerFormatException {
-    List<ClusterFile> found = new ArrayList<>();
+    List<ClusterFile> copies = new ArrayList<>();
     for (Path dataDirectory : dataDirectories) {
-      for (Path broker : brokerPlaces(dataDirectory.resolve(logDirectory), damage)) {
+      for (Path broker : listBrokerDirectories(dataDirectory.resolve(logDirectory), problems)) {
         try {
-          for (BrokerFile file : brokers.read(broker)) {
-            found.add(file.cluster());
+          for (BrokerFile file : brokerFiles.read(broker)) {
+            copies.add(file.cluster());
           }
         } catch (NewerFormatException e) {
           throw e;
         } catch (IOException e) {
-          damage.add(leftOut(broker, e));
+          problems.add(reportUnreadable(broker, e));
         }
       }
     }
-    return found;
+    return copies;
   }
 
-  private List<Path> brokerPlaces(Path directory, List<String> damage) {
+  private List<Path> listBrokerDirectories(Path directory, List<String> problems) {
     try {
-      return search.brokers(directory);
+      return search.brokerDirectories(directory);
     } catch (IOException e) {
-      damage.add(leftOut(directory, e));
+      problems.add(reportUnreadable(directory, e));
       return List.of();
     }
   }
 
-  private static String leftOut(Path path, IOException cause) {
-    LOG.warn("directory cannot be looked at for copies of cluster.json: path={}", path, cause);
-    return path + ": it cannot be read: " + cause;
+  private static String reportUnreadable(Path path, IOException cause) {
+    LOG.warn("failed to scan directory for copies of cluster.json: path={}", path, cause);
+    return path + ": directory is unreadable: " + cause;
   }
 
-  private static String whyNone(String logDirectory, List<String> damage) {
-    return damage.isEmpty()
+  private static String noIntactCopyMessage(String logDirectory, List<String> problems) {
+    return problems.isEmpty()
         ? "there is no cluster.json in log_directory "
             + logDirectory
-            + ": is a data directory not mounted?"
-        : String.join("; ", damage);
+            + ": check that all data directories are mounted"
+        : String.join("; ", problems);
   }
 
   /**
-   * Logs what is wrong with the copies, and makes all of them hold this file. A copy that cannot be
-   * written stays as it is, with a lower revision.
+   * Logs and rewrites each copy that differs from {@code file}. A copy that cannot be written keeps
+   * its lower revision.
    *
-   * @throws IOException if no copy holds this file afterwards
+   * @throws IOException if no copy is up to date afterwards
    */
-  void restore(ClusterFile file) throws IOException {
+  void repair(ClusterFile file) throws IOException {
     String logDirectory = file.identity().logDirectory();
-    readMain(logDirectory).mend(paths(logDirectory), file, file.revision() == 0);
+    readPrimaryCopies(logDirectory).repair(paths(logDirectory), file, file.revision() == 0);
   }
 
   /**
-   * Writes all copies. If this throws, some copies may have been written, and then the new file is
-   * valid.
+   * Writes all copies. Even on failure, the new content is authoritative if any copy was written.
    */
   void write(ClusterFile file) throws IOException {
     for (Path path : paths(file.identity().logDirectory())) {

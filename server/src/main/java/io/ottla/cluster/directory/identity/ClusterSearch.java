@@ -13,34 +13,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Searches data directories for clusters, whether or not {@code deployment.json} lists them.
- * Immutable, thread-safe.
+ * Scans data directories for clusters, whether or not {@code deployment.json} lists them. Immutable
+ * and thread-safe.
  *
- * <p>A directory belongs to a cluster if it holds {@code cluster.json}, a copy of it, or the
- * directory of a broker with an identity. The search goes as deep as a log directory may lie. It
- * follows no symbolic links, and does not search within a cluster's directory. It also skips data
- * directories of other deployments, such as those that a demo or a benchmark leaves below a
- * server's data directory.
+ * <p>A cluster directory is one that contains {@code cluster.json}, its copy, or a broker directory
+ * with an identity file. The scan stops at the maximum depth of a log directory, does not follow
+ * symbolic links and does not descend into cluster directories. It also skips nested data
+ * directories of other deployments, such as those left by a demo or benchmark.
  */
 final class ClusterSearch {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterSearch.class);
 
-  /** The greatest number of path segments in a log directory. */
+  /** The maximum number of path segments in a log directory. */
   static final int MAX_DEPTH = 4;
 
   /**
-   * The most directories that one search reads. A data directory with more than this holds other
-   * things than clusters.
+   * The maximum number of directories per scan. Exceeding it means that a data directory contains
+   * unrelated files.
    */
   private static final int MAX_DIRECTORIES = 20_000;
 
-  private static final Pattern BROKER = Pattern.compile("broker-[1-9][0-9]?");
+  private static final Pattern BROKER_DIRECTORY = Pattern.compile("broker-[1-9][0-9]?");
 
   /**
    * The pattern of a log directory's path segments. A directory with any other name does not belong
    * to Ottla.
    */
-  private static final Pattern SEGMENT = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
+  private static final Pattern PATH_SEGMENT = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]{0,99}");
 
   private final Disk disk;
 
@@ -49,45 +48,46 @@ final class ClusterSearch {
   }
 
   /**
-   * Returns the log directories of all clusters below the data directories, sorted.
+   * Returns the sorted log directories of all clusters in the data directories.
    *
-   * @throws IOException if a directory cannot be read, or if there are too many. A cluster that was
-   *     not found may then still exist.
+   * @throws IOException if a directory is unreadable or there are too many, so that the result
+   *     could be incomplete
    */
   List<String> find(List<Path> dataDirectories) throws IOException {
-    Set<String> found = new TreeSet<>();
-    int[] left = {MAX_DIRECTORIES};
+    Set<String> logDirectories = new TreeSet<>();
+    int[] budget = {MAX_DIRECTORIES};
     for (Path dataDirectory : dataDirectories) {
-      find(dataDirectory, dataDirectory, MAX_DEPTH, left, found);
+      find(dataDirectory, dataDirectory, MAX_DEPTH, budget, logDirectories);
     }
-    return List.copyOf(found);
+    return List.copyOf(logDirectories);
   }
 
-  private void find(Path root, Path directory, int depth, int[] left, Set<String> found)
+  private void find(
+      Path root, Path directory, int remainingDepth, int[] budget, Set<String> logDirectories)
       throws IOException {
-    if (left[0]-- <= 0) {
+    if (budget[0]-- <= 0) {
       throw new IOException(
           "there are more than "
               + MAX_DIRECTORIES
-              + " directories below "
+              + " directories under "
               + root
-              + ": a data directory should hold nothing but Ottla's files");
+              + ": use a data directory that contains only Ottla files");
     }
     List<Path> children = children(directory);
     if (!directory.equals(root)) {
       if (isCluster(children)) {
-        found.add(root.relativize(directory).toString().replace('\\', '/'));
+        logDirectories.add(root.relativize(directory).toString().replace('\\', '/'));
         return;
       }
-      if (children.stream().anyMatch(DeploymentFiles::isOne)) {
-        LOG.info("another deployment's data directory is left alone: path={}", directory);
+      if (children.stream().anyMatch(DeploymentFiles::isDeploymentFile)) {
+        LOG.info("skipping data directory of another deployment: path={}", directory);
         return;
       }
     }
-    if (depth > 0) {
+    if (remainingDepth > 0) {
       for (Path child : children) {
-        if (SEGMENT.matcher(child.getFileName().toString()).matches()) {
-          find(root, child, depth - 1, left, found);
+        if (PATH_SEGMENT.matcher(child.getFileName().toString()).matches()) {
+          find(root, child, remainingDepth - 1, budget, logDirectories);
         }
       }
     }
@@ -99,7 +99,7 @@ final class ClusterSearch {
       if (name.equals(ClusterFiles.NAME) || name.equals(ClusterFiles.COPY_NAME)) {
         return true;
       }
-      if (BROKER.matcher(name).matches()
+      if (BROKER_DIRECTORY.matcher(name).matches()
           && (disk.exists(child.resolve(BrokerFiles.NAME))
               || disk.exists(child.resolve(BrokerFiles.COPY_NAME)))) {
         return true;
@@ -109,15 +109,15 @@ final class ClusterSearch {
   }
 
   /** Returns the brokers' directories in a cluster's directory. */
-  List<Path> brokers(Path clusterDirectory) throws IOException {
+  List<Path> brokerDirectories(Path clusterDirectory) throws IOException {
     return children(clusterDirectory).stream()
-        .filter(path -> BROKER.matcher(path.getFileName().toString()).matches())
+        .filter(path -> BROKER_DIRECTORY.matcher(path.getFileName().toString()).matches())
         .toList();
   }
 
   /**
-   * Returns the entries of a directory. Returns none for a file or a symbolic link, since Ottla
-   * keeps nothing behind links.
+   * Lists a directory. Returns an empty list for a regular file or a symbolic link, because Ottla
+   * never stores data through links.
    */
   private List<Path> children(Path directory) throws IOException {
     if (Files.isSymbolicLink(directory)) {

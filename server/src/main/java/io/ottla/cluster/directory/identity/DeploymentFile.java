@@ -8,14 +8,13 @@ import java.util.UUID;
 /**
  * The content of {@code deployment.json}. Immutable.
  *
- * @param version the version of the file format
- * @param format the format of everything below the data directories, which is checked before
- *     anything is changed
- * @param deploymentId the deployment's id, the same in all its data directories
- * @param revision a number that grows with each write. Of two copies, the one with the higher
- *     revision is valid.
- * @param nextClusterNumber the number of the next cluster; numbers are never reused
- * @param logDirectories the log directories of the clusters, each once
+ * @param version the format version of this file
+ * @param format the format version of all data in the data directories, checked before anything is
+ *     modified
+ * @param deploymentId the deployment id, identical in all its data directories
+ * @param revision incremented by each write; the copy with the highest revision is authoritative
+ * @param nextClusterNumber the number for the next cluster; numbers are never reused
+ * @param logDirectories the distinct log directories of the clusters
  */
 record DeploymentFile(
     @JsonProperty("version") int version,
@@ -25,8 +24,8 @@ record DeploymentFile(
     @JsonProperty("next_cluster_number") int nextClusterNumber,
     @JsonProperty("log_directories") List<String> logDirectories) {
   /**
-   * The format that this build writes. It is raised whenever an older build must not open files of
-   * a newer one.
+   * The data format that this build writes. Increment it whenever older builds must not open the
+   * data.
    */
   static final int FORMAT = 2;
 
@@ -35,14 +34,14 @@ record DeploymentFile(
     logDirectories = logDirectories.stream().distinct().toList();
   }
 
-  DeploymentFile next(int number, List<String> directories) {
+  DeploymentFile nextRevision(int nextNumber, List<String> directories) {
 
     return new DeploymentFile(
-        ChecksummedJson.VERSION, FORMAT, deploymentId, revision + 1, number, directories);
+        ChecksummedJson.VERSION, FORMAT, deploymentId, revision + 1, nextNumber, directories);
   }
 
-  /** Returns the first file of a new deployment. */
-  static DeploymentFile fresh() {
+  /** Returns the initial file of a new deployment, with a random id. */
+  static DeploymentFile initial() {
     return new DeploymentFile(ChecksummedJson.VERSION, FORMAT, UUID.randomUUID(), 0, 0, List.of());
   }
 }

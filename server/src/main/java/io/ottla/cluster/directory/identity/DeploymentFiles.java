@@ -1,6 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.ClusterFiles.ClusterCopies;
+import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
 import io.ottla.platform.disk.Disk;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -13,17 +13,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies of {@code deployment.json}, which lists the clusters and holds the next cluster's
- * number. They have one owner at a time.
+ * Reads and writes the redundant copies of {@code deployment.json}, which holds the cluster list
+ * and the next cluster number. Not thread-safe.
  *
  * <pre>{@code
- * <each data-dir>/deployment.json    the same everywhere
- * <first data-dir>/deployment.copy   so that there are always two
+ * <each data-dir>/deployment.json    identical in all data directories
+ * <first data-dir>/deployment.copy   guarantees a second copy
  * }</pre>
  *
- * The copy with the highest revision is always the valid one. If no copy is whole, the list is
- * rebuilt from the clusters in the data directories, provided that each of them is whole. A number
- * is never reused while its cluster exists. A newer format is refused before anything is changed.
+ * <p>The copy with the highest revision is authoritative. If no copy is intact, the list is rebuilt
+ * by scanning the data directories, provided that every cluster found has an intact identity file.
+ * The number of an existing cluster is never reused. A newer format is rejected before anything is
+ * modified.
  */
 public final class DeploymentFiles {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentFiles.class);
@@ -42,106 +43,108 @@ public final class DeploymentFiles {
     }
     paths.add(dataDirectories.getFirst().resolve(COPY_NAME));
     this.json = new ChecksummedJson<>(disk, DeploymentFile.class);
-    this.current = DeploymentFile.fresh();
+    this.current = DeploymentFile.initial();
   }
 
   /** Returns whether this file marks its directory as a deployment's data directory. */
-  static boolean isOne(Path file) {
+  static boolean isDeploymentFile(Path file) {
     String name = file.getFileName().toString();
     return name.equals(NAME) || name.equals(COPY_NAME);
   }
 
   /**
-   * Reads the deployment's file, rebuilds the list of clusters if the file is lost, and writes all
-   * copies.
+   * Reads {@code deployment.json}, rebuilds it if it is lost, and brings all copies up to date.
    *
-   * @throws IOException if the deployment must not be opened, in which case nothing was changed, or
-   *     if no copy can be written
+   * @throws IOException if the deployment is not safe to open, in which case nothing is modified,
+   *     or if no copy can be written
    */
-  public static DeploymentFiles open(Disk disk, List<Path> dataDirectories, ClusterFiles clusters)
-      throws IOException {
+  public static DeploymentFiles open(
+      Disk disk, List<Path> dataDirectories, ClusterFiles clusterFiles) throws IOException {
     DeploymentFiles files = new DeploymentFiles(disk, dataDirectories);
     RedundantFile<DeploymentFile> copies = RedundantFile.read(files.json, files.paths);
-    files.choose(copies, clusters);
-    copies.mend(files.paths, files.current, true);
+    files.load(copies, clusterFiles);
+    copies.repair(files.paths, files.current, true);
     return files;
   }
 
-  private void choose(RedundantFile<DeploymentFile> copies, ClusterFiles clusters)
+  private void load(RedundantFile<DeploymentFile> copies, ClusterFiles clusterFiles)
       throws IOException {
-    Map<Path, DeploymentFile> whole = copies.whole();
-    for (var read : whole.entrySet()) {
-      int format = read.getValue().format();
+    Map<Path, DeploymentFile> intact = copies.intactCopies();
+    for (var copy : intact.entrySet()) {
+      int format = copy.getValue().format();
       if (format > DeploymentFile.FORMAT) {
-        throw new NewerFormatException(read.getKey(), "format", format, DeploymentFile.FORMAT);
+        throw new NewerFormatException(copy.getKey(), "format", format, DeploymentFile.FORMAT);
       }
     }
-    if (whole.isEmpty()) {
-      current = listedAnew(copies, clusters.search(), clusters);
+    if (intact.isEmpty()) {
+      current = rebuild(copies, clusterFiles.search(), clusterFiles);
       return;
     }
     DeploymentFile newest = copies.newest(DeploymentFile::revision).orElseThrow();
-    refuseStrangers(whole, newest);
-    int next = newest.nextClusterNumber();
-    for (String logDirectory : clusters.searchIfPossible()) {
-      if (clusters.read(logDirectory) instanceof ClusterCopies.Whole(ClusterFile file)) {
-        next = Math.max(next, file.identity().number() + 1);
+    requireSameDeployment(intact, newest);
+    int nextNumber = newest.nextClusterNumber();
+    for (String logDirectory : clusterFiles.searchBestEffort()) {
+      if (clusterFiles.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file)) {
+        nextNumber = Math.max(nextNumber, file.identity().number() + 1);
       }
     }
     current =
-        next == newest.nextClusterNumber() ? newest : newest.next(next, newest.logDirectories());
+        nextNumber == newest.nextClusterNumber()
+            ? newest
+            : newest.nextRevision(nextNumber, newest.logDirectories());
   }
 
-  private static void refuseStrangers(Map<Path, DeploymentFile> whole, DeploymentFile newest)
+  private static void requireSameDeployment(Map<Path, DeploymentFile> intact, DeploymentFile newest)
       throws IOException {
-    for (var read : whole.entrySet()) {
-      if (!read.getValue().deploymentId().equals(newest.deploymentId())) {
+    for (var copy : intact.entrySet()) {
+      if (!copy.getValue().deploymentId().equals(newest.deploymentId())) {
         throw new IOException(
-            read.getKey()
-                + " belongs to another deployment than the other data directories: give each"
-                + " deployment directories of its own");
+            copy.getKey()
+                + " belongs to a different deployment than the other data directories: use"
+                + " separate directories for each deployment");
       }
     }
   }
 
-  private DeploymentFile listedAnew(
-      RedundantFile<DeploymentFile> copies, List<String> found, ClusterFiles clusters)
+  private DeploymentFile rebuild(
+      RedundantFile<DeploymentFile> copies, List<String> logDirectories, ClusterFiles clusterFiles)
       throws IOException {
-    List<String> damaged = copies.damage();
-    if (found.isEmpty() && damaged.isEmpty()) {
+    List<String> problems = copies.describeDamage();
+    if (logDirectories.isEmpty() && problems.isEmpty()) {
       LOG.info("new deployment: path={}", paths.getFirst());
-      return DeploymentFile.fresh().next(0, List.of());
+      return DeploymentFile.initial().nextRevision(0, List.of());
     }
-    String lost = damaged.isEmpty() ? paths.getFirst() + " is missing" : String.join("; ", damaged);
-    if (found.isEmpty()) {
+    String problem =
+        problems.isEmpty() ? paths.getFirst() + " is missing" : String.join("; ", problems);
+    if (logDirectories.isEmpty()) {
       throw new IOException(
-          lost
-              + "; and no cluster is found in the data directories to list anew: put the file back"
-              + " from a backup, or remove it to begin an empty deployment");
+          problem
+              + "; the data directories contain no cluster to rebuild it from: restore the file"
+              + " from a backup, or delete it to start an empty deployment");
     }
-    int next = 0;
-    for (String logDirectory : found) {
-      ClusterCopies read = clusters.read(logDirectory);
-      if (read instanceof ClusterCopies.Damaged(String reason)) {
+    int nextNumber = 0;
+    for (String logDirectory : logDirectories) {
+      ReadResult result = clusterFiles.read(logDirectory);
+      if (result instanceof ReadResult.Damaged(String reason)) {
         throw new IOException(
-            lost
-                + "; and the cluster in log_directory "
+            problem
+                + "; the cluster list cannot be rebuilt because the cluster in log_directory "
                 + logDirectory
-                + " cannot be listed anew, as "
+                + " is damaged ("
                 + reason
-                + ": put one of these files back from a backup, or move that directory away");
+                + "): restore one of these files from a backup, or move that directory elsewhere");
       }
-      if (read instanceof ClusterCopies.Whole(ClusterFile file)) {
-        next = Math.max(next, file.identity().number() + 1);
+      if (result instanceof ReadResult.Intact(ClusterFile file)) {
+        nextNumber = Math.max(nextNumber, file.identity().number() + 1);
       }
     }
     LOG.warn(
-        "deployment.json is lost and made anew from the clusters found: reason={} logDirectories={}"
+        "rebuilt lost deployment.json from the clusters on disk: reason={} logDirectories={}"
             + " nextClusterNumber={}",
-        lost,
-        found,
-        next);
-    return DeploymentFile.fresh().next(next, found);
+        problem,
+        logDirectories,
+        nextNumber);
+    return DeploymentFile.initial().nextRevision(nextNumber, logDirectories);
   }
 
   /** Returns the number of the next cluster. */
@@ -149,32 +152,34 @@ public final class DeploymentFiles {
     return current.nextClusterNumber();
   }
 
-  /** Returns the log directories of the clusters, each once. */
+  /** Returns the distinct log directories of the clusters. */
   public List<String> logDirectories() {
     return current.logDirectories();
   }
 
   /**
-   * Uses up a cluster's number for ever, and all lower ones.
+   * Durably marks the given cluster number and all lower ones as used.
    *
    * @param number at least {@link #nextClusterNumber}
    */
-  public void takeNumber(int number) throws IOException {
-    write(current.next(number + 1, current.logDirectories()));
+  public void reserveClusterNumber(int number) throws IOException {
+    write(current.nextRevision(number + 1, current.logDirectories()));
   }
 
-  /** Adds a cluster to the list. */
+  /** Durably adds a cluster to the list. */
   public void add(String logDirectory) throws IOException {
-    Set<String> more = new LinkedHashSet<>(current.logDirectories());
-    more.add(logDirectory);
-    write(current.next(current.nextClusterNumber(), List.copyOf(more)));
+    Set<String> updated = new LinkedHashSet<>(current.logDirectories());
+    updated.add(logDirectory);
+    write(current.nextRevision(current.nextClusterNumber(), List.copyOf(updated)));
   }
 
-  /** Removes a cluster from the list. */
+  /** Durably removes a cluster from the list. */
   public void remove(String logDirectory) throws IOException {
-    List<String> less =
-        current.logDirectories().stream().filter(each -> !each.equals(logDirectory)).toList();
-    write(current.next(current.nextClusterNumber(), less));
+    List<String> remaining =
+        current.logDirectories().stream()
+            .filter(directory -> !directory.equals(logDirectory))
+            .toList();
+    write(current.nextRevision(current.nextClusterNumber(), remaining));
   }
 
   /**
@@ -182,13 +187,13 @@ public final class DeploymentFiles {
    * the newest.
    */
   private void write(DeploymentFile next) throws IOException {
-    DeploymentFile before = current;
+    DeploymentFile previous = current;
     current = next;
     try {
       json.write(paths, next);
     } catch (IOException e) {
-      // Numbers stay used. The list is the previous one again, and the next write gives it a higher
-      // revision.
+      // Roll back only the list. Cluster numbers stay reserved, and the next write gets a higher
+      // revision than any copy written here.
       current =
           new DeploymentFile(
               next.version(),
@@ -196,7 +201,7 @@ public final class DeploymentFiles {
               next.deploymentId(),
               next.revision(),
               next.nextClusterNumber(),
-              before.logDirectories());
+              previous.logDirectories());
       throw e;
     }
   }

@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
 import io.ottla.cluster.directory.identity.BrokerDirectories.Storage;
-import io.ottla.cluster.directory.identity.ClusterFile.Home;
+import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.replication.api.GroupSpec;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -10,19 +10,20 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reports which directories the brokers of a stopped cluster have. Also gives a directory to a
- * broker, on an operator's command. An adoption has one owner, which holds the deployment's lock.
+ * Offline operator tool that reports the state of a stopped cluster's broker directories, and
+ * forces a broker to adopt a given directory. Not thread-safe. The caller must hold the deployment
+ * lock.
  */
 public final class DirectoryAdoption {
   private final Storage storage;
   private final ClusterFiles clusterFiles;
   private final BrokerFiles brokerFiles;
   private final DirectoryInspector inspector;
-  private final Quarantine setAside;
+  private final Quarantine quarantine;
   private ClusterFile current;
 
   /**
-   * Creates an adoption for the cluster that {@code file} describes.
+   * Creates an instance for the cluster described by {@code file}.
    *
    * @param groups all groups of the cluster
    */
@@ -31,149 +32,156 @@ public final class DirectoryAdoption {
     this.clusterFiles = new ClusterFiles(storage.disk(), storage.dataDirectories());
     this.brokerFiles = new BrokerFiles(storage.disk());
     this.inspector = new DirectoryInspector(storage.disk(), storage.dataDirectories(), groups);
-    this.setAside = new Quarantine(storage.disk(), storage.clock());
-    this.current = DirectoryInspector.moved(file, storage.dataDirectories());
+    this.quarantine = new Quarantine(storage.disk(), storage.clock());
+    this.current = DirectoryInspector.relocate(file, storage.dataDirectories());
   }
 
   /**
-   * Returns lines for an operator about each broker's directory and the directories that were set
-   * aside.
+   * Returns human-readable lines that describe each broker's current and quarantined directories.
    */
   public List<String> report() throws IOException {
     List<String> lines = new ArrayList<>();
-    for (Home home : current.brokers()) {
-      int id = home.id();
+    for (BrokerEntry entry : current.brokers()) {
+      int id = entry.id();
       lines.add("  broker " + id + ": " + describe(id));
       for (Path dataDirectory : storage.dataDirectories()) {
-        lines.addAll(asideLines(DirectoryInspector.place(dataDirectory, current, id)));
+        lines.addAll(
+            describeQuarantined(DirectoryInspector.brokerDirectory(dataDirectory, current, id)));
       }
     }
     return lines;
   }
 
-  private List<String> asideLines(Path place) {
+  private List<String> describeQuarantined(Path brokerDirectory) {
     try {
-      return setAside.of(place).stream()
+      return quarantine.list(brokerDirectory).stream()
           .map(
-              each ->
-                  "    set aside: %s (%s, since %s, %d bytes)"
-                      .formatted(each.path(), each.reason(), each.since(), each.sizeBytes()))
+              directory ->
+                  "    quarantined: %s (%s, since %s, %d bytes)"
+                      .formatted(
+                          directory.path(),
+                          directory.reason(),
+                          directory.since(),
+                          directory.sizeBytes()))
           .toList();
     } catch (IOException e) {
-      return List.of("    what was set aside beside " + place + " cannot be looked at: " + e);
+      return List.of(
+          "    cannot list the quarantined directories of " + brokerDirectory + ": " + e);
     }
   }
 
   private String describe(int id) throws IOException {
-    DirectoryStatus found;
+    DirectoryStatus status;
     try {
-      found = inspector.find(current, id);
+      status = inspector.inspect(current, id);
     } catch (BrokerDirectoryException e) {
       return e.getMessage();
     } catch (NewerFormatException e) {
       throw e;
     } catch (IOException e) {
-      return "its directory cannot be looked at: " + e;
+      return "its directory cannot be read: " + e;
     }
-    Path place = DirectoryInspector.place(found.dataDirectory(), current, id);
-    return switch (found) {
-      case DirectoryStatus.Own own -> "has its directory " + place;
-      case DirectoryStatus.Nothing nothing -> "its directory " + place + " is missing or empty";
-      case DirectoryStatus.Unknown unknown ->
-          "nothing says whose the directory "
-              + place
-              + " is"
-              + (unknown.fits() ? "; its journals are of this cluster" : "");
-      case DirectoryStatus.Other other ->
-          place + " is not its current directory: " + other.reason();
-      case DirectoryStatus.Failed failed -> place + " cannot be looked at: " + failed.cause();
+    Path brokerDirectory = DirectoryInspector.brokerDirectory(status.dataDirectory(), current, id);
+    return switch (status) {
+      case DirectoryStatus.Valid valid -> "its directory " + brokerDirectory + " is valid";
+      case DirectoryStatus.Missing missing ->
+          "its directory " + brokerDirectory + " is missing or empty";
+      case DirectoryStatus.Unidentified unidentified ->
+          "directory "
+              + brokerDirectory
+              + " has no valid identity file"
+              + (unidentified.journalsMatch() ? "; its journals belong to this cluster" : "");
+      case DirectoryStatus.Mismatched mismatched ->
+          brokerDirectory + " is not its current directory: " + mismatched.reason();
+      case DirectoryStatus.Failed failed -> brokerDirectory + " cannot be read: " + failed.cause();
     };
   }
 
   /**
-   * Returns the reason why a directory cannot become a broker's, or empty if it can.
+   * Returns why the broker cannot adopt the directory, or empty if it can.
    *
-   * @param directory the absolute path of a directory that was set aside, or that is in the
-   *     broker's place
+   * @param directory the absolute path of a quarantined directory, or of the one at the broker's
+   *     path
    */
-  public Optional<String> objection(int id, Path directory) throws IOException {
+  public Optional<String> validate(int id, Path directory) throws IOException {
     if (id < 1 || id > current.brokers().size()) {
       return Optional.of("there is no broker " + id);
     }
-    if (inspector.find(current, id) instanceof DirectoryStatus.Own own) {
+    if (inspector.inspect(current, id) instanceof DirectoryStatus.Valid valid) {
       return Optional.of(
           "broker "
               + id
-              + " has its current directory "
-              + DirectoryInspector.place(own.dataDirectory(), current, id));
+              + " already has a valid directory: "
+              + DirectoryInspector.brokerDirectory(valid.dataDirectory(), current, id));
     }
-    if (!inspector.holdsItsGroups(directory, id)) {
-      return Optional.of(directory + " holds no journals of this broker's groups");
+    if (!inspector.hasMatchingJournals(directory, id)) {
+      return Optional.of(directory + " does not contain the journals of this broker's groups");
     }
     for (BrokerFile file : brokerFiles.read(directory)) {
       if (!file.clusterId().equals(current.identity().clusterId()) || file.brokerId() != id) {
-        return Optional.of(directory + " is another broker's: number " + file.brokerId());
+        return Optional.of(
+            directory + " belongs to a different broker (id " + file.brokerId() + ")");
       }
     }
     if (inspector.canBeRebuilt(current, id)) {
       return Optional.of(
-          "the next start makes broker "
+          "the next start rebuilds broker "
               + id
-              + " again from the others, who have all that was acked: an older directory would"
-              + " only give events up");
+              + " from the other brokers, which have all acknowledged data: adopting an older"
+              + " directory could only lose events");
     }
     return Optional.empty();
   }
 
   /**
-   * Gives the directory to the broker, with a new incarnation. Sets aside any other directory in
-   * the broker's place. This can be repeated after a crash; until it is complete, the broker's
-   * start is refused.
+   * Assigns the directory to the broker under a new incarnation, quarantining any other directory
+   * at the broker's path. May be retried after a crash; the broker cannot start until it has
+   * completed.
    */
   public void adopt(int id, Path directory) throws IOException {
-    Path dataDirectory = inspector.find(current, id).dataDirectory();
-    Path place = DirectoryInspector.place(dataDirectory, current, id);
-    write(current.home(id).remade(dataDirectory.toString()));
-    if (!directory.equals(place)) {
-      if (storage.disk().exists(place)) {
-        setAside.move(place, "replaced");
+    Path dataDirectory = inspector.inspect(current, id).dataDirectory();
+    Path brokerDirectory = DirectoryInspector.brokerDirectory(dataDirectory, current, id);
+    write(current.broker(id).recreatedIn(dataDirectory.toString()));
+    if (!directory.equals(brokerDirectory)) {
+      if (storage.disk().exists(brokerDirectory)) {
+        quarantine.move(brokerDirectory, "replaced");
       }
-      storage.disk().rename(directory, place);
+      storage.disk().rename(directory, brokerDirectory);
     }
-    brokerFiles.write(dataDirectory, place, BrokerFile.of(current, id));
-    write(current.home(id).started());
+    brokerFiles.write(dataDirectory, brokerDirectory, BrokerFile.of(current, id));
+    write(current.broker(id).started());
   }
 
   /**
-   * Creates an empty directory for a broker that has none. The broker loses what it held before.
+   * Creates an empty directory for a broker that has none, accepting the loss of its previous data.
    */
-  void makeAgain(int id) throws IOException {
-    Path dataDirectory = inspector.find(current, id).dataDirectory();
-    write(current.home(id).remade(dataDirectory.toString()));
-    Path place = DirectoryInspector.place(dataDirectory, current, id);
-    brokerFiles.write(dataDirectory, place, BrokerFile.of(current, id));
-    write(current.home(id).started());
+  void recreate(int id) throws IOException {
+    Path dataDirectory = inspector.inspect(current, id).dataDirectory();
+    write(current.broker(id).recreatedIn(dataDirectory.toString()));
+    Path brokerDirectory = DirectoryInspector.brokerDirectory(dataDirectory, current, id);
+    brokerFiles.write(dataDirectory, brokerDirectory, BrokerFile.of(current, id));
+    write(current.broker(id).started());
   }
 
   /**
-   * Notes durably that the metadata is about to go back. The next start then makes it fit the data
-   * groups before it serves anything.
+   * Durably records that the metadata is about to be rolled back. The next startup then reconciles
+   * it with the data groups before serving requests.
    */
   public void beginRecovery() throws IOException {
-    var pending = new ClusterFile.Recovered(true, current.lastRecovery().skippedTo());
-    current = current.with(pending).next(current.state(), current.brokers());
+    var pending = new ClusterFile.RecoveryState(true, current.lastRecovery().skippedTo());
+    current = current.withRecoveryState(pending).nextRevision(current.state(), current.brokers());
     clusterFiles.write(current);
   }
 
-  /** Returns the cluster's current file. */
+  /** Returns the current content of {@code cluster.json}. */
   ClusterFile current() {
     return current;
   }
 
-  private void write(Home home) throws IOException {
-    List<Home> homes = new ArrayList<>(current.brokers());
-    homes.set(home.id() - 1, home);
-    current = current.next(current.state(), homes);
+  private void write(BrokerEntry entry) throws IOException {
+    List<BrokerEntry> entries = new ArrayList<>(current.brokers());
+    entries.set(entry.id() - 1, entry);
+    current = current.nextRevision(current.state(), entries);
     clusterFiles.write(current);
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.ClusterFile.Home;
+import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
 import io.ottla.platform.disk.Disk;
 import io.ottla.replication.api.GroupSpec;
 import java.io.IOException;
@@ -15,16 +15,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Inspects the directories in brokers' places, and changes nothing. Immutable, thread-safe.
+ * Inspects broker directories without modifying them. Immutable and thread-safe.
  *
- * <p>A broker lives in the data directory that its cluster's file names. If its current directory
- * is in another given data directory, it is found there.
+ * <p>A broker directory is expected in the data directory recorded in {@code cluster.json}, but is
+ * also found if it was moved to another configured data directory.
  */
 final class DirectoryInspector {
   private static final Logger LOG = LoggerFactory.getLogger(DirectoryInspector.class);
 
-  /** The names of the directories that hold the data that a broker must not lose. */
-  private static final List<String> DATA = List.of("raft", "checkpoints", "topics", "rebuild");
+  /** The subdirectories that contain data which a broker must not lose. */
+  private static final List<String> DATA_SUBDIRECTORIES =
+      List.of("raft", "checkpoints", "topics", "rebuild");
 
   private final Disk disk;
   private final BrokerFiles files;
@@ -39,121 +40,122 @@ final class DirectoryInspector {
   }
 
   /**
-   * Returns the cluster's file, adapted to the given data directories. If there is only one now,
-   * and was only one before, its path may have changed. Then all homes get the new path, even those
-   * of brokers that cannot start now.
+   * Adjusts the cluster file for a data directory that may have been moved. If exactly one data
+   * directory is recorded and exactly one is configured, all brokers get the configured path,
+   * including those that cannot start now. Otherwise the file is returned unchanged.
    */
-  static ClusterFile moved(ClusterFile cluster, List<Path> dataDirectories) {
-    boolean isOne =
+  static ClusterFile relocate(ClusterFile cluster, List<Path> dataDirectories) {
+    boolean isSingleDirectory =
         dataDirectories.size() == 1
-            && cluster.brokers().stream().map(Home::dataDirectory).distinct().count() == 1;
-    if (!isOne) {
+            && cluster.brokers().stream().map(BrokerEntry::dataDirectory).distinct().count() == 1;
+    if (!isSingleDirectory) {
       return cluster;
     }
-    String now = dataDirectories.getFirst().toString();
+    String newPath = dataDirectories.getFirst().toString();
     return new ClusterFile(
         cluster.version(),
         cluster.revision(),
         cluster.state(),
         cluster.identity(),
-        cluster.brokers().stream().map(home -> home.movedTo(now)).toList(),
+        cluster.brokers().stream().map(entry -> entry.withDataDirectory(newPath)).toList(),
         cluster.kafkaPort(),
-        cluster.recovered());
+        cluster.recoveryState());
   }
 
-  static Path place(Path dataDirectory, ClusterFile cluster, int id) {
+  static Path brokerDirectory(Path dataDirectory, ClusterFile cluster, int id) {
     return dataDirectory.resolve(cluster.identity().logDirectory()).resolve("broker-" + id);
   }
 
   /**
-   * Returns the data directory for a broker that has none yet. This spreads the brokers over all
-   * data directories.
+   * Returns the data directory for a broker that has none yet, assigned round-robin by broker id.
    */
-  Path firstPlace(int id) {
+  Path defaultDataDirectory(int id) {
     return dataDirectories.get((id - 1) % dataDirectories.size());
   }
 
   /**
-   * Finds the directory of a broker and its state.
+   * Locates a broker's directory and returns its status.
    *
-   * @throws BrokerDirectoryException if the broker's data directory is not among those given, and
-   *     no other one holds the broker's current directory
+   * @throws BrokerDirectoryException if the broker's data directory is not configured, and no
+   *     configured one contains its current directory
    * @throws IOException if a directory cannot be read
    */
-  DirectoryStatus find(ClusterFile cluster, int id) throws IOException {
-    String written = cluster.home(id).dataDirectory();
-    Path expected = written.isEmpty() ? firstPlace(id) : Path.of(written);
+  DirectoryStatus inspect(ClusterFile cluster, int id) throws IOException {
+    String recorded = cluster.broker(id).dataDirectory();
+    Path expected = recorded.isEmpty() ? defaultDataDirectory(id) : Path.of(recorded);
     List<Path> candidates = new ArrayList<>(dataDirectories);
-    boolean given = candidates.remove(expected);
-    if (given) {
+    boolean isConfigured = candidates.remove(expected);
+    if (isConfigured) {
       candidates.addFirst(expected);
     }
-    Optional<DirectoryStatus> own = Optional.empty();
+    Optional<DirectoryStatus> valid = Optional.empty();
     for (Path candidate : candidates) {
-      DirectoryStatus found = look(candidate, cluster, id);
-      if (found instanceof DirectoryStatus.Own && own.isPresent()) {
+      DirectoryStatus status = inspectIn(candidate, cluster, id);
+      if (status instanceof DirectoryStatus.Valid && valid.isPresent()) {
         LOG.warn(
-            "broker has two directories that say they are its own: cluster={} broker={} used={}"
-                + " ignored={}",
+            "found two valid directories for one broker: cluster={} broker={} used={} ignored={}",
             cluster.identity().name(),
             id,
-            place(own.get().dataDirectory(), cluster, id),
-            place(candidate, cluster, id));
-      } else if (found instanceof DirectoryStatus.Own) {
-        own = Optional.of(found);
+            brokerDirectory(valid.get().dataDirectory(), cluster, id),
+            brokerDirectory(candidate, cluster, id));
+      } else if (status instanceof DirectoryStatus.Valid) {
+        valid = Optional.of(status);
       }
     }
-    if (own.isPresent()) {
-      return own.get();
+    if (valid.isPresent()) {
+      return valid.get();
     }
-    if (!given) {
+    if (!isConfigured) {
       throw new BrokerDirectoryException(
           "broker "
               + id
               + " of cluster "
               + cluster.identity().name()
-              + " lives in data directory "
+              + " is stored in data directory "
               + expected
-              + ", which is not among those given: give it again with --data-dir; an empty"
-              + " directory there is filled from the other brokers");
+              + ", which is not configured: add it with --data-dir; if it is empty, the broker"
+              + " is rebuilt from the other brokers");
     }
-    return look(expected, cluster, id);
+    return inspectIn(expected, cluster, id);
   }
 
-  private DirectoryStatus look(Path dataDirectory, ClusterFile cluster, int id) throws IOException {
-    Path place = place(dataDirectory, cluster, id);
-    List<BrokerFile> whole = files.read(place);
-    for (BrokerFile file : whole) {
-      if (file.strangeness(cluster, id).isEmpty()) {
-        return new DirectoryStatus.Own(dataDirectory, file.generation(), whole.size() == 2);
+  private DirectoryStatus inspectIn(Path dataDirectory, ClusterFile cluster, int id)
+      throws IOException {
+    Path directory = brokerDirectory(dataDirectory, cluster, id);
+    List<BrokerFile> intact = files.read(directory);
+    for (BrokerFile file : intact) {
+      if (file.mismatchReason(cluster, id).isEmpty()) {
+        return new DirectoryStatus.Valid(dataDirectory, file.generation(), intact.size() == 2);
       }
     }
-    boolean holdsData = false;
-    for (String name : DATA) {
-      holdsData |= !disk.list(place.resolve(name)).isEmpty();
+    boolean hasData = false;
+    for (String name : DATA_SUBDIRECTORIES) {
+      hasData |= !disk.list(directory.resolve(name)).isEmpty();
     }
-    if (!whole.isEmpty()) {
-      String reason = whole.getFirst().strangeness(cluster, id).orElseThrow();
-      return holdsData
-          ? new DirectoryStatus.Other(dataDirectory, reason)
-          : new DirectoryStatus.Nothing(dataDirectory);
+    if (!intact.isEmpty()) {
+      String reason = intact.getFirst().mismatchReason(cluster, id).orElseThrow();
+      return hasData
+          ? new DirectoryStatus.Mismatched(dataDirectory, reason)
+          : new DirectoryStatus.Missing(dataDirectory);
     }
-    return holdsData
-        ? new DirectoryStatus.Unknown(
-            dataDirectory, holdsItsGroups(place, id), String.join("; ", files.damage(place)))
-        : new DirectoryStatus.Nothing(dataDirectory);
+    return hasData
+        ? new DirectoryStatus.Unidentified(
+            dataDirectory,
+            hasMatchingJournals(directory, id),
+            String.join("; ", files.describeDamage(directory)))
+        : new DirectoryStatus.Missing(dataDirectory);
   }
 
   /**
    * Returns whether a missing broker can be recreated. In each of its groups, more than half of the
-   * other members must be in {@code own}.
+   * other members must be in {@code validBrokers}.
    */
-  boolean canBeRebuilt(int id, Set<Integer> own) {
+  boolean canBeRebuilt(int id, Set<Integer> validBrokers) {
     for (GroupSpec group : groups) {
       if (group.memberBrokerIds().contains(id)) {
         List<Integer> others =
             group.memberBrokerIds().stream().filter(member -> member != id).toList();
-        if (others.stream().filter(own::contains).count() * 2 <= others.size()) {
+        if (others.stream().filter(validBrokers::contains).count() * 2 <= others.size()) {
           return false;
         }
       }
@@ -162,33 +164,32 @@ final class DirectoryInspector {
   }
 
   /**
-   * Returns whether a missing broker can be recreated from the brokers that have their directories
+   * Returns whether a missing broker can be rebuilt from the brokers whose directories are valid
    * now.
    */
   boolean canBeRebuilt(ClusterFile cluster, int id) throws IOException {
-    Set<Integer> own = new TreeSet<>();
-    for (Home home : cluster.brokers()) {
-      if (find(cluster, home.id()) instanceof DirectoryStatus.Own) {
-        own.add(home.id());
+    Set<Integer> validBrokers = new TreeSet<>();
+    for (BrokerEntry entry : cluster.brokers()) {
+      if (inspect(cluster, entry.id()) instanceof DirectoryStatus.Valid) {
+        validBrokers.add(entry.id());
       }
     }
-    return canBeRebuilt(id, own);
+    return canBeRebuilt(id, validBrokers);
   }
 
   /**
-   * Returns whether a directory has journals, and all are those of groups that this broker is a
-   * member of.
+   * Returns whether the directory contains journals, all of which belong to the broker's groups.
    */
-  boolean holdsItsGroups(Path place, int id) throws IOException {
+  boolean hasMatchingJournals(Path directory, int id) throws IOException {
     Set<String> expected =
         groups.stream()
             .filter(group -> group.memberBrokerIds().contains(id))
             .map(group -> group.id().toString())
             .collect(Collectors.toSet());
-    List<String> there =
-        disk.list(place.resolve("raft")).stream()
+    List<String> actual =
+        disk.list(directory.resolve("raft")).stream()
             .map(path -> path.getFileName().toString())
             .toList();
-    return !there.isEmpty() && expected.containsAll(there);
+    return !actual.isEmpty() && expected.containsAll(actual);
   }
 }

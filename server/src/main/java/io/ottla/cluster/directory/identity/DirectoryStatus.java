@@ -4,86 +4,94 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 
-/** The result of inspecting a broker's place. Immutable. */
+/** The result of inspecting a broker directory. Immutable. */
 sealed interface DirectoryStatus {
-  /** Returns the data directory that contains the place. */
+  /** Returns the data directory that contains the inspected path. */
   Path dataDirectory();
 
   /**
-   * Returns in words what was found at a place that is not the broker's current directory.
+   * Returns a human-readable description of the problem. Must not be called on {@link Valid}.
    *
-   * @param place the directory that was inspected
+   * @param brokerDirectory the inspected path
    */
-  default String describe(String place) {
+  default String describe(String brokerDirectory) {
     return switch (this) {
-      case Nothing _ -> "its directory " + place + " is missing or empty";
-      case Other(Path _, String reason) ->
-          "its directory " + place + " is not its current one: " + reason;
-      case Unknown(Path _, boolean _, String damage) ->
-          "nothing says whose the directory "
-              + place
-              + " is"
+      case Missing _ -> "its directory " + brokerDirectory + " is missing or empty";
+      case Mismatched(Path _, String reason) ->
+          brokerDirectory + " is not its current directory: " + reason;
+      case Unidentified(Path _, boolean _, String damage) ->
+          "directory "
+              + brokerDirectory
+              + " has no valid identity file"
               + (damage.isEmpty() ? ": its broker.json is missing" : ": " + damage);
       case Failed(Path _, IOException cause) ->
-          "its directory " + place + " cannot be looked at: " + cause.getMessage();
-      case Own _ -> throw new IllegalStateException("its own: " + place);
+          "its directory " + brokerDirectory + " cannot be read: " + cause.getMessage();
+      case Valid _ ->
+          throw new IllegalStateException(
+              "no problem to describe for a valid directory: " + brokerDirectory);
     };
   }
 
-  /** Returns why the place is not used, in small letters, digits and hyphens. */
-  default String whyNotUsed() {
+  /** Returns why the directory is unusable, as a code of lowercase letters, digits and hyphens. */
+  default String reasonCode() {
     return switch (this) {
-      case Nothing _ -> "missing";
-      case Unknown _ -> "no-identity";
-      case Other(Path _, String reason) -> reason;
-      case Own _ -> throw new IllegalStateException("its own: " + dataDirectory());
-      case Failed _ -> throw new IllegalStateException("failed: " + dataDirectory());
+      case Missing _ -> "missing";
+      case Unidentified _ -> "no-identity";
+      case Mismatched(Path _, String reason) -> reason;
+      case Valid _ ->
+          throw new IllegalStateException(
+              "no reason code for a valid directory: " + dataDirectory());
+      case Failed _ ->
+          throw new IllegalStateException(
+              "no reason code for a failed inspection: " + dataDirectory());
     };
   }
 
   /**
-   * The broker's current directory.
+   * The directory is the broker's current one.
    *
    * @param generation the generation of the broker's last start
-   * @param isWhole whether both copies of the broker's identity are whole
+   * @param isIntact whether both copies of {@code broker.json} are intact
    */
-  record Own(Path dataDirectory, long generation, boolean isWhole) implements DirectoryStatus {}
+  record Valid(Path dataDirectory, long generation, boolean isIntact) implements DirectoryStatus {}
 
-  /** A place that is missing or holds no broker's data. */
-  record Nothing(Path dataDirectory) implements DirectoryStatus {}
+  /** The directory does not exist or contains no broker data. */
+  record Missing(Path dataDirectory) implements DirectoryStatus {}
 
   /**
-   * A directory with data, but without an identity that says which broker it belongs to.
+   * The directory contains data but no valid identity file.
    *
-   * @param fits whether its journals are those of groups that this broker is a member of
-   * @param damage the damage of its identity files, or an empty string
+   * @param journalsMatch whether its journals belong to the broker's groups
+   * @param damage a description of the corrupt identity files, or an empty string if they are
+   *     missing
    */
-  record Unknown(Path dataDirectory, boolean fits, String damage) implements DirectoryStatus {}
+  record Unidentified(Path dataDirectory, boolean journalsMatch, String damage)
+      implements DirectoryStatus {}
 
-  /** A place that cannot be read, or whose data directory is not among those given. */
+  /** The directory is unreadable, or its data directory is not configured. */
   record Failed(Path dataDirectory, IOException cause) implements DirectoryStatus {}
 
   /**
-   * A directory whose own identity says that it is not this broker's current one.
+   * The identity file shows that the directory is stale or belongs to a different broker.
    *
-   * @param reason the reason, in small letters, digits and hyphens
+   * @param reason a code of lowercase letters, digits and hyphens
    */
-  record Other(Path dataDirectory, String reason) implements DirectoryStatus {}
+  record Mismatched(Path dataDirectory, String reason) implements DirectoryStatus {}
 
   /**
-   * Returns whether a directory without an identity is taken as the broker's. This requires that
-   * its journals are those of the broker's groups. It also requires that no broker has an identity,
-   * since then no broker can be recreated from the others.
+   * Returns whether the broker automatically adopts a directory that has no identity file. The
+   * journals must match the broker's groups, and no broker may have an identity file, in which case
+   * rebuilding from the others is impossible.
    */
-  static boolean adopts(int id, Map<Integer, DirectoryStatus> found) {
-    boolean nobodyHasIdentity =
-        found.values().stream()
+  static boolean isAdoptable(int id, Map<Integer, DirectoryStatus> statuses) {
+    boolean noneIdentified =
+        statuses.values().stream()
             .allMatch(
-                each ->
-                    each instanceof DirectoryStatus.Unknown
-                        || each instanceof DirectoryStatus.Nothing);
-    return nobodyHasIdentity
-        && found.get(id) instanceof DirectoryStatus.Unknown unknown
-        && unknown.fits();
+                status ->
+                    status instanceof DirectoryStatus.Unidentified
+                        || status instanceof DirectoryStatus.Missing);
+    return noneIdentified
+        && statuses.get(id) instanceof DirectoryStatus.Unidentified unidentified
+        && unidentified.journalsMatch();
   }
 }

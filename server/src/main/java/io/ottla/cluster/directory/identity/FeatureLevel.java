@@ -1,21 +1,22 @@
 package io.ottla.cluster.directory.identity;
 
 /**
- * The formats that the nodes of a deployment may write. Each level includes the lower ones. A level
- * is raised at the first use of what needs it, once all nodes read it. See decision 56.
+ * Feature levels, which gate the formats that the nodes of a deployment may write. Each level
+ * includes the lower ones. The level is raised when a feature is first used, provided that all
+ * nodes support it. See decision 56.
  */
 public final class FeatureLevel {
   /** The level of a new deployment. */
-  public static final int FIRST = 0;
+  public static final int INITIAL = 0;
 
-  /** The entries, checkpoints and files of cells that split. */
+  /** Enables the entry, checkpoint and file formats for cell splits. */
   public static final int SPLITS = 1;
 
-  /** The entries and checkpoints of transactions, which came in the same release. */
+  /** Enables the entry and checkpoint formats for transactions. Same level as {@link #SPLITS}. */
   public static final int TRANSACTIONS = SPLITS;
 
-  /** The highest level that this build reads. */
-  public static final int NEWEST = SPLITS;
+  /** The highest level that this build supports. */
+  public static final int LATEST = SPLITS;
 
   private FeatureLevel() {}
 }

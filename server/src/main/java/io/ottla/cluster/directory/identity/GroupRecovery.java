@@ -13,16 +13,16 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Copies one member's replica of a group to all its members, on an operator's command. This is for
- * a group in which too few members still have what they acknowledged. A recovery has one owner,
- * which holds the deployment's lock.
+ * Runs an operator-initiated unclean recovery, which copies one member's replica of a group to all
+ * other members. It is needed when too few members still have the data that they acknowledged. Not
+ * thread-safe. The caller must hold the deployment lock.
  *
- * <h2>Restartable</h2>
+ * <h2>Crash safety</h2>
  *
- * First, copies are made beside the replicas. No replica has changed until all copies are complete.
- * Then {@code recovery.json} and a copy of it record the remaining steps. While one of these two
- * files exists, the cluster does not start, and the next run continues the recovery. They are
- * removed last. Nothing is deleted: the former files are set aside by renames.
+ * The copies are first staged next to the replicas, and no replica changes until all copies are
+ * complete. The remaining steps are then recorded in {@code recovery.json} and its redundant copy,
+ * which are removed last. While either file exists, the cluster does not start and the next run
+ * resumes the recovery. Replaced files are quarantined, not deleted.
  */
 public final class GroupRecovery {
   private final Storage storage;
@@ -30,225 +30,233 @@ public final class GroupRecovery {
   private final DirectoryAdoption adoption;
   private final ClusterFile cluster;
   private final GroupSpec spec;
-  private final Directories directories;
+  private final PartitionScanner partitionScanner;
 
   /** Finds the data groups that a broker's partition directories belong to. */
   @FunctionalInterface
-  public interface Directories {
+  public interface PartitionScanner {
     /**
      * Returns the data group of each partition directory, by its path relative to the broker's
      * directory.
      */
-    Map<Path, Integer> of(Path broker) throws IOException;
+    Map<Path, Integer> scan(Path brokerDirectory) throws IOException;
   }
 
   /**
-   * Creates a recovery of one group of the cluster that {@code cluster} describes.
+   * Creates a recovery for one group of the cluster.
    *
    * @param groups all groups of the cluster
    * @param spec the group to recover
-   * @param directories finds the partition directories that belong to the group
+   * @param partitionScanner maps partition directories to their groups
    */
   public GroupRecovery(
       Storage storage,
       ClusterFile cluster,
       List<GroupSpec> groups,
       GroupSpec spec,
-      Directories directories) {
+      PartitionScanner partitionScanner) {
     this.storage = storage;
     this.inspector = new DirectoryInspector(storage.disk(), storage.dataDirectories(), groups);
     this.adoption = new DirectoryAdoption(storage, cluster, groups);
-    this.cluster = DirectoryInspector.moved(cluster, storage.dataDirectories());
+    this.cluster = DirectoryInspector.relocate(cluster, storage.dataDirectories());
     this.spec = spec;
-    this.directories = directories;
+    this.partitionScanner = partitionScanner;
   }
 
-  /**
-   * Returns a description of the cluster's recovery that was begun and not finished, if there is
-   * one.
-   */
-  public static Optional<String> unfinished(Storage storage, ClusterFile cluster)
+  /** Describes the cluster's unfinished recovery, or returns empty if there is none. */
+  public static Optional<String> describeUnfinished(Storage storage, ClusterFile cluster)
       throws IOException {
-    return find(storage, cluster).map(GroupRecovery::describe);
+    return readRecoveryFile(storage, cluster).map(GroupRecovery::describe);
   }
 
-  /** Returns the number of the group whose recovery was begun and not finished, if there is one. */
-  public static Optional<Integer> begunGroup(Storage storage, ClusterFile cluster)
+  /** Returns the number of the group with an unfinished recovery, or empty if there is none. */
+  public static Optional<Integer> unfinishedGroup(Storage storage, ClusterFile cluster)
       throws IOException {
-    return find(storage, cluster).map(RecoveryFile::group);
+    return readRecoveryFile(storage, cluster).map(RecoveryFile::group);
   }
 
-  private static Optional<RecoveryFile> find(Storage storage, ClusterFile cluster)
+  private static Optional<RecoveryFile> readRecoveryFile(Storage storage, ClusterFile cluster)
       throws IOException {
     return RecoveryFile.find(
         storage.disk(), storage.dataDirectories(), cluster.identity().logDirectory());
   }
 
   private static String describe(RecoveryFile file) {
-    return "the recovery of group %d from broker %d was begun and is not finished"
-        .formatted(file.group(), file.from());
+    return "the recovery of group %d from broker %d was started but not finished"
+        .formatted(file.group(), file.sourceBroker());
   }
 
-  /**
-   * Returns whether this group's recovery from that broker was begun, and only has to be finished.
-   */
-  public boolean isBegun(int from) throws IOException {
-    return find(storage, cluster).filter(file -> isThis(file, from)).isPresent();
+  /** Returns whether this group has an unfinished recovery from the given broker. */
+  public boolean isInProgress(int sourceBroker) throws IOException {
+    return readRecoveryFile(storage, cluster)
+        .filter(file -> matches(file, sourceBroker))
+        .isPresent();
   }
 
-  private boolean isThis(RecoveryFile file, int from) {
-    return file.group() == spec.number() && file.from() == from;
+  private boolean matches(RecoveryFile file, int sourceBroker) {
+    return file.group() == spec.number() && file.sourceBroker() == sourceBroker;
   }
 
-  /** Returns whether the next start would elect no leader for the group without a recovery. */
+  /** Returns whether the group is unable to elect a leader without a recovery. */
   public boolean isNeeded() throws IOException {
-    return !look().canElectLeader();
+    return !inspect().canElectLeader();
   }
 
-  /** Returns lines for an operator that say what each member has. */
+  /** Returns human-readable lines that describe each member's replica. */
   public List<String> report() throws IOException {
-    return look().report();
+    return inspect().report();
   }
 
-  private UncleanRecovery look() throws IOException {
-    return UncleanRecovery.inspect(storage.disk(), spec, own());
+  private UncleanRecovery inspect() throws IOException {
+    return UncleanRecovery.inspect(storage.disk(), spec, validDirectories());
   }
 
-  /** Returns the directories of the members that have their current ones. */
-  private Map<Integer, Path> own() throws IOException {
-    Map<Integer, Path> own = new TreeMap<>();
+  /** Returns the members' valid broker directories, by broker id. */
+  private Map<Integer, Path> validDirectories() throws IOException {
+    Map<Integer, Path> directories = new TreeMap<>();
     for (int member : spec.memberBrokerIds()) {
-      DirectoryStatus found = inspector.find(cluster, member);
-      if (found instanceof DirectoryStatus.Own) {
-        own.put(member, DirectoryInspector.place(found.dataDirectory(), cluster, member));
+      DirectoryStatus status = inspector.inspect(cluster, member);
+      if (status instanceof DirectoryStatus.Valid) {
+        directories.put(
+            member, DirectoryInspector.brokerDirectory(status.dataDirectory(), cluster, member));
       }
     }
-    return own;
+    return directories;
   }
 
-  /** Returns the reason why the group cannot be recovered from that broker, or empty if it can. */
-  public Optional<String> objection(int from) throws IOException {
-    Optional<RecoveryFile> begun = find(storage, cluster);
-    if (begun.isPresent()) {
-      return isThis(begun.get(), from) ? Optional.empty() : begun.map(GroupRecovery::describe);
+  /** Returns why the group cannot be recovered from the given broker, or empty if it can. */
+  public Optional<String> validate(int sourceBroker) throws IOException {
+    Optional<RecoveryFile> inProgress = readRecoveryFile(storage, cluster);
+    if (inProgress.isPresent()) {
+      return matches(inProgress.get(), sourceBroker)
+          ? Optional.empty()
+          : inProgress.map(GroupRecovery::describe);
     }
     for (int member : spec.memberBrokerIds()) {
-      DirectoryStatus found = inspector.find(cluster, member);
-      if (!(found instanceof DirectoryStatus.Own) && !(found instanceof DirectoryStatus.Nothing)) {
+      DirectoryStatus status = inspector.inspect(cluster, member);
+      if (!(status instanceof DirectoryStatus.Valid)
+          && !(status instanceof DirectoryStatus.Missing)) {
         return Optional.of(
-            "what stands in the place of broker "
+            "the directory of broker "
                 + member
-                + " is not its current directory: adopt it, or move it away, before");
+                + " is stale or cannot be identified: adopt it or move it elsewhere first");
       }
     }
-    UncleanRecovery salvage = look();
-    Optional<String> objection = salvage.rejectionReason(from);
-    return objection.isPresent() ? objection : collision(salvage, from);
+    UncleanRecovery recovery = inspect();
+    Optional<String> error = recovery.rejectionReason(sourceBroker);
+    return error.isPresent() ? error : findCollision(recovery, sourceBroker);
   }
 
-  private Optional<String> collision(UncleanRecovery salvage, int from) throws IOException {
-    for (Map.Entry<Integer, Path> each : own().entrySet()) {
-      Map<Path, Integer> groups = directories.of(each.getValue());
-      for (Path arriving : salvage.incomingDirectories(from)) {
-        int group = groups.getOrDefault(arriving, spec.number());
-        if (each.getKey() != from && group != spec.number()) {
+  private Optional<String> findCollision(UncleanRecovery recovery, int sourceBroker)
+      throws IOException {
+    for (Map.Entry<Integer, Path> entry : validDirectories().entrySet()) {
+      Map<Path, Integer> groups = partitionScanner.scan(entry.getValue());
+      for (Path incoming : recovery.incomingDirectories(sourceBroker)) {
+        int group = groups.getOrDefault(incoming, spec.number());
+        if (entry.getKey() != sourceBroker && group != spec.number()) {
           return Optional.of(
-              "directory %s of broker %d belongs to group %d: move it away before"
-                  .formatted(arriving, each.getKey(), group));
+              "directory %s of broker %d belongs to group %d: move it elsewhere first"
+                  .formatted(incoming, entry.getKey(), group));
         }
       }
     }
     return Optional.empty();
   }
 
-  /** Returns lines for an operator that say what the recovery would give up. */
-  public List<String> givenUp(int from) throws IOException {
-    List<String> lines = new ArrayList<>(look().describeDataLoss(from));
+  /**
+   * Returns human-readable lines that describe what a recovery from the given broker could lose.
+   */
+  public List<String> describeDataLoss(int sourceBroker) throws IOException {
+    List<String> lines = new ArrayList<>(inspect().describeDataLoss(sourceBroker));
     List<String> partitions = new ArrayList<>();
-    for (Path each : owned(own().get(from))) {
-      partitions.add(each.getFileName().toString());
+    for (Path directory : partitionDirectories(validDirectories().get(sourceBroker))) {
+      partitions.add(directory.getFileName().toString());
     }
     if (spec.number() == 0) {
-      lines.add("At most topics, their settings and their deletion are given up, and no event.");
+      lines.add("Topic creations, configuration changes and deletions may be lost, but no events.");
       lines.add(
-          "The next start shows the events of a topic that is given up as topic"
+          "After the next start, the events of a lost topic are available in topic"
               + " set-aside-<id>-<name>. Consumers and producers may have to register again.");
     } else {
-      lines.add("At most these partitions lose events: " + String.join(", ", partitions) + ".");
+      lines.add("Only these partitions may lose events: " + String.join(", ", partitions) + ".");
       lines.add(
-          "A transaction may be left in part, if this group has decided it or has some of its"
-              + " events.");
+          "A transaction may be left partially applied if this group coordinated it or stores"
+              + " some of its events.");
     }
     return lines;
   }
 
-  private List<Path> owned(Path broker) throws IOException {
-    List<Path> owned = new ArrayList<>();
-    directories
-        .of(broker)
+  private List<Path> partitionDirectories(Path brokerDirectory) throws IOException {
+    List<Path> partitions = new ArrayList<>();
+    partitionScanner
+        .scan(brokerDirectory)
         .forEach(
             (path, group) -> {
               if (group == spec.number()) {
-                owned.add(path);
+                partitions.add(path);
               }
             });
-    owned.sort(null);
-    return owned;
+    partitions.sort(null);
+    return partitions;
   }
 
   /**
-   * Recovers the group from that broker, or finishes the recovery that was begun. The caller has
-   * checked that there is no {@link #objection}.
+   * Recovers the group from the given broker, or resumes the unfinished recovery. The caller must
+   * first check that {@link #validate} reports no error.
    */
-  public void execute(int from) throws IOException {
-    Optional<RecoveryFile> begun = find(storage, cluster);
-    finish(begun.isPresent() ? begun.get() : begin(from));
+  public void execute(int sourceBroker) throws IOException {
+    Optional<RecoveryFile> inProgress = readRecoveryFile(storage, cluster);
+    finish(inProgress.isPresent() ? inProgress.get() : begin(sourceBroker));
   }
 
-  private RecoveryFile begin(int from) throws IOException {
+  private RecoveryFile begin(int sourceBroker) throws IOException {
     if (spec.number() == 0) {
       adoption.beginRecovery();
     }
     for (int member : spec.memberBrokerIds()) {
-      if (inspector.find(cluster, member) instanceof DirectoryStatus.Nothing) {
-        adoption.makeAgain(member);
+      if (inspector.inspect(cluster, member) instanceof DirectoryStatus.Missing) {
+        adoption.recreate(member);
       }
     }
-    Map<Integer, Path> places = places();
-    UncleanRecovery salvage = UncleanRecovery.inspect(storage.disk(), spec, places);
-    Map<Integer, List<Path>> owned = new HashMap<>();
-    for (Map.Entry<Integer, Path> each : places.entrySet()) {
-      owned.put(each.getKey(), owned(each.getValue()));
+    Map<Integer, Path> brokerDirectories = brokerDirectories();
+    UncleanRecovery recovery = UncleanRecovery.inspect(storage.disk(), spec, brokerDirectories);
+    Map<Integer, List<Path>> partitions = new HashMap<>();
+    for (Map.Entry<Integer, Path> entry : brokerDirectories.entrySet()) {
+      partitions.put(entry.getKey(), partitionDirectories(entry.getValue()));
     }
     return new RecoveryFile(
         ChecksummedJson.VERSION,
         spec.number(),
-        from,
+        sourceBroker,
         new Quarantine(storage.disk(), storage.clock())
-            .mark(places.values(), "group-" + spec.number()),
-        salvage.prepare(from, owned));
+            .nextSuffix(brokerDirectories.values(), "group-" + spec.number()),
+        recovery.prepare(sourceBroker, partitions));
   }
 
-  private Map<Integer, Path> places() throws IOException {
-    Map<Integer, Path> places = new TreeMap<>();
+  private Map<Integer, Path> brokerDirectories() throws IOException {
+    Map<Integer, Path> brokerDirectories = new TreeMap<>();
     for (int member : spec.memberBrokerIds()) {
-      Path dataDirectory = inspector.find(adoption.current(), member).dataDirectory();
-      places.put(member, DirectoryInspector.place(dataDirectory, cluster, member));
+      Path dataDirectory = inspector.inspect(adoption.current(), member).dataDirectory();
+      brokerDirectories.put(
+          member, DirectoryInspector.brokerDirectory(dataDirectory, cluster, member));
     }
-    return places;
+    return brokerDirectories;
   }
 
   private void finish(RecoveryFile file) throws IOException {
     file.write(
         storage.disk(),
-        inspector.find(adoption.current(), file.from()).dataDirectory(),
+        inspector.inspect(adoption.current(), file.sourceBroker()).dataDirectory(),
         cluster.identity().logDirectory());
-    Map<Integer, Path> places = places();
-    Map<Integer, Path> aside = new HashMap<>();
-    places.forEach(
-        (member, place) ->
-            aside.put(member, place.resolveSibling(place.getFileName() + file.aside())));
-    file.swap().run(storage.disk(), spec, places, aside);
+    Map<Integer, Path> brokerDirectories = brokerDirectories();
+    Map<Integer, Path> quarantinePaths = new HashMap<>();
+    brokerDirectories.forEach(
+        (member, brokerDirectory) ->
+            quarantinePaths.put(
+                member,
+                brokerDirectory.resolveSibling(
+                    brokerDirectory.getFileName() + file.quarantineSuffix())));
+    file.swap().run(storage.disk(), spec, brokerDirectories, quarantinePaths);
     RecoveryFile.remove(
         storage.disk(), storage.dataDirectories(), cluster.identity().logDirectory());
   }

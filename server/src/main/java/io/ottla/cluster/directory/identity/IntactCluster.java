@@ -9,11 +9,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A cluster that no process has open, and whose brokers all have their current directories.
- * Immutable.
+ * A stopped cluster in which every broker has a valid directory. Immutable.
  *
- * @param directory the directory with the cluster's own files
- * @param brokers the directory of each broker, with broker k as element k - 1
+ * @param directory the directory that contains the cluster-wide files
+ * @param brokers the broker directories, with broker k at index k - 1
  */
 public record IntactCluster(ClusterIdentity identity, Path directory, List<Path> brokers) {
   public IntactCluster {
@@ -21,13 +20,13 @@ public record IntactCluster(ClusterIdentity identity, Path directory, List<Path>
   }
 
   /**
-   * Looks for the brokers' directories, and changes nothing.
+   * Locates and validates the broker directories without modifying them.
    *
    * @param groups all groups of the cluster
-   * @throws IOException if a broker does not have its current directory, or if a recovery is not
-   *     finished; the message says what to do
+   * @throws IOException if a broker has no valid directory or a recovery is unfinished; the message
+   *     describes the remedy
    */
-  public static IntactCluster of(
+  public static IntactCluster inspect(
       Disk disk, List<Path> dataDirectories, ClusterFile file, List<GroupSpec> groups)
       throws IOException {
     ClusterIdentity identity = file.identity();
@@ -37,22 +36,26 @@ public record IntactCluster(ClusterIdentity identity, Path directory, List<Path>
     }
     if (file.lastRecovery().isPending()) {
       throw new IOException(
-          "cluster %s was recovered by hand: start this server alone until it is ready"
+          ("cluster %s has a pending unclean recovery: run this server standalone until it is"
+                  + " ready")
               .formatted(identity.name()));
     }
-    ClusterFile current = DirectoryInspector.moved(file, dataDirectories);
+    ClusterFile current = DirectoryInspector.relocate(file, dataDirectories);
     DirectoryInspector inspector = new DirectoryInspector(disk, dataDirectories, groups);
     List<Path> brokers = new ArrayList<>();
-    for (ClusterFile.Home home : current.brokers()) {
-      DirectoryStatus found = inspector.find(current, home.id());
-      Path place = DirectoryInspector.place(found.dataDirectory(), current, home.id());
-      if (!(found instanceof DirectoryStatus.Own)) {
+    for (ClusterFile.BrokerEntry entry : current.brokers()) {
+      DirectoryStatus status = inspector.inspect(current, entry.id());
+      Path brokerDirectory =
+          DirectoryInspector.brokerDirectory(status.dataDirectory(), current, entry.id());
+      if (!(status instanceof DirectoryStatus.Valid)) {
         throw new IOException(
-            "broker %d of cluster %s is not whole, as %s: start this server alone until it is ready;"
-                    .formatted(home.id(), identity.name(), found.describe(place.toString()))
-                + " if it was one of several nodes, put its node.json back");
+            ("broker %d of cluster %s is not intact (%s): run this server standalone until it is"
+                        + " ready;")
+                    .formatted(
+                        entry.id(), identity.name(), status.describe(brokerDirectory.toString()))
+                + " if it was part of a multi-node deployment, restore its node.json");
       }
-      brokers.add(place);
+      brokers.add(brokerDirectory);
     }
     return new IntactCluster(identity, current.mainDirectory(dataDirectories), brokers);
   }

@@ -7,20 +7,19 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * The content of {@code node.json}, which says which node of which deployment a data directory
- * belongs to. Immutable.
+ * The content of {@code node.json}, which identifies the node and deployment that own a data
+ * directory. Immutable.
  *
- * @param version the version of the file format
- * @param revision a number that grows with each write. Of two copies, the one with the higher
- *     revision is valid
- * @param uuid the node's own id, made with the file
- * @param deploymentId the deployment; {@link #NONE} before the node belongs to one
- * @param nodes the ids of all nodes; node k is element k - 1. Empty before the node belongs to a
- *     deployment
- * @param replaced the nodes that took the place of lost ones, by number
- * @param joined whether this node, or the one whose place it took, has taken part in elections.
- *     From then on, anything missing in its directory is lost
- * @param starts the starts of this directory, and those that were seen of all nodes
+ * @param version the file format version
+ * @param revision incremented by each write; the copy with the highest revision is authoritative
+ * @param uuid this node's UUID, generated when the file is created
+ * @param deploymentId the deployment id, or {@link #NONE} until the node belongs to one
+ * @param nodes the UUIDs of all nodes, with node k at index k - 1; empty until the node belongs to
+ *     a deployment
+ * @param replaced the ids of the nodes that are replacements for lost nodes
+ * @param joined whether this node, or the node it replaced, has participated in elections; if so,
+ *     anything missing from its directory is treated as data loss
+ * @param incarnations this directory's incarnations, and the observed incarnations of all nodes
  */
 public record NodeFile(
     @JsonProperty("version") int version,
@@ -30,8 +29,8 @@ public record NodeFile(
     @JsonProperty("nodes") List<UUID> nodes,
     @JsonProperty("replaced") List<Integer> replaced,
     @JsonProperty("joined") boolean joined,
-    @JsonProperty("starts") NodeIncarnations starts) {
-  /** The id of no deployment. */
+    @JsonProperty("starts") NodeIncarnations incarnations) {
+  /** The deployment id of a node that does not belong to a deployment. */
   public static final UUID NONE = new UUID(0, 0);
 
   public NodeFile {
@@ -39,11 +38,11 @@ public record NodeFile(
     Objects.requireNonNull(deploymentId, "deploymentId");
     nodes = List.copyOf(nodes);
     replaced = List.copyOf(replaced);
-    Objects.requireNonNull(starts, "starts");
+    Objects.requireNonNull(incarnations, "starts");
   }
 
   /** Returns the file of a node that belongs to no deployment yet. */
-  static NodeFile fresh() {
+  static NodeFile initial() {
     UUID uuid = UUID.randomUUID();
     return new NodeFile(
         ChecksummedJson.VERSION,
@@ -53,7 +52,7 @@ public record NodeFile(
         List.of(),
         List.of(),
         false,
-        NodeIncarnations.none(uuid));
+        NodeIncarnations.initial(uuid));
   }
 
   /** Returns whether the node belongs to a deployment. */
@@ -61,32 +60,40 @@ public record NodeFile(
     return !deploymentId.equals(NONE);
   }
 
-  /** The node's number in its deployment, from 1; 0 before it belongs to one. */
+  /** Returns the node id, starting at 1, or 0 if the node does not belong to a deployment yet. */
   public int id() {
     return nodes.indexOf(uuid) + 1;
   }
 
-  /** The numbers of all nodes. */
+  /** Returns the ids of all nodes, in ascending order. */
   public List<Integer> ids() {
     return IntStream.rangeClosed(1, nodes.size()).boxed().toList();
   }
 
-  /** Returns the file of this node as a member of a deployment. */
-  public NodeFile memberOf(UUID deployment, List<UUID> all, List<Integer> inPlaceOfOthers) {
-    boolean tookPlace = inPlaceOfOthers.contains(all.indexOf(uuid) + 1);
+  /** Returns the next revision, with this node as a member of the given deployment. */
+  public NodeFile memberOf(UUID deployment, List<UUID> members, List<Integer> replacedIds) {
+    boolean isReplacement = replacedIds.contains(members.indexOf(uuid) + 1);
     return new NodeFile(
-        version, revision + 1, uuid, deployment, all, inPlaceOfOthers, joined || tookPlace, starts);
+        version,
+        revision + 1,
+        uuid,
+        deployment,
+        members,
+        replacedIds,
+        joined || isReplacement,
+        incarnations);
   }
 
-  /** Returns the file of this node once it takes part in elections. */
+  /** Returns the next revision, marking this node as a participant in elections. */
   public NodeFile asJoined() {
-    return new NodeFile(version, revision + 1, uuid, deploymentId, nodes, replaced, true, starts);
+    return new NodeFile(
+        version, revision + 1, uuid, deploymentId, nodes, replaced, true, incarnations);
   }
 
-  /** Returns the file with other starts; this one if they are equal. */
-  public NodeFile with(NodeIncarnations next) {
-    return next.equals(starts)
+  /** Returns the next revision with the given incarnations, or this file if they are unchanged. */
+  public NodeFile withIncarnations(NodeIncarnations updated) {
+    return updated.equals(incarnations)
         ? this
-        : new NodeFile(version, revision + 1, uuid, deploymentId, nodes, replaced, joined, next);
+        : new NodeFile(version, revision + 1, uuid, deploymentId, nodes, replaced, joined, updated);
   }
 }

@@ -7,81 +7,84 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The two copies of {@code node.json} in the first data directory. They have one owner at a time.
- * The copy with the higher revision is the valid one.
+ * Reads and writes the two copies of {@code node.json} in the first data directory. The copy with
+ * the higher revision is authoritative. Not thread-safe.
  */
 public final class NodeFiles {
-  /** The name of the directory with what the nodes have agreed on, in the first data directory. */
-  public static final String AGREEMENT = ".nodes";
+  /** The name of the controller quorum's directory within the first data directory. */
+  public static final String QUORUM_DIRECTORY = ".nodes";
 
   private final List<Path> paths;
-  private final Path agreement;
+  private final Path quorumDirectory;
   private final Disk disk;
   private final ChecksummedJson<NodeFile> json;
 
   public NodeFiles(Disk disk, Path dataDirectory) {
     this.paths = List.of(dataDirectory.resolve("node.json"), dataDirectory.resolve("node.copy"));
-    this.agreement = dataDirectory.resolve(AGREEMENT);
+    this.quorumDirectory = dataDirectory.resolve(QUORUM_DIRECTORY);
     this.disk = disk;
     this.json = new ChecksummedJson<>(disk, NodeFile.class);
   }
 
   /**
-   * Returns the node's file; empty if there is none.
+   * Returns the content of {@code node.json}, or empty if no copy exists.
    *
-   * @throws IOException if there are copies, but none is whole
+   * @throws IOException if copies exist but none is intact
    */
   public Optional<NodeFile> read() throws IOException {
     RedundantFile<NodeFile> copies = RedundantFile.read(json, paths);
-    if (copies.areLost()) {
+    if (copies.isLost()) {
       throw new IOException(
-          String.join("; ", copies.damage())
-              + "; put a copy back, or give the node an empty directory");
+          String.join("; ", copies.describeDamage())
+              + "; restore a copy, or start the node with an empty data directory");
     }
     return copies.newest(NodeFile::revision);
   }
 
-  /** Returns the node's file, which is made if there is none. */
+  /** Returns the content of {@code node.json}, creating or repairing its copies as needed. */
   public NodeFile open() throws IOException {
-    NodeFile file = read().orElseGet(NodeFile::fresh);
+    NodeFile file = read().orElseGet(NodeFile::initial);
     write(file);
     return file;
   }
 
   /**
-   * Moves all that the node shares with others to another directory, which must exist. Both copies
-   * of the node's file come last, so that a call after an interruption does the rest.
+   * Moves the node's membership and quorum state into an existing directory. The copies of {@code
+   * node.json} are moved last, so that an interrupted call can be resumed.
    */
   public void moveTo(Path directory) throws IOException {
-    for (Path path : List.of(agreed(), agreement, paths.getLast(), paths.getFirst())) {
+    for (Path path :
+        List.of(cachedViewPath(), quorumDirectory, paths.getLast(), paths.getFirst())) {
       if (disk.exists(path)) {
         disk.rename(path, directory.resolve(path.getFileName()));
       }
     }
     disk.forceDirectory(directory);
-    disk.forceDirectory(agreement.toAbsolutePath().getParent());
+    disk.forceDirectory(quorumDirectory.toAbsolutePath().getParent());
   }
 
-  /** Returns the last of what the nodes have agreed on; empty if it is missing or damaged here. */
-  public <T extends Record> Optional<T> readAgreed(Class<T> type) throws IOException {
-    return RedundantFile.read(new ChecksummedJson<>(disk, type), List.of(agreed()))
-        .whole()
+  /**
+   * Returns the cached view of the controller quorum's state, or empty if it is missing or corrupt.
+   */
+  public <T extends Record> Optional<T> readCachedView(Class<T> type) throws IOException {
+    return RedundantFile.read(new ChecksummedJson<>(disk, type), List.of(cachedViewPath()))
+        .intactCopies()
         .values()
         .stream()
         .findAny();
   }
 
-  /** Keeps what the nodes have agreed on. It is durable when this returns. */
-  public <T extends Record> void writeAgreed(Class<T> type, T agreed) throws IOException {
-    new ChecksummedJson<>(disk, type).write(List.of(agreed()), agreed);
+  /** Durably caches a view of the controller quorum's committed state. */
+  public <T extends Record> void writeCachedView(Class<T> type, T view) throws IOException {
+    new ChecksummedJson<>(disk, type).write(List.of(cachedViewPath()), view);
   }
 
-  private Path agreed() {
-    return agreement.resolveSibling(AGREEMENT + ".json");
+  private Path cachedViewPath() {
+    return quorumDirectory.resolveSibling(QUORUM_DIRECTORY + ".json");
   }
 
-  /** Writes both copies. They are durable when this returns. */
+  /** Durably writes both copies of {@code node.json}. */
   public void write(NodeFile file) throws IOException {
-    json.writeChanged(paths, file);
+    json.writeIfChanged(paths, file);
   }
 }

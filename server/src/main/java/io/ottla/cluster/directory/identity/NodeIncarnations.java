@@ -10,138 +10,175 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * The starts that a node's data directory has had, and how far each node was seen to be. A copy of
- * the directory has the node's id, but not the marks that were made after the copy. Immutable.
+ * The incarnation history of a node's data directory, and the incarnations observed for all nodes.
+ * Used to detect a node that runs from a stale or cloned directory. Immutable.
  *
- * <p>Always true: a node tells of a mark of its own only after the mark is durable. So a directory
- * that lacks a mark which somebody has seen is not the node's current one (decision 0036).
+ * <p>Each process start is a new incarnation. A node issues a {@link IncarnationMark} when it
+ * starts and every few seconds afterwards. A copy of its directory has the same node UUID, but
+ * lacks the marks issued after the copy was taken.
  *
- * @param own the last mark of each of the newest starts, the oldest first; never empty
- * @param seen the marks with which nodes have taken part, this one included. A node has several
- *     only while it is not known that one follows from the other
+ * <p>Invariant: a node publishes a mark only after it is durable. A directory that lacks a mark
+ * observed by any node is therefore stale (decision 0036).
+ *
+ * @param history the last mark of each recent local incarnation, oldest first; never empty
+ * @param observed the marks observed for all nodes, including this one; a node has several only
+ *     until they are known to belong to the same history
  */
 public record NodeIncarnations(
-    @JsonProperty("own") List<StartMark> own, @JsonProperty("seen") List<StartMark> seen) {
-  /** The number of starts that are remembered. A mark from before them condemns nobody. */
-  private static final int KEPT_STARTS = 16;
+    @JsonProperty("own") List<IncarnationMark> history,
+    @JsonProperty("seen") List<IncarnationMark> observed) {
+  /**
+   * The number of incarnations retained. Older marks cannot be verified and never cause fencing.
+   */
+  private static final int MAX_HISTORY = 16;
 
   public NodeIncarnations {
-    own = List.copyOf(own);
-    seen = List.copyOf(seen);
+    history = List.copyOf(history);
+    observed = List.copyOf(observed);
   }
 
   /**
-   * A moment in the life of a node.
+   * A point in a node's incarnation history.
    *
-   * @param start the number of starts until then
-   * @param run the random id of that start, which tells two copies with equal numbers apart
-   * @param beat a number that grows every few seconds while the node runs
+   * @param startCount the number of times that the node had started
+   * @param incarnationId a random id per start, which distinguishes cloned directories with the
+   *     same start count
+   * @param heartbeat a counter that is incremented every few seconds while the node is running
    */
-  public record StartMark(
+  public record IncarnationMark(
       @JsonProperty("node") UUID node,
-      @JsonProperty("start") long start,
-      @JsonProperty("run") UUID run,
-      @JsonProperty("beat") long beat) {
-    /** The order of the marks that one directory has made. */
-    public static final Comparator<StartMark> ORDER =
-        Comparator.comparingLong(StartMark::start).thenComparingLong(StartMark::beat);
+      @JsonProperty("start") long startCount,
+      @JsonProperty("run") UUID incarnationId,
+      @JsonProperty("beat") long heartbeat) {
+    /** Orders the marks of one data directory chronologically. */
+    public static final Comparator<IncarnationMark> ORDER =
+        Comparator.comparingLong(IncarnationMark::startCount)
+            .thenComparingLong(IncarnationMark::heartbeat);
   }
 
-  /** Returns the state before a node's first start. Its id then stands for that of a start. */
-  public static NodeIncarnations none(UUID node) {
-    return new NodeIncarnations(List.of(new StartMark(node, 0, node, 0)), List.of());
+  /** Returns the state before a node's first start, with the node UUID as the incarnation id. */
+  public static NodeIncarnations initial(UUID node) {
+    return new NodeIncarnations(List.of(new IncarnationMark(node, 0, node, 0)), List.of());
   }
 
-  /** The node's newest mark. */
-  public StartMark now() {
-    return own.getLast();
+  /** Returns this node's latest mark. */
+  public IncarnationMark current() {
+    return history.getLast();
   }
 
-  /** Returns the state after one more start. */
-  public NodeIncarnations started() {
-    List<StartMark> more =
-        new ArrayList<>(own.subList(Math.max(0, own.size() - KEPT_STARTS + 1), own.size()));
-    more.add(new StartMark(now().node(), now().start() + 1, UUID.randomUUID(), 0));
-    return new NodeIncarnations(more, seen);
+  /** Returns a copy with a new incarnation, dropping the oldest one if the history is full. */
+  public NodeIncarnations nextIncarnation() {
+    List<IncarnationMark> updated =
+        new ArrayList<>(
+            history.subList(Math.max(0, history.size() - MAX_HISTORY + 1), history.size()));
+    updated.add(
+        new IncarnationMark(current().node(), current().startCount() + 1, UUID.randomUUID(), 0));
+    return new NodeIncarnations(updated, observed);
   }
 
-  /** Returns the state after one more beat. */
-  public NodeIncarnations beaten() {
-    List<StartMark> later = new ArrayList<>(own);
-    StartMark last = later.removeLast();
-    later.add(new StartMark(last.node(), last.start(), last.run(), last.beat() + 1));
-    return new NodeIncarnations(later, seen);
+  /** Returns a copy with the current incarnation's heartbeat incremented. */
+  public NodeIncarnations nextHeartbeat() {
+    List<IncarnationMark> updated = new ArrayList<>(history);
+    IncarnationMark last = updated.removeLast();
+    updated.add(
+        new IncarnationMark(
+            last.node(), last.startCount(), last.incarnationId(), last.heartbeat() + 1));
+    return new NodeIncarnations(updated, observed);
   }
 
-  /** Returns whether this directory has made a mark, as far as it remembers. */
-  private boolean has(StartMark mark) {
-    return mark.start() < own.getFirst().start()
-        || own.stream().anyMatch(any -> any.run().equals(mark.run()) && any.beat() >= mark.beat());
+  /**
+   * Returns whether this directory issued the mark. Assumes so if the mark predates the history.
+   */
+  private boolean hasIssued(IncarnationMark mark) {
+    return mark.startCount() < history.getFirst().startCount()
+        || history.stream()
+            .anyMatch(
+                issued ->
+                    issued.incarnationId().equals(mark.incarnationId())
+                        && issued.heartbeat() >= mark.heartbeat());
   }
 
-  /** Like {@link #has}, for what a node has said a moment ago: it may have beaten since. */
-  private boolean hasOrRuns(StartMark mark) {
-    return mark.node().equals(now().node()) && (has(mark) || mark.run().equals(now().run()));
+  /**
+   * Like {@link #hasIssued}, but accepts any heartbeat of the current incarnation, because a peer
+   * may have advanced since it reported this state.
+   */
+  private boolean mayHaveIssued(IncarnationMark mark) {
+    return mark.node().equals(current().node())
+        && (hasIssued(mark) || mark.incarnationId().equals(current().incarnationId()));
   }
 
-  private List<StartMark> seenOf(UUID node) {
-    return seen.stream().filter(mark -> mark.node().equals(node)).toList();
+  private List<IncarnationMark> observedMarks(UUID node) {
+    return observed.stream().filter(mark -> mark.node().equals(node)).toList();
   }
 
-  /** Returns whether this node is known to have taken part with a mark that it lacks here. */
-  public boolean outdated() {
-    return !seenOf(now().node()).stream().allMatch(this::has);
+  /**
+   * Returns whether this directory is stale: a mark observed for this node is not in its history.
+   */
+  public boolean stale() {
+    return !observedMarks(current().node()).stream().allMatch(this::hasIssued);
   }
 
-  /** Returns whether another node has all marks that were seen of it, here and by itself. */
+  /**
+   * Returns whether a peer's history contains all marks observed for it, locally or by the peer
+   * itself.
+   */
   public boolean trusts(NodeIncarnations other) {
-    return !other.outdated() && seenOf(other.now().node()).stream().allMatch(other::hasOrRuns);
+    return !other.stale()
+        && observedMarks(other.current().node()).stream().allMatch(other::mayHaveIssued);
   }
 
-  /** Returns the start of a node that takes part; empty while several were seen. */
-  public Optional<UUID> runOf(UUID node) {
-    List<StartMark> marks = seenOf(node);
+  /**
+   * Returns the id of a node's active incarnation. The result is the node UUID if none has been
+   * observed, and empty if several have.
+   */
+  public Optional<UUID> incarnationOf(UUID node) {
+    List<IncarnationMark> marks = observedMarks(node);
     return marks.size() > 1
         ? Optional.empty()
-        : Optional.of(marks.isEmpty() ? node : marks.getFirst().run());
+        : Optional.of(marks.isEmpty() ? node : marks.getFirst().incarnationId());
   }
 
-  /** The ids of all starts that were seen. */
-  public Set<UUID> seenRuns() {
-    Set<UUID> runs = new LinkedHashSet<>();
-    seen.forEach(mark -> runs.add(mark.run()));
-    return runs;
+  /** Returns the ids of all observed incarnations. */
+  public Set<UUID> observedIncarnationIds() {
+    Set<UUID> ids = new LinkedHashSet<>();
+    observed.forEach(mark -> ids.add(mark.incarnationId()));
+    return ids;
   }
 
   /**
-   * Returns the state with a mark that has been seen. One of an earlier start is no news, except to
-   * the node itself, which alone can tell whether it has made it.
+   * Returns a copy that includes an observed mark. A mark from an earlier incarnation is ignored
+   * unless it is for this node, because only the node itself can check it against its history.
    */
-  public NodeIncarnations seeing(StartMark mark) {
-    boolean isOwn = mark.node().equals(now().node());
-    for (StartMark known : seenOf(mark.node())) {
-      boolean isKnown = known.run().equals(mark.run()) && known.beat() >= mark.beat();
-      if (isKnown || (known.start() > mark.start() && !isOwn)) {
+  public NodeIncarnations withObserved(IncarnationMark mark) {
+    boolean isLocal = mark.node().equals(current().node());
+    for (IncarnationMark known : observedMarks(mark.node())) {
+      boolean isKnown =
+          known.incarnationId().equals(mark.incarnationId())
+              && known.heartbeat() >= mark.heartbeat();
+      if (isKnown || (known.startCount() > mark.startCount() && !isLocal)) {
         return this;
       }
     }
-    List<StartMark> more = new ArrayList<>(seen);
-    more.removeIf(known -> known.run().equals(mark.run()));
-    more.add(mark);
-    return new NodeIncarnations(own, more);
+    List<IncarnationMark> updated = new ArrayList<>(observed);
+    updated.removeIf(known -> known.incarnationId().equals(mark.incarnationId()));
+    updated.add(mark);
+    return new NodeIncarnations(history, updated);
   }
 
-  /** Returns the state in which the newest of the marks that a node has stands for all of them. */
-  public NodeIncarnations shortenedBy(NodeIncarnations node) {
-    List<StartMark> passed = seen.stream().filter(node::hasOrRuns).sorted(StartMark.ORDER).toList();
-    List<StartMark> left = new ArrayList<>(seen);
-    left.removeAll(passed.subList(0, Math.max(0, passed.size() - 1)));
-    return new NodeIncarnations(own, left);
+  /**
+   * Returns a copy that keeps only the latest of the observed marks in the given node's history.
+   */
+  public NodeIncarnations compactedBy(NodeIncarnations node) {
+    List<IncarnationMark> issued =
+        observed.stream().filter(node::mayHaveIssued).sorted(IncarnationMark.ORDER).toList();
+    List<IncarnationMark> remaining = new ArrayList<>(observed);
+    remaining.removeAll(issued.subList(0, Math.max(0, issued.size() - 1)));
+    return new NodeIncarnations(history, remaining);
   }
 
-  /** Returns the state without the marks of nodes that were replaced. */
-  public NodeIncarnations ofOnly(List<UUID> nodes) {
+  /** Returns a copy with the observed marks of only the given nodes, which drops replaced nodes. */
+  public NodeIncarnations retainNodes(List<UUID> nodes) {
     return new NodeIncarnations(
-        own, seen.stream().filter(mark -> nodes.contains(mark.node())).toList());
+        history, observed.stream().filter(mark -> nodes.contains(mark.node())).toList());
   }
 }

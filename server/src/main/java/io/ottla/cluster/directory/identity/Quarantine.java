@@ -24,43 +24,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Manages the directories that were set aside from brokers' places. These are directories that are
- * not the broker's current one, and parts that were taken out of the current one. To set a
- * directory aside is to rename it; this deletes nothing. Thread-safe.
+ * Quarantines invalid broker directories, and parts of valid ones, by renaming instead of deleting
+ * them. Thread-safe.
  *
  * <pre>{@code
- * broker-2.set-aside-0007-20261126T214501Z-older-copy    beside broker-2: number, when (UTC), why
+ * broker-2.set-aside-0007-20261126T214501Z-older-copy    sequence number, UTC time, reason
  * }</pre>
  *
- * Each new directory gets a higher number than all existing ones, so the numbers show which one is
- * newer. The time comes from the cluster's guarded clock.
+ * <p>A quarantined directory is a sibling of the broker directory. Its sequence number is higher
+ * than all existing ones, and defines the order. The time comes from the cluster's guarded clock.
  *
- * <h2>How long they stay</h2>
+ * <h2>Retention</h2>
  *
- * The newest {@value #KEPT} directories of each broker stay until somebody removes them. The others
- * are removed after seven days, the oldest first. They are removed earlier if this broker's
- * directories take more than a quarter of their disk. Nothing is removed while the broker's own
- * directory is not whole.
+ * The newest {@value #MIN_RETAINED} directories of each broker are never deleted automatically. The
+ * others are deleted oldest first after seven days, or earlier if the broker's quarantined
+ * directories use more than a quarter of the disk. Nothing is deleted unless the broker's current
+ * directory is intact.
  */
 final class Quarantine {
   private static final Logger LOG = LoggerFactory.getLogger(Quarantine.class);
 
-  static final int KEPT = 3;
-  private static final long YOUNG_MS = Duration.ofDays(7).toMillis();
-  private static final int SHARE_OF_DISK = 4;
+  static final int MIN_RETAINED = 3;
+  private static final long RETENTION_MS = Duration.ofDays(7).toMillis();
+  private static final int DISK_QUOTA_DIVISOR = 4;
 
-  private static final String MARK = ".set-aside-";
-  private static final DateTimeFormatter TIME =
+  private static final String NAME_INFIX = ".set-aside-";
+  private static final DateTimeFormatter TIME_FORMAT =
       DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'").withZone(ZoneOffset.UTC);
-  private static final Pattern NAME =
+  private static final Pattern NAME_PATTERN =
       Pattern.compile(
           "broker-([1-9][0-9]?)\\.set-aside-([0-9]{4,9})-([0-9]{8}T[0-9]{6}Z)-([a-z0-9-]+)");
 
   private final Disk disk;
   private final GuardedClock clock;
-  private final Map<Path, Long> sizes = new ConcurrentHashMap<>();
+  private final Map<Path, Long> sizeCache = new ConcurrentHashMap<>();
 
-  /** A directory that was set aside, and its number. */
+  /** A quarantined directory and its sequence number. */
   private record NumberedDirectory(int number, QuarantinedDirectory directory) {}
 
   Quarantine(Disk disk, GuardedClock clock) {
@@ -69,112 +68,110 @@ final class Quarantine {
   }
 
   /**
-   * Sets a directory aside by a rename, which is durable when this returns.
+   * Quarantines a broker directory with a durable rename.
    *
-   * @param reason the reason, in small letters, digits and hyphens
+   * @param reason a code of lowercase letters, digits and hyphens
    * @return the directory's new path
    */
   Path move(Path brokerDirectory, String reason) throws IOException {
-    String mark = mark(List.of(brokerDirectory), reason);
-    Path aside = brokerDirectory.resolveSibling(brokerDirectory.getFileName() + mark);
-    disk.rename(brokerDirectory, aside);
+    String suffix = nextSuffix(List.of(brokerDirectory), reason);
+    Path quarantinePath = brokerDirectory.resolveSibling(brokerDirectory.getFileName() + suffix);
+    disk.rename(brokerDirectory, quarantinePath);
     disk.forceDirectory(brokerDirectory.getParent());
-    LOG.warn("directory set aside, nothing is deleted: path={} reason={}", aside, reason);
-    return aside;
+    LOG.warn(
+        "quarantined directory, no data was deleted: path={} reason={}", quarantinePath, reason);
+    return quarantinePath;
   }
 
   /**
-   * Moves parts of a broker's directory, which stays in use, into a new directory that is set
-   * aside. The move is durable when this returns. After a power cut, each part is in one of the two
-   * directories.
+   * Durably moves parts of a broker directory that stays in use into a new quarantined directory.
+   * After a power failure, each part is in one of the two directories.
    *
-   * @param parts paths relative to the broker's directory, at least one
-   * @param reason the reason, in small letters, digits and hyphens
+   * @param parts at least one path, relative to the broker directory
+   * @param reason a code of lowercase letters, digits and hyphens
    */
   void moveParts(Path brokerDirectory, List<Path> parts, String reason) throws IOException {
-    Path aside =
+    Path quarantinePath =
         brokerDirectory.resolveSibling(
-            brokerDirectory.getFileName() + mark(List.of(brokerDirectory), reason));
+            brokerDirectory.getFileName() + nextSuffix(List.of(brokerDirectory), reason));
     try {
       for (Path part : parts) {
-        Path target = aside.resolve(part);
+        Path target = quarantinePath.resolve(part);
         disk.createDirectories(target.getParent());
-        disk.forceDirectory(aside);
-        disk.forceDirectory(aside.getParent());
+        disk.forceDirectory(quarantinePath);
+        disk.forceDirectory(quarantinePath.getParent());
         disk.rename(brokerDirectory.resolve(part), target);
         disk.forceDirectory(target.getParent());
         disk.forceDirectory(brokerDirectory.resolve(part).getParent());
-        LOG.warn("directory set aside, nothing is deleted: path={} reason={}", target, reason);
+        LOG.warn("quarantined directory, no data was deleted: path={} reason={}", target, reason);
       }
     } finally {
-      sizes.remove(aside); // a reader may have stored an earlier size
+      sizeCache.remove(quarantinePath); // A concurrent listing may have cached a partial size.
     }
   }
 
-  /**
-   * Returns the suffix that a directory's name gets when it is set aside. The suffix is the same
-   * for all of these brokers.
-   */
-  String mark(Collection<Path> brokerDirectories, String reason) throws IOException {
+  /** Returns a quarantine name suffix whose sequence number is unused by all the given brokers. */
+  String nextSuffix(Collection<Path> brokerDirectories, String reason) throws IOException {
     int highest = 0;
-    for (Path each : brokerDirectories) {
-      for (Path path : disk.list(each.getParent())) {
-        Optional<Matcher> name = match(each, path);
-        if (name.isPresent()) {
-          highest = Math.max(highest, number(name.get()));
+    for (Path brokerDirectory : brokerDirectories) {
+      for (Path path : disk.list(brokerDirectory.getParent())) {
+        Optional<Matcher> matcher = match(brokerDirectory, path);
+        if (matcher.isPresent()) {
+          highest = Math.max(highest, number(matcher.get()));
         }
       }
     }
-    return MARK + "%04d-%s-%s".formatted(highest + 1, TIME.format(clock.instant()), reason);
+    return NAME_INFIX
+        + "%04d-%s-%s".formatted(highest + 1, TIME_FORMAT.format(clock.instant()), reason);
   }
 
-  /** Returns the directories that were set aside beside a broker's place, the oldest first. */
-  List<QuarantinedDirectory> of(Path brokerDirectory) throws IOException {
-    return numbered(brokerDirectory).stream().map(NumberedDirectory::directory).toList();
+  /** Returns the broker's quarantined directories, oldest first. */
+  List<QuarantinedDirectory> list(Path brokerDirectory) throws IOException {
+    return listNumbered(brokerDirectory).stream().map(NumberedDirectory::directory).toList();
   }
 
-  private List<NumberedDirectory> numbered(Path brokerDirectory) throws IOException {
-    List<NumberedDirectory> found = new ArrayList<>();
+  private List<NumberedDirectory> listNumbered(Path brokerDirectory) throws IOException {
+    List<NumberedDirectory> directories = new ArrayList<>();
     for (Path path : disk.list(brokerDirectory.getParent())) {
-      Optional<Matcher> name = match(brokerDirectory, path);
-      if (name.isPresent()) {
-        parse(path, name.get()).ifPresent(found::add);
+      Optional<Matcher> matcher = match(brokerDirectory, path);
+      if (matcher.isPresent()) {
+        parse(path, matcher.get()).ifPresent(directories::add);
       }
     }
-    found.sort(
+    directories.sort(
         Comparator.comparingInt(NumberedDirectory::number)
-            .thenComparing(each -> each.directory().since())
-            .thenComparing(each -> each.directory().path()));
-    return found;
+            .thenComparing(entry -> entry.directory().since())
+            .thenComparing(entry -> entry.directory().path()));
+    return directories;
   }
 
   private static Optional<Matcher> match(Path brokerDirectory, Path path) {
-    Matcher name = NAME.matcher(path.getFileName().toString());
-    return name.matches()
-            && brokerDirectory.getFileName().toString().equals("broker-" + name.group(1))
-        ? Optional.of(name)
+    Matcher matcher = NAME_PATTERN.matcher(path.getFileName().toString());
+    return matcher.matches()
+            && brokerDirectory.getFileName().toString().equals("broker-" + matcher.group(1))
+        ? Optional.of(matcher)
         : Optional.empty();
   }
 
-  private static int number(Matcher name) {
-    return Integer.parseInt(name.group(2));
+  private static int number(Matcher matcher) {
+    return Integer.parseInt(matcher.group(2));
   }
 
-  private Optional<NumberedDirectory> parse(Path path, Matcher name) throws IOException {
+  private Optional<NumberedDirectory> parse(Path path, Matcher matcher) throws IOException {
     Instant since;
     try {
-      since = TIME.parse(name.group(3), Instant::from);
+      since = TIME_FORMAT.parse(matcher.group(3), Instant::from);
     } catch (DateTimeParseException e) {
-      return Optional.empty(); // not one of Ottla's names, so never changed
+      return Optional.empty(); // not created by Ottla, so ignore it
     }
-    Long size = sizes.get(path);
+    Long size = sizeCache.get(path);
     if (size == null) {
       size = sizeBytes(path);
-      sizes.put(path, size); // the directory does not change any more
+      sizeCache.put(path, size); // quarantined directories do not change
     }
     return Optional.of(
         new NumberedDirectory(
-            number(name), new QuarantinedDirectory(path, since, size, name.group(4))));
+            number(matcher), new QuarantinedDirectory(path, since, size, matcher.group(4))));
   }
 
   private long sizeBytes(Path path) throws IOException {
@@ -195,23 +192,25 @@ final class Quarantine {
   }
 
   /**
-   * Removes the directories beyond the limits. Only called while the broker's own directory is
-   * whole.
+   * Deletes quarantined directories that exceed the retention limits. Must only be called while the
+   * broker's current directory is intact.
    */
   void prune(Path brokerDirectory) throws IOException {
-    List<NumberedDirectory> all = numbered(brokerDirectory);
-    long limitBytes = totalBytes(brokerDirectory) / SHARE_OF_DISK;
-    long heldBytes = all.stream().mapToLong(each -> each.directory().sizeBytes()).sum();
-    List<QuarantinedDirectory> inOrder = all.stream().map(NumberedDirectory::directory).toList();
-    for (QuarantinedDirectory old : inOrder.subList(0, Math.max(0, inOrder.size() - KEPT))) {
-      if (clock.ageMs(old.since().toEpochMilli()) > YOUNG_MS || heldBytes > limitBytes) {
+    List<NumberedDirectory> directories = listNumbered(brokerDirectory);
+    long limitBytes = totalBytes(brokerDirectory) / DISK_QUOTA_DIVISOR;
+    long usedBytes = directories.stream().mapToLong(entry -> entry.directory().sizeBytes()).sum();
+    List<QuarantinedDirectory> oldestFirst =
+        directories.stream().map(NumberedDirectory::directory).toList();
+    for (QuarantinedDirectory candidate :
+        oldestFirst.subList(0, Math.max(0, oldestFirst.size() - MIN_RETAINED))) {
+      if (clock.ageMs(candidate.since().toEpochMilli()) > RETENTION_MS || usedBytes > limitBytes) {
         LOG.warn(
-            "directory that was set aside is removed, newer ones stay: path={} sizeBytes={}",
-            old.path(),
-            old.sizeBytes());
-        disk.deleteTree(old.path());
-        heldBytes -= old.sizeBytes();
-        sizes.remove(old.path());
+            "deleting old quarantined directory: path={} sizeBytes={}",
+            candidate.path(),
+            candidate.sizeBytes());
+        disk.deleteTree(candidate.path());
+        usedBytes -= candidate.sizeBytes();
+        sizeCache.remove(candidate.path());
       }
     }
   }
@@ -220,7 +219,7 @@ final class Quarantine {
     try {
       return disk.space(path.getParent()).totalBytes();
     } catch (IOException e) {
-      return Long.MAX_VALUE; // a disk of unknown size sets no limit
+      return Long.MAX_VALUE; // no quota if the disk size is unknown
     }
   }
 }

@@ -4,11 +4,11 @@ import java.nio.file.Path;
 import java.time.Instant;
 
 /**
- * A directory that was set aside from a broker's place. Immutable.
+ * A quarantined broker directory. Immutable.
  *
  * @param path the absolute path
- * @param since the time at which the directory was set aside
- * @param sizeBytes the total size of all files in the directory
- * @param reason the reason, in small letters, digits and hyphens, for example {@code older-copy}
+ * @param since when the directory was quarantined
+ * @param sizeBytes the total size of its files
+ * @param reason a code of lowercase letters, digits and hyphens, such as {@code older-copy}
  */
 public record QuarantinedDirectory(Path path, Instant since, long sizeBytes, String reason) {}

@@ -10,29 +10,28 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * The content of {@code <data-dir>/<log_directory>/recovery.json}, which describes a group's
- * recovery that was begun and must be finished. While the file exists, the cluster does not start.
- * Immutable.
+ * The content of {@code <data-dir>/<log_directory>/recovery.json}, the intent record of an
+ * unfinished group recovery. The cluster does not start while the file exists. Immutable.
  *
- * <p>{@code recovery.copy} beside it has the same content, and one of the two is enough. While
- * files are being moved, nothing else records their places.
+ * <p>It is the only record of where files are while they are being moved, so it is duplicated as
+ * {@code recovery.copy}. Either copy is sufficient.
  *
- * @param version the version of the file format
- * @param group the group's number
- * @param from the broker whose replica all members get
- * @param aside the suffix of the directories that take the members' former files
- * @param swap the steps to carry out
+ * @param version the file format version
+ * @param group the group number
+ * @param sourceBroker the broker whose replica is copied to all members
+ * @param quarantineSuffix the name suffix of the directories that receive the replaced files
+ * @param swap the steps to execute
  */
 record RecoveryFile(
     @JsonProperty("version") int version,
     @JsonProperty("group") int group,
-    @JsonProperty("from") int from,
-    @JsonProperty("aside") String aside,
+    @JsonProperty("from") int sourceBroker,
+    @JsonProperty("quarantineSuffix") String quarantineSuffix,
     @JsonProperty("swap") RecoverySwap swap) {
   private static final List<String> NAMES = List.of("recovery.json", "recovery.copy");
 
   RecoveryFile {
-    Objects.requireNonNull(aside, "aside");
+    Objects.requireNonNull(quarantineSuffix, "quarantineSuffix");
     Objects.requireNonNull(swap, "swap");
   }
 
@@ -48,10 +47,10 @@ record RecoveryFile(
   static Optional<RecoveryFile> find(Disk disk, List<Path> dataDirectories, String logDirectory)
       throws IOException {
     var copies = RedundantFile.read(json(disk), paths(dataDirectories, logDirectory));
-    if (copies.areLost()) {
-      throw new IOException(String.join("; ", copies.damage()));
+    if (copies.isLost()) {
+      throw new IOException(String.join("; ", copies.describeDamage()));
     }
-    return copies.whole().values().stream().findFirst();
+    return copies.intactCopies().values().stream().findFirst();
   }
 
   private static List<Path> paths(List<Path> dataDirectories, String logDirectory) {
@@ -62,14 +61,14 @@ record RecoveryFile(
   }
 
   /**
-   * Writes both copies, after which the recovery must be finished. A copy that already has this
-   * content stays as it is. Both copies are durable when this returns.
+   * Durably writes both copies, skipping any that is up to date. From then on, the recovery must be
+   * completed.
    */
   void write(Disk disk, Path dataDirectory, String logDirectory) throws IOException {
-    json(disk).writeChanged(paths(List.of(dataDirectory), logDirectory), this);
+    json(disk).writeIfChanged(paths(List.of(dataDirectory), logDirectory), this);
   }
 
-  /** Removes both copies after the recovery. The removal is durable when this returns. */
+  /** Durably deletes both copies after the recovery has completed. */
   static void remove(Disk disk, List<Path> dataDirectories, String logDirectory)
       throws IOException {
     for (Path path : paths(dataDirectories, logDirectory)) {

@@ -14,98 +14,102 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The copies of one small sealed file, as they were read. Immutable.
+ * The result of reading the redundant copies of a small checksummed file. Immutable.
  *
- * <p>A copy is whole, damaged or missing. One that cannot be read counts as damaged and never as
- * missing, since nobody knows what it holds.
+ * <p>Each copy is intact, damaged or missing. An unreadable copy is treated as damaged rather than
+ * missing, because its content is unknown.
  */
 final class RedundantFile<T extends Record> {
   private static final Logger LOG = LoggerFactory.getLogger(RedundantFile.class);
 
   private final ChecksummedJson<T> json;
-  private final Map<Path, T> whole = new LinkedHashMap<>();
-  private final Map<Path, String> damage = new LinkedHashMap<>();
-  private final List<IOException> failures = new ArrayList<>();
+  private final Map<Path, T> intactCopies = new LinkedHashMap<>();
+  private final Map<Path, String> problems = new LinkedHashMap<>();
+  private final List<IOException> readFailures = new ArrayList<>();
 
   private RedundantFile(ChecksummedJson<T> json) {
     this.json = json;
   }
 
   /**
-   * Reads the copies, and changes nothing.
+   * Reads the copies without modifying them.
    *
-   * @throws NewerFormatException if a newer build wrote one of them
+   * @throws NewerFormatException if a copy has a newer format than this build supports
    */
   static <T extends Record> RedundantFile<T> read(ChecksummedJson<T> json, List<Path> paths)
       throws NewerFormatException {
     RedundantFile<T> copies = new RedundantFile<>(json);
     for (Path path : paths) {
       try {
-        json.read(path).ifPresent(value -> copies.whole.put(path, value));
+        json.read(path).ifPresent(value -> copies.intactCopies.put(path, value));
       } catch (NewerFormatException e) {
         throw e;
-      } catch (ChecksummedJson.BrokenSealException e) {
-        copies.damage.put(path, "it is damaged: " + e.getMessage());
+      } catch (ChecksummedJson.CorruptJsonException e) {
+        copies.problems.put(path, "file is corrupt: " + e.getMessage());
       } catch (IOException e) {
-        copies.damage.put(path, "it cannot be read: " + e);
-        copies.failures.add(e);
+        copies.problems.put(path, "file is unreadable: " + e);
+        copies.readFailures.add(e);
       }
     }
     return copies;
   }
 
-  /** The contents of the whole copies, in the order of their paths. */
-  Map<Path, T> whole() {
-    return Collections.unmodifiableMap(whole);
+  /** Returns the contents of the intact copies, in the order in which they were read. */
+  Map<Path, T> intactCopies() {
+    return Collections.unmodifiableMap(intactCopies);
   }
 
-  /** Returns the whole copy with the highest revision; of equal ones, the first. */
+  /** Returns the intact copy with the highest revision, preferring the first on a tie. */
   Optional<T> newest(ToLongFunction<T> revision) {
-    return whole.values().stream().max(Comparator.comparingLong(revision));
+    return intactCopies.values().stream().max(Comparator.comparingLong(revision));
   }
 
-  /** Returns one sentence for each damaged copy. */
-  List<String> damage() {
-    return damage.entrySet().stream().map(each -> each.getKey() + ": " + each.getValue()).toList();
+  /** Returns a message for each damaged copy. */
+  List<String> describeDamage() {
+    return problems.entrySet().stream()
+        .map(entry -> entry.getKey() + ": " + entry.getValue())
+        .toList();
   }
 
-  /** Returns whether there may be copies, but none is whole. */
-  boolean areLost() {
-    return whole.isEmpty() && !damage.isEmpty();
+  /** Returns whether no copy is intact and at least one is damaged. */
+  boolean isLost() {
+    return intactCopies.isEmpty() && !problems.isEmpty();
   }
 
-  /** Throws if no copy is whole, and one could not be read. A later try may then find more. */
+  /**
+   * Throws if no copy is intact and at least one was unreadable, in which case a retry may succeed.
+   */
   void requireReadable() throws IOException {
-    if (whole.isEmpty() && !failures.isEmpty()) {
-      throw failures.getLast();
+    if (intactCopies.isEmpty() && !readFailures.isEmpty()) {
+      throw readFailures.getLast();
     }
   }
 
   /**
-   * Makes these copies hold the value. A copy that cannot be written stays as it is.
+   * Rewrites each copy that differs from the value, skipping those that cannot be written.
    *
-   * @param mayBeMissing whether a missing copy is expected, and worth no warning
+   * @param mayBeMissing whether missing copies are expected and should not be logged
    * @throws IOException if no copy holds the value afterwards
    */
-  void mend(List<Path> paths, T value, boolean mayBeMissing) throws IOException {
-    int failed = 0;
+  void repair(List<Path> paths, T value, boolean mayBeMissing) throws IOException {
+    int failedWrites = 0;
     for (Path path : paths) {
-      if (value.equals(whole.get(path))) {
+      if (value.equals(intactCopies.get(path))) {
         continue;
       }
-      if (!mayBeMissing || damage.containsKey(path) || whole.containsKey(path)) {
+      if (!mayBeMissing || problems.containsKey(path) || intactCopies.containsKey(path)) {
         String reason =
-            damage.getOrDefault(
-                path, whole.containsKey(path) ? "it is an older copy" : "it is missing");
-        LOG.warn("identity file restored from a copy: path={} because {}", path, reason);
+            problems.getOrDefault(
+                path, intactCopies.containsKey(path) ? "file is stale" : "file is missing");
+        LOG.warn("restoring identity file from a copy: path={} reason={}", path, reason);
       }
       try {
         json.writeWithDirectory(path, value);
       } catch (IOException e) {
-        if (++failed == paths.size()) {
+        if (++failedWrites == paths.size()) {
           throw e;
         }
-        LOG.warn("copy of an identity file cannot be written; another one counts", e);
+        LOG.warn("failed to write a copy of an identity file, relying on the other copies", e);
       }
     }
   }

@@ -1,7 +1,9 @@
 /**
- * The identity files of deployments, clusters and brokers, which say whose each directory is. The
- * package also handles directories that contradict these files. Its code runs on the thread that
- * opens a cluster or starts a broker, and never while a request is served.
+ * The identity files that record which deployment, cluster and broker a directory belongs to, and
+ * the handling of directories that do not match them.
+ *
+ * <p>This code runs on the thread that opens a cluster or starts a broker, never on the request
+ * path.
  */
 @NullMarked
 package io.ottla.cluster.directory.identity;

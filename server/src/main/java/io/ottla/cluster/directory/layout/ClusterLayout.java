@@ -9,15 +9,15 @@ import java.util.UUID;
 import java.util.stream.IntStream;
 
 /**
- * The replicated groups of a cluster and their members. The layout is a pure function of the
+ * Derives a cluster's replication groups and their members. The layout is a pure function of the
  * cluster's identity, so it is never stored.
  *
- * <p>Group 0 is the metadata group, with a replica on every broker. Group k, from 1, is a data
- * group that prefers broker k as its leader. Its replicas are on the brokers k, k+1, … (in a ring),
- * at most three.
+ * <p>Group 0 is the metadata group, with a replica on every broker. Every other group k is a data
+ * group whose preferred leader is broker k. It has up to three replicas, on brokers k, k+1 and k+2,
+ * wrapping around like a ring.
  *
- * <p>On several nodes, more than three brokers form cells: brokers 1 to 3, 4 to 6, and so on. Each
- * cell is a ring of its own, and the first one has the metadata group.
+ * <p>A multi-node cluster with more than three brokers is divided into cells: brokers 1 to 3, 4 to
+ * 6, and so on. Each cell is a separate ring, and only the first cell hosts the metadata group.
  */
 public final class ClusterLayout {
   /** The number of brokers in a cell. */
@@ -29,14 +29,14 @@ public final class ClusterLayout {
 
   /** Returns all groups, the metadata group first. */
   public static List<GroupSpec> groups(ClusterIdentity identity) {
-    int brokers = identity.brokers().size();
+    int brokerCount = identity.brokers().size();
     List<GroupSpec> groups = new ArrayList<>();
-    List<Integer> all = new ArrayList<>();
-    for (int id = 1; id <= (identity.usesCells() ? CELL_BROKERS : brokers); id++) {
-      all.add(id);
+    List<Integer> metadataMembers = new ArrayList<>();
+    for (int id = 1; id <= (identity.usesCells() ? CELL_BROKERS : brokerCount); id++) {
+      metadataMembers.add(id);
     }
-    groups.add(new GroupSpec(0, groupId(identity, 0), List.copyOf(all), 1));
-    for (int number = 1; number <= brokers; number++) {
+    groups.add(new GroupSpec(0, groupId(identity, 0), List.copyOf(metadataMembers), 1));
+    for (int number = 1; number <= brokerCount; number++) {
       groups.add(
           new GroupSpec(number, groupId(identity, number), replicas(identity, number), number));
     }
@@ -45,22 +45,22 @@ public final class ClusterLayout {
 
   /** Returns the brokers that hold data group {@code number}, the preferred leader first. */
   public static List<Integer> replicas(ClusterIdentity identity, int number) {
-    int ring = identity.usesCells() ? CELL_BROKERS : identity.brokers().size();
-    int first = (number - 1) / ring * ring + 1;
-    return IntStream.range(0, replicationFactor(ring))
-        .mapToObj(i -> first + (number - first + i) % ring)
+    int ringSize = identity.usesCells() ? CELL_BROKERS : identity.brokers().size();
+    int firstBroker = (number - 1) / ringSize * ringSize + 1;
+    return IntStream.range(0, replicationFactor(ringSize))
+        .mapToObj(i -> firstBroker + (number - firstBroker + i) % ringSize)
         .toList();
   }
 
-  /** Returns the number of a broker's cell, from 0. */
+  /** Returns the zero-based index of the broker's cell. */
   public static int cellOf(int broker) {
     return (broker - 1) / CELL_BROKERS;
   }
 
-  /** Returns the brokers of this one's cell. */
-  public static List<Integer> cell(int broker) {
-    int first = cellOf(broker) * CELL_BROKERS + 1;
-    return List.of(first, first + 1, first + 2);
+  /** Returns the ids of all brokers in the given broker's cell. */
+  public static List<Integer> cellMembers(int broker) {
+    int firstBroker = cellOf(broker) * CELL_BROKERS + 1;
+    return List.of(firstBroker, firstBroker + 1, firstBroker + 2);
   }
 
   /** Returns the directory of a broker, relative to the data directory. */
@@ -69,18 +69,20 @@ public final class ClusterLayout {
   }
 
   /** Returns the number of replicas of each partition. */
-  public static int replicationFactor(int brokers) {
-    return Math.min(MAX_REPLICAS, brokers);
+  public static int replicationFactor(int brokerCount) {
+    return Math.min(MAX_REPLICAS, brokerCount);
   }
 
   /** Returns the number of brokers that may fail at once while every partition stays available. */
-  public static int toleratedFailures(int brokers) {
-    return (replicationFactor(brokers) - 1) / 2;
+  public static int toleratedFailures(int brokerCount) {
+    return (replicationFactor(brokerCount) - 1) / 2;
   }
 
-  /** Returns the number of group replicas in the whole cluster, which determines its cost. */
-  public static int replicaCount(int brokers) {
-    return brokers + brokers * replicationFactor(brokers);
+  /**
+   * Returns the total number of group replicas in a cluster, which determines its resource usage.
+   */
+  public static int replicaCount(int brokerCount) {
+    return brokerCount + brokerCount * replicationFactor(brokerCount);
   }
 
   private static UUID groupId(ClusterIdentity identity, int number) {

@@ -13,8 +13,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A lock that keeps other processes out of the data directories, with one locked file in each. One
- * owner holds the lock until it is closed; the system releases it if the process dies.
+ * Excludes other processes from the data directories by locking a file in each. The lock is held
+ * until it is closed or the process exits. Not thread-safe.
  */
 public final class DeploymentLock implements AutoCloseable {
   private final List<FileChannel> channels;
@@ -23,7 +23,9 @@ public final class DeploymentLock implements AutoCloseable {
     this.channels = channels;
   }
 
-  /** Thrown when another process, or another deployment of this one, uses a directory. */
+  /**
+   * Thrown when a directory is locked by another process, or by another deployment in this process.
+   */
   static final class InUseException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -32,7 +34,11 @@ public final class DeploymentLock implements AutoCloseable {
     }
   }
 
-  /** Locks all directories or none. */
+  /**
+   * Locks all directories or none, without waiting.
+   *
+   * @throws IOException if a directory is already locked or its lock file cannot be opened
+   */
   public static DeploymentLock acquire(List<Path> directories) throws IOException {
     List<FileChannel> channels = new ArrayList<>();
     try {

@@ -10,18 +10,15 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * The directories in which clusters may lie. Callers name a relative directory, which always stays
- * within the data directories. Immutable, thread-safe.
+ * Validates and resolves the log directories of clusters. A log directory is a client-supplied
+ * relative path that must stay within the data directories. Immutable and thread-safe.
  *
- * <p>A log directory has 1 to 4 segments, each with the form of a cluster name. A segment must not
- * be a symbolic link. It must not have the name of one of the server's deployment, cluster or
- * broker files.
+ * <p>It has 1 to 4 segments, each of which follows the rules for cluster names. A segment must not
+ * be a symbolic link, or have the name of one of the server's identity or lock files.
  */
 public final class LogDirectories {
-  /**
-   * The names of the server's deployment, cluster and broker files, also while they are written.
-   */
-  private static final Pattern OWN_FILE =
+  /** Matches the names of the server's identity and lock files, including their temporary files. */
+  private static final Pattern RESERVED_NAME =
       Pattern.compile(
           "(deployment|cluster|broker)\\.(json|copy|lock)(\\.tmp)?", Pattern.CASE_INSENSITIVE);
 
@@ -29,10 +26,14 @@ public final class LogDirectories {
 
   private final List<Path> dataDirectories;
 
-  /** Creates the rules for these data directories: at least one, absolute and normalised. */
+  /**
+   * Creates an instance for the given data directories.
+   *
+   * @param dataDirectories at least one absolute, normalized path
+   */
   public LogDirectories(List<Path> dataDirectories) {
     if (dataDirectories.isEmpty()) {
-      throw new IllegalArgumentException("at least one data directory is needed");
+      throw new IllegalArgumentException("at least one data directory is required");
     }
     this.dataDirectories = List.copyOf(dataDirectories);
   }
@@ -43,23 +44,23 @@ public final class LogDirectories {
   }
 
   /**
-   * Returns a refusal if {@code logDirectory} has a wrong form or its path leads through a link or
-   * a file. Other reasons are not checked.
+   * Returns an error if {@code logDirectory} is malformed, or if its path contains a symbolic link
+   * or a file. Does not check for other problems, such as conflicts with existing clusters.
    */
-  public Optional<ServiceError> refusalOf(String logDirectory) {
+  public Optional<ServiceError> validate(String logDirectory) {
     String[] segments = logDirectory.split("/", -1);
     if (segments.length > MAX_SEGMENTS) {
-      return refuse("has more than " + MAX_SEGMENTS + " segments");
+      return invalid("has more than " + MAX_SEGMENTS + " segments");
     }
     for (String segment : segments) {
       if (!Names.isClusterName(segment)) {
-        return refuse(
+        return invalid(
             "must be 1 to 4 relative segments of the form "
                 + Names.CLUSTER_REGEX
                 + ", separated by \"/\"");
       }
-      if (OWN_FILE.matcher(segment).matches()) {
-        return refuse("must not use " + segment + ", which is the name of a file of the server's");
+      if (RESERVED_NAME.matcher(segment).matches()) {
+        return invalid("must not contain the reserved name " + segment);
       }
     }
     for (Path dataDirectory : dataDirectories) {
@@ -67,24 +68,24 @@ public final class LogDirectories {
       for (String segment : segments) {
         path = path.resolve(segment);
         if (Files.isSymbolicLink(path)) {
-          return refuse("leads through a symbolic link");
+          return invalid("must not contain a symbolic link");
         }
         if (Files.exists(path, LinkOption.NOFOLLOW_LINKS)
             && !Files.isDirectory(path, LinkOption.NOFOLLOW_LINKS)) {
-          return refuse("leads through something that is not a directory");
+          return invalid("contains a segment that is not a directory");
         }
       }
     }
     return Optional.empty();
   }
 
-  private static Optional<ServiceError> refuse(String reason) {
+  private static Optional<ServiceError> invalid(String reason) {
     return Optional.of(ServiceError.invalid("log_directory", "log_directory " + reason));
   }
 
-  /** Returns whether two log directories are equal or one lies within the other. */
-  public static boolean overlap(String one, String other) {
-    return (one + "/").startsWith(other + "/") || (other + "/").startsWith(one + "/");
+  /** Returns whether two log directories are equal or one contains the other. */
+  public static boolean overlap(String first, String second) {
+    return (first + "/").startsWith(second + "/") || (second + "/").startsWith(first + "/");
   }
 
   /** Returns the cluster's directory in every data directory. */

@@ -1,6 +1,6 @@
 /**
- * Where clusters lie: the directories in which they may be, the lock that keeps other processes
- * out, and the groups and members that follow from a cluster's identity.
+ * The layout of clusters: the rules for log directories, the lock that excludes other processes
+ * from the data directories, and the replication groups derived from a cluster's identity.
  */
 @NullMarked
 package io.ottla.cluster.directory.layout;

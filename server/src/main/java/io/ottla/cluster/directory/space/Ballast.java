@@ -11,108 +11,107 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A file of zeros that reserves space on a broker's disk and is deleted when the disk is full. The
- * broker can then still run although other programs took the last byte, so reads, commits and
- * deletions continue. The file holds no data; it is written again when there is space. Used by one
- * thread.
+ * A zero-filled file that reserves space on a broker's disk and is deleted when the disk fills up.
+ * This lets the broker keep serving reads, offset commits and deletions even if other programs have
+ * used all remaining space. The file is recreated once space is available. Not thread-safe.
  */
 public final class Ballast {
   private static final Logger LOG = LoggerFactory.getLogger(Ballast.class);
   public static final String NAME = "ballast";
 
   /**
-   * The largest size: enough for a start and for the rounds in flight when the disk became full.
+   * The maximum size: enough for a broker start and the proposals in flight when the disk filled
+   * up.
    */
-  private static final long MOST_BYTES = 8 << 20;
+  private static final long MAX_BYTES = 8 << 20;
 
   /**
-   * The divisor that gives the ballast's size from the reserve. It is the same as for the floor,
-   * below which the ballast is deleted.
+   * The ratio of the disk reserve to the ballast size. The same ratio defines the floor, the free
+   * space below which the ballast is deleted.
    */
   private static final int RESERVE_DIVISOR = 4;
 
   /**
-   * The number of consecutive looks with space before the file is first written, to keep a start
-   * quick.
+   * The number of consecutive checks that must find enough space before the file is first written.
+   * The delay keeps startup fast.
    */
-  private static final int LOOKS_BEFORE = 4;
+  private static final int INITIAL_REQUIRED_CHECKS = 4;
 
-  private static final int PIECE_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 1 << 20;
 
   private final Disk disk;
   private final Path path;
-  private int looksBefore = LOOKS_BEFORE;
-  private int roomyLooks;
-  private boolean held;
+  private int requiredChecks = INITIAL_REQUIRED_CHECKS;
+  private int checksWithSpace;
+  private boolean allocated;
 
   /**
-   * Creates the ballast of one broker; writes nothing yet.
+   * Creates the ballast of one broker without writing the file.
    *
-   * @param broker the broker's directory, which may be missing
+   * @param brokerDirectory the broker directory, which need not exist
    */
-  public Ballast(Disk disk, Path broker) {
+  public Ballast(Disk disk, Path brokerDirectory) {
     this.disk = disk;
-    this.path = broker.resolve(NAME);
+    this.path = brokerDirectory.resolve(NAME);
   }
 
-  /** Returns the size of the ballast for a disk with this reserve, in bytes; 0 if there is none. */
+  /** Returns the ballast size in bytes for a disk with the given reserve. Zero means no ballast. */
   public static long bytesFor(long reserveBytes) {
-    return Math.min(reserveBytes / RESERVE_DIVISOR, MOST_BYTES);
+    return Math.min(reserveBytes / RESERVE_DIVISOR, MAX_BYTES);
   }
 
   /**
-   * Writes or deletes the file, as the latest reading of the disk requires.
+   * Creates or deletes the file according to the latest disk space reading.
    *
-   * @param mayHold false while the broker does not run
+   * @param mayAllocate false while the broker is not running
    */
-  public void tend(MeasuredSpace reading, boolean mayHold) {
+  public void update(MeasuredSpace reading, boolean mayAllocate) {
     if (reading.level() == Level.BELOW_FLOOR) {
-      roomyLooks = 0;
-      looksBefore = 1; // a disk that was full may soon be full again
+      checksWithSpace = 0;
+      requiredChecks = 1; // a disk that was full may soon be full again
       release();
-    } else if (reading.level() != Level.ROOM || !mayHold) {
-      roomyLooks = 0;
-    } else if (!held && ++roomyLooks >= looksBefore) {
-      roomyLooks = 0;
-      hold(bytesFor(reading.reserveBytes()));
+    } else if (reading.level() != Level.NORMAL || !mayAllocate) {
+      checksWithSpace = 0;
+    } else if (!allocated && ++checksWithSpace >= requiredChecks) {
+      checksWithSpace = 0;
+      allocate(bytesFor(reading.reserveBytes()));
     }
   }
 
   private void release() {
     try {
       if (disk.exists(path)) {
-        LOG.warn("disk is full, its ballast is let go: path={}", path);
+        LOG.warn("disk is full, deleting ballast: path={}", path);
         disk.delete(path);
       }
-      held = false;
+      allocated = false;
     } catch (IOException e) {
-      LOG.debug("ballast cannot be let go: path={}", path, e);
+      LOG.debug("failed to delete ballast: path={}", path, e);
     }
   }
 
-  private void hold(long bytes) {
+  private void allocate(long bytes) {
     try {
       if (bytes > 0 && (!disk.exists(path) || disk.sizeBytes(path) != bytes)) {
         disk.delete(path);
         write(bytes);
       }
-      held = true;
+      allocated = true;
     } catch (IOException e) {
-      LOG.debug("no ballast: path={}", path, e);
+      LOG.debug("failed to allocate ballast: path={}", path, e);
       release();
     }
   }
 
   /**
-   * Writes the file and forces each piece separately. Some file systems allocate space only when
-   * they write. With one force at the end, the writing could come later and delay the forces of
-   * clients.
+   * Writes the file with an fsync after each chunk. Some file systems allocate space only on
+   * writeback, and a single large fsync at the end could delay the fsyncs of client writes.
    */
   private void write(long bytes) throws IOException {
     try (var file = disk.open(path, OpenMode.CREATE)) {
-      for (long position = 0; position < bytes; position += PIECE_BYTES) {
-        int piece = (int) Math.min(PIECE_BYTES, bytes - position);
-        file.write(ByteBuffer.allocate(piece), position);
+      for (long position = 0; position < bytes; position += CHUNK_BYTES) {
+        int chunkBytes = (int) Math.min(CHUNK_BYTES, bytes - position);
+        file.write(ByteBuffer.allocate(chunkBytes), position);
         file.force();
       }
     }

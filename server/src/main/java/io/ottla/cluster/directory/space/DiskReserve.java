@@ -12,48 +12,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The space that is kept free on each disk. Immutable.
+ * The amount of space to keep free on each disk. Immutable.
  *
- * <p>Below the reserve, no events are accepted from producers. The rest is for small writes
- * (commits) and for writes that free space: deletions, retention, compaction, and checkpoints,
- * which let journals be purged. These need half a MiB of preallocated journal and two checkpoints
- * per replica of a group.
+ * <p>Produce requests are rejected when free space drops below the reserve. The reserve is left for
+ * small writes, such as offset commits, and for writes that free space: deletions, retention,
+ * compaction, and the checkpoints that allow journals to be purged. These need 512 KiB of
+ * preallocated journal and two checkpoints per group replica.
  *
- * @param wantedBytes the reserve, if it is set; otherwise it depends on the disk's size
+ * @param configuredBytes the configured reserve, or empty to derive it from the disk size
  */
-public record DiskReserve(OptionalLong wantedBytes) {
+public record DiskReserve(OptionalLong configuredBytes) {
   private static final Logger LOG = LoggerFactory.getLogger(DiskReserve.class);
   private static final long GIB = 1L << 30;
-  private static final int USUAL_PERCENT = 2;
-  private static final int MOST_PERCENT = 10;
-  private static final long MOST_BYTES = 16 * GIB;
-  private static final long MOST_FLOOR_BYTES = GIB / 4;
+  private static final int DEFAULT_PERCENT = 2;
+  private static final int MAX_PERCENT = 10;
+  private static final long MAX_BYTES = 16 * GIB;
+  private static final long MAX_FLOOR_BYTES = GIB / 4;
 
   public DiskReserve {
-    if (wantedBytes.isPresent() && wantedBytes.getAsLong() < 0) {
-      throw new IllegalArgumentException("a reserve is at least 0 bytes");
+    if (configuredBytes.isPresent() && configuredBytes.getAsLong() < 0) {
+      throw new IllegalArgumentException("the disk reserve must not be negative");
     }
   }
 
-  /** Returns a reserve that depends on the disk's size. */
-  public static DiskReserve usual() {
+  /** Returns the default reserve, which is derived from the disk size. */
+  public static DiskReserve automatic() {
     return new DiskReserve(OptionalLong.empty());
   }
 
   /**
-   * Returns the reserve of a disk: the set value, or 2 % of the disk, but at least 1 GiB and at
-   * most 16 GiB. Without a set value it is never more than a tenth of the disk.
+   * Returns the reserve for a disk. Unless configured, it is 2% of the disk size, clamped to
+   * between 1 GiB and 16 GiB, and then capped at 10% of the disk size.
    */
   public long reserveBytes(DiskSpace space) {
-    if (wantedBytes.isPresent()) {
-      return wantedBytes.getAsLong();
+    if (configuredBytes.isPresent()) {
+      return configuredBytes.getAsLong();
     }
-    long usualBytes = Math.clamp(space.totalBytes() / 100 * USUAL_PERCENT, GIB, MOST_BYTES);
-    return Math.min(usualBytes, space.totalBytes() / 100 * MOST_PERCENT);
+    long defaultBytes = Math.clamp(space.totalBytes() / 100 * DEFAULT_PERCENT, GIB, MAX_BYTES);
+    return Math.min(defaultBytes, space.totalBytes() / 100 * MAX_PERCENT);
   }
 
-  /** Returns a refusal if a data directory has less free space than its reserve. */
-  public Optional<ServiceError> refusal(Disk disk, List<Path> directories) {
+  /** Returns a disk-full error if any data directory has less free space than its reserve. */
+  public Optional<ServiceError> checkFreeSpace(Disk disk, List<Path> directories) {
     for (Path directory : directories) {
       try {
         DiskSpace space = disk.space(directory);
@@ -65,17 +65,17 @@ public record DiskReserve(OptionalLong wantedBytes) {
                       .formatted(directory, space.usableBytes(), reserveBytes)));
         }
       } catch (IOException e) {
-        LOG.warn("room of a data directory not known: directory={}", directory, e);
+        LOG.warn("failed to read free disk space: directory={}", directory, e);
       }
     }
     return Optional.empty();
   }
 
   /**
-   * Returns the free space below which a broker stops using the disk, if its groups have a majority
-   * without it.
+   * Returns the floor: the free space below which a broker stops using the disk, provided that its
+   * groups have a majority without it.
    */
   long floorBytes(DiskSpace space) {
-    return Math.min(reserveBytes(space) / 4, MOST_FLOOR_BYTES);
+    return Math.min(reserveBytes(space) / 4, MAX_FLOOR_BYTES);
   }
 }

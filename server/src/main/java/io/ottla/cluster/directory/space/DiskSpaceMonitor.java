@@ -12,48 +12,48 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The free space on the disks of a cluster's brokers. One thread checks the disks, and any thread
- * may read the latest result. So a disk that hangs delays only the checking thread.
+ * Monitors the free space on the disks of a cluster's brokers. One thread polls the disks and any
+ * thread may read the latest result, so a hung disk blocks only the polling thread.
  *
- * <p>After a level got worse, it improves again only when the free space exceeds the bound by an
- * eighth. So the level does not change with every write.
+ * <p>Levels have hysteresis to avoid flapping: a level recovers only when free space exceeds its
+ * threshold by one eighth.
  */
 public final class DiskSpaceMonitor {
   private static final Logger LOG = LoggerFactory.getLogger(DiskSpaceMonitor.class);
 
-  private static final int FEW_DESCRIPTORS = 8;
+  private static final int MIN_FREE_DESCRIPTORS = 8;
 
   private final Disk disk;
   private final DiskReserve reserve;
   private volatile List<Path> directories;
   private volatile List<MeasuredSpace> readings;
-  private volatile boolean roomy = true;
+  private volatile boolean hasFreeSpace = true;
 
   /** The level of free space on a disk. */
   public enum Level {
-    /** The disk has enough space for everything. */
-    ROOM,
+    /** There is enough free space for all writes. */
+    NORMAL,
     /** The free space is below the reserve: no large writes are accepted. */
     BELOW_RESERVE,
     /** The free space is below the floor: nothing should be written. */
     BELOW_FLOOR
   }
 
-  /** The latest result for a broker's disk. */
+  /** A free space reading of a broker's disk. */
   public record MeasuredSpace(Level level, long usableBytes, long totalBytes, long reserveBytes) {
     private static final MeasuredSpace UNKNOWN =
-        new MeasuredSpace(Level.ROOM, Long.MAX_VALUE, Long.MAX_VALUE, 0);
+        new MeasuredSpace(Level.NORMAL, Long.MAX_VALUE, Long.MAX_VALUE, 0);
 
-    /** Returns whether the disk was checked at least once, and has a limit. */
+    /** Returns whether the disk has been measured and has a finite capacity. */
     public boolean isKnown() {
       return usableBytes != Long.MAX_VALUE;
     }
   }
 
   /**
-   * Creates a watch that has not checked any disk yet.
+   * Creates a monitor. Readings are unknown until the first poll.
    *
-   * @param directories the directories of the brokers, in the order of their ids
+   * @param directories the broker directories, ordered by broker id
    */
   public DiskSpaceMonitor(Disk disk, DiskReserve reserve, List<Path> directories) {
     this.disk = disk;
@@ -62,65 +62,71 @@ public final class DiskSpaceMonitor {
     this.readings = directories.stream().map(_ -> MeasuredSpace.UNKNOWN).toList();
   }
 
-  /** Watches these directories from now on, which begin with the former ones. */
-  public void extend(List<Path> more) {
-    directories = List.copyOf(more);
+  /**
+   * Adds brokers to the monitor.
+   *
+   * @param newDirectories the existing broker directories, followed by the new ones
+   */
+  public void extend(List<Path> newDirectories) {
+    directories = List.copyOf(newDirectories);
   }
 
-  /** Checks every disk. Called by one thread at a time. */
-  public void look() {
-    look(_ -> true);
+  /** Measures the disks of all brokers. Must not be called concurrently. */
+  public void poll() {
+    poll(_ -> true);
   }
 
-  /** Does the same for the brokers of these ids. The space of the others is not known. */
-  public void look(IntPredicate isHere) {
+  /** Measures the disks of the brokers whose ids match, and marks the other readings as unknown. */
+  public void poll(IntPredicate isLocal) {
 
-    MeasuredSpace[] now = new MeasuredSpace[directories.size()];
-    boolean allRoomy = true;
-    for (int i = 0; i < now.length; i++) {
-      now[i] = isHere.test(i + 1) ? look(directories.get(i), of(i + 1)) : MeasuredSpace.UNKNOWN;
-      allRoomy &= now[i].level() == Level.ROOM;
+    MeasuredSpace[] newReadings = new MeasuredSpace[directories.size()];
+    boolean allNormal = true;
+    for (int i = 0; i < newReadings.length; i++) {
+      newReadings[i] =
+          isLocal.test(i + 1) ? measure(directories.get(i), reading(i + 1)) : MeasuredSpace.UNKNOWN;
+      allNormal &= newReadings[i].level() == Level.NORMAL;
     }
-    readings = List.of(now);
-    roomy = allRoomy;
+    readings = List.of(newReadings);
+    hasFreeSpace = allNormal;
   }
 
-  private MeasuredSpace look(Path directory, MeasuredSpace before) {
+  private MeasuredSpace measure(Path directory, MeasuredSpace previous) {
     DiskSpace space;
     try {
       space = disk.space(directory);
     } catch (IOException e) {
-      LOG.debug("room not known: directory={}", directory, e);
-      return before; // the directory is missing, or the disk has a problem other than its space
+      LOG.debug("failed to read free disk space: directory={}", directory, e);
+      return previous; // The directory is missing, or the error is unrelated to free space.
     }
     long reserveBytes = reserve.reserveBytes(space);
     long floorBytes = reserve.floorBytes(space);
     Level level;
-    if (isBelow(space, floorBytes, before.level() == Level.BELOW_FLOOR)) {
+    if (isBelow(space, floorBytes, previous.level() == Level.BELOW_FLOOR)) {
       level = Level.BELOW_FLOOR;
-    } else if (isBelow(space, reserveBytes, before.level() != Level.ROOM)) {
+    } else if (isBelow(space, reserveBytes, previous.level() != Level.NORMAL)) {
       level = Level.BELOW_RESERVE;
     } else {
-      level = Level.ROOM;
+      level = Level.NORMAL;
     }
-    if (level != before.level()) {
-      say(directory, space, reserveBytes, level);
+    if (level != previous.level()) {
+      logLevelChange(directory, space, reserveBytes, level);
     }
     return new MeasuredSpace(level, space.usableBytes(), space.totalBytes(), reserveBytes);
   }
 
-  private static boolean isBelow(DiskSpace space, long boundBytes, boolean wasBelow) {
-    return space.usableBytes() < (wasBelow ? boundBytes + boundBytes / 8 : boundBytes);
+  private static boolean isBelow(DiskSpace space, long thresholdBytes, boolean wasBelow) {
+    return space.usableBytes() < (wasBelow ? thresholdBytes + thresholdBytes / 8 : thresholdBytes);
   }
 
-  private static void say(Path directory, DiskSpace space, long reserveBytes, Level level) {
+  private static void logLevelChange(
+      Path directory, DiskSpace space, long reserveBytes, Level level) {
     String message =
         switch (level) {
-          case ROOM -> "disk has room again: directory={} usableBytes={} reserveBytes={}";
+          case NORMAL -> "disk has free space again: directory={} usableBytes={} reserveBytes={}";
           case BELOW_RESERVE -> "disk is nearly full: directory={} usableBytes={} reserveBytes={}";
           case BELOW_FLOOR -> "disk is full: directory={} usableBytes={} reserveBytes={}";
         };
-    if (level == Level.ROOM) {
+    if (level == Level.NORMAL) {
       LOG.info(message, directory, space.usableBytes(), reserveBytes);
     } else {
       LOG.warn(message, directory, space.usableBytes(), reserveBytes);
@@ -128,35 +134,37 @@ public final class DiskSpaceMonitor {
   }
 
   /**
-   * Returns the resource that a broker lacks at this moment: space if its disk is below its floor,
-   * or file descriptors of the process.
+   * Checks whether a broker's disk is below its floor or the process is running out of file
+   * descriptors. Queries the disk directly, so it may block.
+   *
+   * @return the exhausted resource, or empty if there is none
    */
-  public Optional<Shortage> shortOf(Path directory) {
+  public Optional<Shortage> detectShortage(Path directory) {
     if (isFull(directory)) {
       return Optional.of(Shortage.SPACE);
     }
-    return Descriptors.free() < FEW_DESCRIPTORS
+    return Descriptors.free() < MIN_FREE_DESCRIPTORS
         ? Optional.of(Shortage.DESCRIPTORS)
         : Optional.empty();
   }
 
   private boolean isFull(Path directory) {
     try {
-      DiskSpace now = disk.space(directory);
-      return now.usableBytes() < reserve.floorBytes(now);
+      DiskSpace space = disk.space(directory);
+      return space.usableBytes() < reserve.floorBytes(space);
     } catch (IOException e) {
       return false;
     }
   }
 
   /** Returns whether no disk is below its reserve. */
-  public boolean isRoomy() {
-    return roomy;
+  public boolean hasFreeSpace() {
+    return hasFreeSpace;
   }
 
-  /** Returns the latest result for the disk of this broker; ids begin at 1. */
-  public MeasuredSpace of(int brokerId) {
-    List<MeasuredSpace> now = readings;
-    return brokerId <= now.size() ? now.get(brokerId - 1) : MeasuredSpace.UNKNOWN;
+  /** Returns the latest reading for the broker's disk. Broker ids start at 1. */
+  public MeasuredSpace reading(int brokerId) {
+    List<MeasuredSpace> snapshot = readings;
+    return brokerId <= snapshot.size() ? snapshot.get(brokerId - 1) : MeasuredSpace.UNKNOWN;
   }
 }

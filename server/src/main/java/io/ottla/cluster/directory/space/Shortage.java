@@ -1,8 +1,7 @@
 package io.ottla.cluster.directory.space;
 
 /**
- * A resource that a broker may lack. The broker is started again automatically once the resource is
- * available.
+ * A resource that a broker has run out of. The broker restarts automatically once it is available.
  */
 public enum Shortage {
   SPACE("waiting_for_space"),
@@ -14,7 +13,7 @@ public enum Shortage {
     this.wireName = wireName;
   }
 
-  /** Returns the reason as the HTTP contract writes it. */
+  /** Returns the reason code used in the HTTP API. */
   public String wireName() {
     return wireName;
   }

@@ -1,6 +1,6 @@
 /**
- * The free space on the brokers' disks, the reserve that is kept, and the resources that a broker
- * may lack. One thread per cluster checks the disks; any thread may read the results.
+ * Disk space monitoring, the free space reserve, and detection of resource shortages that stop a
+ * broker. One thread per cluster polls the disks, and any thread may read the results.
  */
 @NullMarked
 package io.ottla.cluster.directory.space;

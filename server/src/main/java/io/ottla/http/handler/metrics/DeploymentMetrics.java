@@ -1,6 +1,6 @@
 package io.ottla.http.handler.metrics;
 
-import io.ottla.cluster.append.Accumulator.RoundHistograms;
+import io.ottla.cluster.append.Accumulator.ProposalHistograms;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor;
 import io.ottla.cluster.maintenance.MaintenanceStats;
 import io.ottla.cluster.runtime.BrokerState;
@@ -62,7 +62,7 @@ final class DeploymentMetrics {
     String number = Integer.toString(group.group());
     scrape.add(Metric.HAS_LEADER, group.hasLeader(), cluster, number);
     if (group.rounds().isPresent()) {
-      RoundHistograms rounds = group.rounds().get();
+      ProposalHistograms rounds = group.rounds().get();
       scrape.set(Metric.ROUND_REQUESTS, rounds.requests(), cluster, number);
       scrape.set(Metric.ROUND_BYTES, rounds.bytes(), cluster, number);
       scrape.set(Metric.ROUND_LINGER, rounds.lingerNanos(), cluster, number);
@@ -91,7 +91,7 @@ final class DeploymentMetrics {
     scrape.add(Metric.COMPACTIONS, upkeep.compactions(), cluster);
     scrape.add(Metric.COMPACTED_BYTES, upkeep.compactedBytes(), cluster);
     scrape.add(Metric.SCRUBBED_BYTES, upkeep.scrubbedBytes(), cluster);
-    scrape.add(Metric.DAMAGED, upkeep.damagedRanges(), cluster);
+    scrape.add(Metric.DAMAGED, upkeep.corruptRanges(), cluster);
     scrape.add(Metric.REPAIRED, upkeep.repairedRanges(), cluster);
   }
 

@@ -167,7 +167,7 @@ public final class GetMetrics implements RequestHandler {
 
   /** Adds a queue if this node leads all its partitions. */
   private static void addQueue(Scrape scrape, ServedQueue queue) {
-    if (queue.cluster().isAdministeredHere()
+    if (queue.cluster().isController()
         && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts n)) {
       String cluster = queue.cluster().name();
       String name = queue.queue().name();
@@ -185,7 +185,7 @@ public final class GetMetrics implements RequestHandler {
     long openSinceMs = nowMs;
     long owedSinceMs = nowMs;
     for (LeaderReplica led :
-        cluster.dataGroups().stream().flatMap(group -> group.ledHere().stream()).toList()) {
+        cluster.dataGroups().stream().flatMap(group -> group.localLeader().stream()).toList()) {
       List<TransactionalId> open = led.transactions().table().withOpenTransaction();
       openSinceMs =
           open.stream().mapToLong(TransactionalId::phaseStartMs).reduce(openSinceMs, Math::min);
@@ -222,13 +222,13 @@ public final class GetMetrics implements RequestHandler {
   private void addNodes(Scrape scrape, Nodes nodes) {
     for (Nodes.NodeState node : nodes.states()) {
       String id = Integer.toString(node.id());
-      scrape.add(Metric.NODE_LEADS, node.isLeading(), id);
+      scrape.add(Metric.NODE_LEADS, node.isController(), id);
       if (node.id() != nodes.members().id()) {
         scrape.add(Metric.NODE_UP, node.isUp(), id);
       }
     }
     nodes
-        .clocksAhead()
+        .clockSkews()
         .forEach(
             (id, ahead) ->
                 scrape.add(Metric.NODE_CLOCK, ahead.toMillis() / 1e3, Integer.toString(id)));

@@ -60,7 +60,7 @@ public final class AutoTopicCreation {
   boolean wouldCreate(Call<?> call, String topic) {
     return createsTopics
         && new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE)
-            .coversTopic(call.seat().cluster().name(), topic);
+            .allowsTopic(call.seat().cluster().name(), topic);
   }
 
   /**

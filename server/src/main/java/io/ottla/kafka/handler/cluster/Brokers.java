@@ -46,7 +46,7 @@ record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
    */
   int controller() {
     return cluster
-        .entrances()
+        .kafkaEndpoints()
         .flatMap(all -> find(all.controller().orElse(NONE)))
         .or(() -> reachable.stream().findFirst())
         .map(BrokerEndpoint::id)
@@ -56,7 +56,7 @@ record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
   /** Returns the leader of a group; empty if there is none, or if clients cannot connect to it. */
   Optional<BrokerEndpoint> leaderOf(int group) {
     OptionalInt leader =
-        cluster.entrances().map(all -> all.knownLeader(group)).orElse(OptionalInt.empty());
+        cluster.kafkaEndpoints().map(all -> all.knownLeader(group)).orElse(OptionalInt.empty());
     return leader.isPresent() ? find(leader.getAsInt()) : Optional.empty();
   }
 }

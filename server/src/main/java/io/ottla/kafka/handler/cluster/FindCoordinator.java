@@ -69,7 +69,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
     ServingCluster cluster = call.seat().cluster();
     AuthorizationContext permit =
         new AuthorizationContext(call.client().principal().permissions(), Action.DESCRIBE);
-    if (!permit.coversGroup(cluster.name(), group)) {
+    if (!permit.allowsGroup(cluster.name(), group)) {
       return none(
           group, Errors.GROUP_AUTHORIZATION_FAILED, "your rights do not include this group");
     }
@@ -78,7 +78,7 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
 
   private static Coordinator leader(ServingCluster cluster, Brokers brokers, String group) {
     return brokers
-        .leaderOf(GroupCoordinators.dataGroupOf(group, cluster.coordinators()))
+        .leaderOf(GroupCoordinators.dataGroupOf(group, cluster.coordinatorCount()))
         .map(
             broker ->
                 new Coordinator()

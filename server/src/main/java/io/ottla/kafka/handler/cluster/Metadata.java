@@ -144,7 +144,7 @@ final class Metadata implements Handler<MetadataRequestData> {
       this.cluster = cluster;
       this.permit = permit;
       this.version = version;
-      this.isCurrent = cluster.provesView();
+      this.isCurrent = cluster.awaitCurrentView();
       this.view = cluster.view();
       this.partitions = new TopicPartitions(cluster, brokers);
     }
@@ -153,7 +153,7 @@ final class Metadata implements Handler<MetadataRequestData> {
       List<MetadataRequestTopic> topics = asked.topics();
       if (topics == null || (topics.isEmpty() && version < NULL_IS_ALL)) {
         return view.topics().stream()
-            .filter(topic -> permit.coversTopic(cluster.name(), topic.name()))
+            .filter(topic -> permit.allowsTopic(cluster.name(), topic.name()))
             .map(this::found)
             .toList();
       }
@@ -182,7 +182,7 @@ final class Metadata implements Handler<MetadataRequestData> {
       if (!Names.isTopicName(name)) {
         return not(Errors.INVALID_TOPIC_EXCEPTION).setName(name);
       }
-      if (!permit.coversTopic(cluster.name(), name)) {
+      if (!permit.allowsTopic(cluster.name(), name)) {
         return not(Errors.TOPIC_AUTHORIZATION_FAILED).setName(name);
       }
       return view.topic(name)
@@ -194,7 +194,7 @@ final class Metadata implements Handler<MetadataRequestData> {
       Optional<Topic> topic =
           view.topic(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
       return topic
-          .filter(found -> permit.coversTopic(cluster.name(), found.name()))
+          .filter(found -> permit.allowsTopic(cluster.name(), found.name()))
           .map(this::found)
           .orElseGet(() -> not(unknown(Errors.UNKNOWN_TOPIC_ID)).setName(null).setTopicId(id));
     }

@@ -36,11 +36,11 @@ final class TopicPartitions {
     int count = identity.map(ClusterIdentity::dataGroupCount).orElse(0);
     List<GroupHolders> made = new ArrayList<>();
     for (int number = 1; number <= count; number++) {
-      Optional<Leadership> leadership = cluster.shownLeader(number);
+      Optional<Leadership> leadership = cluster.advertisedLeader(number);
       Optional<BrokerEndpoint> leader = leadership.flatMap(known -> brokers.find(known.brokerId()));
       List<Integer> replicas =
           ClusterLayout.replicas(identity.orElseThrow(), number).stream()
-              .map(cluster::shownAs)
+              .map(cluster::advertisedId)
               .distinct()
               .toList();
       made.add(

@@ -23,7 +23,7 @@ public final class GroupErrors {
    * Clients then ask who does.
    */
   public static Optional<Errors> elsewhere(ListenerBroker seat, String group) {
-    int dataGroup = GroupCoordinators.dataGroupOf(group, seat.cluster().coordinators());
+    int dataGroup = GroupCoordinators.dataGroupOf(group, seat.cluster().coordinatorCount());
     return seat.leads(dataGroup) ? Optional.empty() : Optional.of(Errors.NOT_COORDINATOR);
   }
 

@@ -27,6 +27,6 @@ public final class GroupOperations {
       ListenerBroker seat, Client client, String group, Action action, int operation) {
     AuthorizationContext permit =
         new AuthorizationContext(client.principal().permissions(), action);
-    return permit.coversGroup(seat.cluster().name(), group) ? operation : 0;
+    return permit.allowsGroup(seat.cluster().name(), group) ? operation : 0;
   }
 }

@@ -68,7 +68,7 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
     var asked = call.body();
     ServingCluster cluster = call.seat().cluster();
     if (!new AuthorizationContext(call.rights(), Action.CONSUME)
-        .coversGroup(cluster.name(), asked.groupId())) {
+        .allowsGroup(cluster.name(), asked.groupId())) {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
     ProducerKey producer = new ProducerKey(asked.producerId(), asked.producerEpoch());
@@ -79,7 +79,7 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
                 cluster,
                 asked.transactionalId(),
                 producer,
-                GroupCoordinators.dataGroupOf(asked.groupId(), cluster.coordinators()),
+                GroupCoordinators.dataGroupOf(asked.groupId(), cluster.coordinatorCount()),
                 call.version() >= BEGINS);
     Errors ofWrite = TransactionErrors.ofWrite(leave, Errors.COORDINATOR_LOAD_IN_PROGRESS);
     if (ofWrite != Errors.NONE) {

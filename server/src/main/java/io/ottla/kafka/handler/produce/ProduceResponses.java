@@ -179,7 +179,7 @@ final class ProduceResponses {
   private Optional<Long> startOffset(Batch batch) {
     return seat.cluster()
         .dataGroup(group(batch))
-        .ledHere()
+        .localLeader()
         .flatMap(led -> led.reader().range(batch.topic().id(), batch.partition()))
         .map(Range::startOffset);
   }
@@ -187,7 +187,7 @@ final class ProduceResponses {
   /** Returns the time that a repeated batch got when it was appended, if it can still be read. */
   private long appendTimeMs(Batch batch, long baseOffset) {
     Optional<PartitionReader> reader =
-        seat.cluster().dataGroup(group(batch)).ledHere().map(LeaderReplica::uncommittedReader);
+        seat.cluster().dataGroup(group(batch)).localLeader().map(LeaderReplica::uncommittedReader);
     if (!batch.topic().config().usesLogAppendTime() || reader.isEmpty()) {
       return RecordBatch.NO_LOG_APPEND_TIME;
     }

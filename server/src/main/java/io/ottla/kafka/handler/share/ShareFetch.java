@@ -194,7 +194,7 @@ final class ShareFetch {
         queue.only(
             one ->
                 (wanted.contains(one.id()) && call.seat().leads(one.group().number()))
-                    || (acks.containsKey(one.id()) && one.group().ledHere().isPresent()));
+                    || (acks.containsKey(one.id()) && one.group().localLeader().isPresent()));
     Map<QueueKey, List<Ack>> byKey = new HashMap<>();
     Set<PartitionId> absent = new HashSet<>(limits.maxEvents() == 0 ? Set.of() : wanted);
     for (QueuePartition partition : here.partitions()) {
@@ -237,7 +237,7 @@ final class ShareFetch {
 
   private Errors absence(PartitionId id) {
     ServingCluster cluster = call.seat().cluster();
-    return cluster.knows(view -> view.topic(id.topicId()).isPresent())
+    return cluster.canResolve(view -> view.topic(id.topicId()).isPresent())
             && cluster.view().topic(id.topicId()).isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
         : Errors.NOT_LEADER_OR_FOLLOWER;

@@ -56,7 +56,7 @@ public final class Administration {
     AuthorizationContext permit =
         new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE);
     return permit
-        .refusalOfTopic(call.seat().cluster().name(), topic, Optional.empty())
+        .checkTopic(call.seat().cluster().name(), topic, Optional.empty())
         .<ServiceResult<String>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(topic));
   }

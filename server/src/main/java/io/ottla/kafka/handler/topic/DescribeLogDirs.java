@@ -66,7 +66,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
       for (PartitionDescription partition : topic.partitions()) {
         if (isAsked(call.body().topics(), topic.name(), partition.partition())) {
           for (ReplicaDescription replica : partition.replicaDetails()) {
-            if (call.seat().cluster().shownAs(replica.broker()) == call.seat().brokerId()) {
+            if (call.seat().cluster().advertisedId(replica.broker()) == call.seat().brokerId()) {
               partitions.add(
                   new DescribeLogDirsPartition()
                       .setPartitionIndex(partition.partition())

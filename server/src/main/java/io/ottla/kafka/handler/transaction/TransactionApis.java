@@ -94,7 +94,7 @@ public final class TransactionApis {
   private static Response addOffsets(Call<AddOffsetsToTxnRequestData> call) {
     var asked = call.body();
     int group =
-        GroupCoordinators.dataGroupOf(asked.groupId(), call.seat().cluster().coordinators());
+        GroupCoordinators.dataGroupOf(asked.groupId(), call.seat().cluster().coordinatorCount());
     Errors error =
         join(
             call,

@@ -19,7 +19,7 @@ public final class TransactionErrors {
   /** Takes a step if this broker coordinates the id. */
   public static ServiceResult<TransactionOutcome> atCoordinator(
       ListenerBroker seat, String id, Supplier<ServiceResult<TransactionOutcome>> step) {
-    return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinators()))
+    return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinatorCount()))
         ? step.get()
         : ServiceResult.rejected(ErrorCode.NO_LEADER, "another broker coordinates the id");
   }

@@ -106,7 +106,7 @@ final class TransactionLists {
 
   private static Optional<TransactionTable> table(Call<?> call, DataGroup group) {
     return group
-        .ledHere()
+        .localLeader()
         .filter(_ -> call.seat().leads(group.number()))
         .map(led -> led.transactions().table());
   }

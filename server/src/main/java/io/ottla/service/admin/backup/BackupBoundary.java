@@ -50,7 +50,7 @@ final class BackupBoundary {
       for (int partition = 0; partition < topic.partitions(); partition++) {
         int number = partition;
         ServiceResult<BackedUpRange> range =
-            LeaderRetry.in(cluster, () -> range(cluster, topic, number));
+            LeaderRetry.call(cluster, () -> range(cluster, topic, number));
         switch (range) {
           case ServiceResult.Ok<BackedUpRange>(BackedUpRange found) -> ranges.add(found);
           case ServiceResult.Rejected<BackedUpRange>(ServiceError refusal) -> {
@@ -76,7 +76,7 @@ final class BackupBoundary {
    */
   private static Optional<ServiceError> settle(Cluster cluster, DataGroup group) {
     ServiceResult<CommandResult> settled =
-        LeaderRetry.in(
+        LeaderRetry.call(
             cluster,
             () ->
                 group.accumulator().submitAndAwait(List.of()).equals(CommandResult.DONE)
@@ -99,7 +99,8 @@ final class BackupBoundary {
         leader
             .flatMap(reader -> reader.range(topic.id(), partition))
             .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()));
-    return found.isPresent() || (leader.isPresent() && cluster.provesGroup(group, topic, partition))
+    return found.isPresent()
+            || (leader.isPresent() && cluster.confirmOwnership(group, topic, partition))
         ? ServiceResult.ok(found.orElse(new BackedUpRange(0, 0)))
         : ServiceResult.rejected(noLeader(group));
   }

@@ -55,7 +55,7 @@ public final class BackupCluster {
     boolean isOpen = false;
     try {
       ServiceResult<ClusterBackup> opened =
-          switch (deployment.readyCluster(Optional.of(request.cluster()))) {
+          switch (deployment.resolveCluster(Optional.of(request.cluster()))) {
             case ServiceResult.Ok<Cluster>(Cluster cluster) -> open(cluster, request);
             case ServiceResult.Rejected<Cluster>(ServiceError refusal) ->
                 ServiceResult.rejected(refusal);
@@ -73,7 +73,9 @@ public final class BackupCluster {
   private ServiceResult<ClusterBackup> open(Cluster cluster, BackupRequest request)
       throws InterruptedException {
     try (CommitPause pause = new CommitPause(cluster)) {
-      return switch (pause.begin().then(_ -> LeaderRetry.in(cluster, () -> namedGroups(cluster)))) {
+      return switch (pause
+          .begin()
+          .then(_ -> LeaderRetry.call(cluster, () -> namedGroups(cluster)))) {
         case ServiceResult.Ok<List<Group>>(List<Group> groups) ->
             open(cluster, groups, request, pause);
         case ServiceResult.Rejected<List<Group>>(ServiceError refusal) ->
@@ -85,7 +87,7 @@ public final class BackupCluster {
   private static ServiceResult<List<Group>> namedGroups(Cluster cluster) {
     List<Group> named = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupTable> led = dataGroup.ask(new LeaderQuery.ConsumerGroups());
+      Optional<GroupTable> led = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
       if (led.isEmpty()) {
         return ServiceResult.rejected(
             CoordinatorErrors.noLeader("data group " + dataGroup.number()));
@@ -98,7 +100,7 @@ public final class BackupCluster {
   private ServiceResult<ClusterBackup> open(
       Cluster cluster, List<Group> groups, BackupRequest request, CommitPause pause)
       throws InterruptedException {
-    if (!cluster.provesView()) {
+    if (!cluster.awaitCurrentView()) {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.NOT_READY,

@@ -138,7 +138,7 @@ public final class ClusterBackup implements AutoCloseable {
       }
     }
     cluster.holds().hold(held);
-    cluster.shareHolds();
+    cluster.broadcastHolds();
     boolean isOpen = false;
     try {
       ServiceResult<ClusterBackup> opened =
@@ -287,9 +287,8 @@ public final class ClusterBackup implements AutoCloseable {
                 bytes, batch -> open.stream().anyMatch(range -> range.contains(batch)))
             : cluster
                 .dataGroup(topic, partition)
-                .ask(
-                    new LeaderQuery.BatchesWithout(
-                        id, offset, BackupWriter.TARGET_FILE_BYTES, open))
+                .queryLeader(
+                    new LeaderQuery.BackupBatches(id, offset, BackupWriter.TARGET_FILE_BYTES, open))
                 .flatMap(found -> found)
                 .orElse(bytes),
         start,
@@ -302,7 +301,7 @@ public final class ClusterBackup implements AutoCloseable {
   }
 
   private boolean isDeleted(Topic topic) {
-    return cluster.viewIsCurrent() && cluster.view().topic(topic.id()).isEmpty();
+    return cluster.isViewCurrent() && cluster.view().topic(topic.id()).isEmpty();
   }
 
   private void pause(Duration longest) throws InterruptedException {
@@ -335,8 +334,8 @@ public final class ClusterBackup implements AutoCloseable {
     long startNanos = System.nanoTime();
     while (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
       DataGroup group = cluster.dataGroup(topic, partition);
-      Optional<T> answer = group.ask(question);
-      if (answer.isPresent() && cluster.provesGroup(group, topic, partition)) {
+      Optional<T> answer = group.queryLeader(question);
+      if (answer.isPresent() && cluster.confirmOwnership(group, topic, partition)) {
         return answer.get();
       }
       pause(PAUSE);

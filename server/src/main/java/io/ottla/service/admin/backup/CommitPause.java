@@ -57,7 +57,7 @@ final class CommitPause implements AutoCloseable {
         return notNow();
       }
     }
-    return reports(report -> report.owedBytes() == 0).map(_ -> Done.DONE);
+    return reports(report -> report.outboxBytes() == 0).map(_ -> Done.DONE);
   }
 
   /**
@@ -72,7 +72,7 @@ final class CommitPause implements AutoCloseable {
       List<TransactionReport> reports) {
     Map<PartitionId, List<TransactionRange>> open = new HashMap<>();
     for (TransactionReport report : reports) {
-      for (var producer : report.writes().entrySet()) {
+      for (var producer : report.firstWrites().entrySet()) {
         for (var write : producer.getValue()) {
           var partition = new PartitionId(write.topicId(), write.partition());
           var range =
@@ -90,12 +90,12 @@ final class CommitPause implements AutoCloseable {
 
   private ServiceResult<List<TransactionReport>> reports(Predicate<TransactionReport> isAwaited) {
     List<TransactionReport> reports = new ArrayList<>();
-    return LeaderRetry.in(
+    return LeaderRetry.call(
         cluster,
         () -> {
-          while (cluster.allowsTransactions() && reports.size() < cluster.dataGroups().size()) {
+          while (cluster.transactionsEnabled() && reports.size() < cluster.dataGroups().size()) {
             Optional<TransactionReport> report =
-                cluster.dataGroup(reports.size() + 1).ask(new ReportTransactions(true));
+                cluster.dataGroup(reports.size() + 1).queryLeader(new ReportTransactions(true));
             if (report.filter(isAwaited).isEmpty()) {
               return report.isEmpty()
                   ? ServiceResult.rejected(

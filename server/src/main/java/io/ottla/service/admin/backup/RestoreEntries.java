@@ -44,7 +44,7 @@ final class RestoreEntries {
     try (Waiter waiter = cluster.waiters().register(List.of(partition))) {
       while (true) {
         requireOpen(partition.topicId());
-        Optional<String> shortage = dataGroup.shortage();
+        Optional<String> shortage = dataGroup.diskFullReason();
         if (shortage.isPresent()) {
           throw new RestoreRejectedException(ServiceError.diskFull(shortage.get()));
         }

@@ -104,7 +104,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     target =
         new RestoreTarget(
             cluster, heading, plan, new RestoreEntries(cluster), commits, new HashSet<>());
-    cluster.restoredHere(true);
+    cluster.setRestoreRunning(true);
     var _ = value(cluster.submit(new MetadataCommand.BeginRestore(plan.restored()), TIMEOUT));
     LOG.info("restore begins: cluster={} topics={}", cluster.name(), plan.restored().size());
   }
@@ -124,9 +124,9 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   /** Returns the cluster that gets the topics, and creates it if it does not exist. */
   private Cluster cluster(BackupHeader.BackedUpCluster from) throws RestoreRejectedException {
     String name = request.cluster().orElse(from.name());
-    switch (deployment.readyCluster(Optional.of(name))) {
+    switch (deployment.resolveCluster(Optional.of(name))) {
       case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
-        if (!cluster.provesView()) {
+        if (!cluster.awaitCurrentView()) {
           throw new RestoreRejectedException(
               ServiceError.of(ErrorCode.NOT_READY, "cluster " + name + " is not ready")
                   .retrySoon());
@@ -144,7 +144,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
             .create(
                 new Clusters.NewCluster(
                     name,
-                    OptionalInt.of(Math.min(from.brokers(), deployment.mostBrokers())),
+                    OptionalInt.of(Math.min(from.brokers(), deployment.maxBrokers())),
                     Optional.empty(),
                     OptionalInt.of(from.partitions()),
                     OptionalDouble.of(from.retentionHours()),
@@ -227,7 +227,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     BackedUpRange range = target().heading().topics().get(topicIndex).partitions().get(partition);
     create(topic, partition, range.startOffset()); // retention may have left only the ids
     for (IdWindow.Snapshot piece : ids.chunksBelow(range.endOffset())) {
-      var restore = new RestoreIds(topic.id(), partition, target().cluster().mostIds(), piece);
+      var restore = new RestoreIds(topic.id(), partition, target().cluster().maxDedupIds(), piece);
       target().entries().apply(topic.groupOfPartition().get(partition), List.of(restore));
     }
   }
@@ -342,7 +342,7 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   public void close() {
     RestoreTarget known = target;
     if (known != null) {
-      known.cluster().restoredHere(false);
+      known.cluster().setRestoreRunning(false);
     }
   }
 }

@@ -88,7 +88,7 @@ record RestorePlan(List<Optional<Topic>> topics) {
   /** Checks that the process has memory for the partitions, and that one entry holds all topics. */
   private void checkSize(Cluster cluster) throws RestoreRejectedException {
     int partitions = restored().stream().mapToInt(Topic::partitions).sum();
-    Optional<ServiceError> refusal = cluster.refusalOfPartitions(partitions);
+    Optional<ServiceError> refusal = cluster.checkPartitionCapacity(partitions);
     if (refusal.isPresent()) {
       throw new RestoreRejectedException(refusal.get());
     }

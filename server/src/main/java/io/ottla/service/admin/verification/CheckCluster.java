@@ -42,7 +42,7 @@ public final class CheckCluster {
   /** Compares the replicas, and returns the findings and the position at which to continue. */
   public ServiceResult<ClusterCheck> check(CheckRequest request) {
     return deployment
-        .readyCluster(Optional.of(request.cluster()))
+        .resolveCluster(Optional.of(request.cluster()))
         .then(cluster -> check(cluster, request));
   }
 
@@ -119,8 +119,8 @@ public final class CheckCluster {
       Cluster cluster, Topic topic, int partition) {
     ClusterDataGroup group = cluster.dataGroup(topic, partition);
     Map<Integer, Optional<SegmentSource>> replicas = new LinkedHashMap<>();
-    for (Broker broker : group.replicas()) {
-      replicas.put(broker.id(), cluster.places().replicaOf(broker, group.number()));
+    for (Broker broker : group.replicaCount()) {
+      replicas.put(broker.id(), cluster.locator().replicaOf(broker, group.number()));
     }
     return replicas;
   }

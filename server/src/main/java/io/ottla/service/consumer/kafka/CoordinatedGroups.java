@@ -65,10 +65,10 @@ public final class CoordinatedGroups {
         .map(GroupView::groups)
         .orElse(List.of())
         .forEach(group -> all.put(group.name(), of(group, classic.get(group.name()))));
-    AuthorizationContext permit = described.permit();
+    AuthorizationContext permit = described.authorization();
     return all.values().stream()
         .filter(group -> !group.isAbsent())
-        .filter(group -> permit.coversGroup(cluster.name(), group.recorded().name()))
+        .filter(group -> permit.allowsGroup(cluster.name(), group.recorded().name()))
         .filter(one -> !one.recorded().isImplicit() || one.recorded().hasActiveMembers())
         .toList();
   }
@@ -83,7 +83,7 @@ public final class CoordinatedGroups {
 
   /** Returns one group. */
   public ServiceResult<CoordinatedGroup> describe(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden = described.permit().refusalOfGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = described.authorization().checkGroup(cluster.name(), name);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
@@ -107,13 +107,14 @@ public final class CoordinatedGroups {
   private Group shown(ServingCluster cluster, Group group) {
     SortedMap<String, Member> members = new TreeMap<>(group.members());
     members.replaceAll(
-        (_, member) -> described.permit().shown(cluster.name(), group.name(), member));
+        (_, member) ->
+            described.authorization().withAuthorizedTopics(cluster.name(), group.name(), member));
     return new Group(group.name(), group.header(), members, group.offsets());
   }
 
   /** Deletes a group without active members, with its commits. */
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden = operated.permit().refusalOfGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = operated.authorization().checkGroup(cluster.name(), name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : delete.delete(Optional.of(cluster.name()), name);

@@ -125,7 +125,7 @@ public final class GroupMembership {
       return ServiceResult.ok(request);
     }
     Predicate<String> isAllowed =
-        topic -> directory.permit().coversTopicIn(cluster.name(), topic, group);
+        topic -> directory.authorization().allowsTopicInGroup(cluster.name(), topic, group);
     return patterns
         .matches(cluster, pattern)
         .then(
@@ -158,13 +158,13 @@ public final class GroupMembership {
   private Optional<ServiceError> refusalToRead(
       ServingCluster cluster, String group, List<String> topics) {
     return ConsumerRegistration.groupRefusal(Optional.of(group))
-        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
-        .or(() -> directory.permit().refusalOfTopics(cluster.name(), topics, group))
+        .or(() -> directory.authorization().checkGroup(cluster.name(), group))
+        .or(() -> directory.authorization().checkTopics(cluster.name(), topics, group))
         .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
   }
 
   private Optional<ServiceError> forbidden(ServingCluster cluster, ClassicRequest request) {
-    return directory.permit().refusalOfGroup(cluster.name(), request.group());
+    return directory.authorization().checkGroup(cluster.name(), request.group());
   }
 
   /** Decides, and waits as long as the answer depends on others. */
@@ -196,7 +196,7 @@ public final class GroupMembership {
       throws InterruptedException {
     MemberKey member = new MemberKey(ticket.group(), ticket.member().memberId());
     AtomicLong nowMs = new AtomicLong();
-    try (Waiter waiter = LeaderRetry.register(cluster)) {
+    try (Waiter waiter = LeaderRetry.registerWaiter(cluster)) {
       runner.polls().add(member, waiter);
       try {
         while (true) {

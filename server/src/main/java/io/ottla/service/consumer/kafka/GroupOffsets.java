@@ -135,7 +135,7 @@ public final class GroupOffsets {
     ByteBuffer entry = runner.entryOf(offsetRecords(commit)).orElse(null);
     if (entry == null
         || entry.remaining() > MOST_HELD_BYTES
-        || !cluster.groupRoom().hasCapacityFor(entry.remaining())) {
+        || !cluster.groupMemoryLimit().hasCapacityFor(entry.remaining())) {
       return ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
     }
     var held = new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
@@ -170,7 +170,7 @@ public final class GroupOffsets {
    */
   public Optional<Set<NamedTopicPartition>> unstable(ServingCluster cluster, String group) {
     return GroupCoordinators.dataGroupOf(cluster, group)
-        .ledHere()
+        .localLeader()
         .map(
             led ->
                 led.transactions().openTransactions().partitionsWithPendingOffsets(group).stream()
@@ -236,13 +236,13 @@ public final class GroupOffsets {
 
   private Optional<ServiceError> refusal(ServingCluster cluster, String group) {
     return ConsumerRegistration.groupRefusal(Optional.of(group))
-        .or(() -> directory.permit().refusalOfGroup(cluster.name(), group))
+        .or(() -> directory.authorization().checkGroup(cluster.name(), group))
         .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
   }
 
   private ServiceResult<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {
     NamedTopicPartition partition = commit.partition();
-    if (!directory.permit().coversTopicIn(cluster.name(), partition.topic(), group)) {
+    if (!directory.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
       return ServiceResult.rejected(ErrorCode.FORBIDDEN, "no right to the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
@@ -260,11 +260,11 @@ public final class GroupOffsets {
   /** Returns the commits of a group in the topics that the caller may see; none without a group. */
   public ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
-    Optional<ServiceError> forbidden = described.permit().refusalOfGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden = described.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    return LeaderRetry.in(
+    return LeaderRetry.call(
         cluster,
         () -> {
           Optional<GroupView> groups = coordinators.of(cluster, group).groups();
@@ -277,7 +277,7 @@ public final class GroupOffsets {
 
   /** Returns whether the caller may see the commits of a group in this topic. */
   public boolean shows(ServingCluster cluster, String group, String topic) {
-    return described.permit().coversTopicIn(cluster.name(), topic, group);
+    return described.authorization().allowsTopicInGroup(cluster.name(), topic, group);
   }
 
   private SortedMap<NamedTopicPartition, CommittedOffset> named(
@@ -308,7 +308,7 @@ public final class GroupOffsets {
    */
   public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> forget(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
-    Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden = directory.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }

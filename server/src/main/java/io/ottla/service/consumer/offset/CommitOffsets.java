@@ -141,11 +141,11 @@ public final class CommitOffsets {
 
   private ServiceResult<PlannedCommit> planOffsets(
       FoundConsumer found, List<PartitionOffset> offsets) {
-    return LeaderRetry.in(
+    return LeaderRetry.call(
             found.cluster(), () -> targets(offsets, name -> topicOf(found, runner(found), name)))
         .then(
             targets -> {
-              LogBounds bounds = LeaderOffsets.proven(found.cluster(), targets.keySet());
+              LogBounds bounds = LeaderOffsets.awaitConfirmed(found.cluster(), targets.keySet());
               var commit =
                   new GroupRequest.CommitOffsets(
                       found.consumer().group(), found.memberId(), targets);

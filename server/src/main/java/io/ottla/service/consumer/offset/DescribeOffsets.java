@@ -57,7 +57,7 @@ public final class DescribeOffsets {
       case OffsetsRequest.OfGroup(Optional<String> cluster, String group, Optional<String> topic) ->
           topic.isPresent()
               ? directory
-                  .topicIn(cluster, topic.get(), Optional.of(group))
+                  .topicForGroup(cluster, topic.get(), Optional.of(group))
                   .then(found -> describe(found.cluster(), group, Optional.of(found.topic())))
               : directory.cluster(cluster).then(found -> describe(found, group, Optional.empty()));
     };
@@ -118,14 +118,14 @@ public final class DescribeOffsets {
 
   private ServiceResult<OffsetsResult> progress(
       ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> wanted) {
-    Optional<ServiceError> forbidden = directory.permit().refusalOfGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden = directory.authorization().checkGroup(cluster.name(), name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
-        : LeaderRetry.in(
+        : LeaderRetry.call(
             cluster,
             () ->
                 read(coordinators.of(cluster, name), cluster, name, wanted)
-                    .then(seen -> progress(cluster, seen, directory.permit())));
+                    .then(seen -> progress(cluster, seen, directory.authorization())));
   }
 
   /** Looks at a group. Refuses if the group does not exist or its coordinator has no leader. */
@@ -158,7 +158,7 @@ public final class DescribeOffsets {
       TopicPartition partition = entry.getKey();
       Optional<Topic> topic = cluster.view().topic(partition.topicId());
       if (topic.isEmpty()
-          || !permit.coversTopicIn(cluster.name(), topic.get().name(), seen.group().name())) {
+          || !permit.allowsTopicInGroup(cluster.name(), topic.get().name(), seen.group().name())) {
         continue;
       }
       Optional<Range> range =
@@ -220,7 +220,7 @@ public final class DescribeOffsets {
 
   private static Optional<PartitionReader> reader(LeaderOffsets leaders, TopicPartition partition) {
     return leaders
-        .leader(partition)
+        .leaderReader(partition)
         .or(
             () ->
                 TopicsSnapshot.dataGroup(leaders.cluster(), partition)

@@ -53,7 +53,7 @@ final class ResetOffsets {
           "there is no group %s: its consumer is not there".formatted(request.group()));
     }
     return directory
-        .topicIn(request.cluster(), request.topic(), Optional.of(request.group()))
+        .topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()))
         .then(topic -> resetTopic(topic, request));
   }
 
@@ -63,7 +63,7 @@ final class ResetOffsets {
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    return LeaderRetry.in(topic.cluster(), () -> targets(topic, request))
+    return LeaderRetry.call(topic.cluster(), () -> targets(topic, request))
         .then(targets -> reset(topic.cluster(), request, targets));
   }
 
@@ -101,7 +101,7 @@ final class ResetOffsets {
     LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
-      Optional<PartitionReader> leader = leaders.leader(partition);
+      Optional<PartitionReader> leader = leaders.leaderReader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
@@ -119,7 +119,7 @@ final class ResetOffsets {
       ServingCluster cluster,
       CommitRequest.Reset request,
       SortedMap<TopicPartition, OffsetToCommit> targets) {
-    LogBounds bounds = LeaderOffsets.proven(cluster, targets.keySet());
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
     GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
     return coordinators
         .of(cluster, request.group())

@@ -48,7 +48,7 @@ public final class SeekConsumer {
   }
 
   private ServiceResult<SeekResult> resolveAndSeek(FoundConsumer found, SeekRequest request) {
-    return LeaderRetry.in(found.cluster(), () -> targets(found, request))
+    return LeaderRetry.call(found.cluster(), () -> targets(found, request))
         .then(targets -> seek(found, runner(found), targets));
   }
 
@@ -80,7 +80,7 @@ public final class SeekConsumer {
     LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
     for (Map.Entry<TopicPartition, Ownership> owned : assigned(found, groups.get()).entrySet()) {
       TopicPartition partition = owned.getKey();
-      Optional<PartitionReader> leader = leaders.leader(partition);
+      Optional<PartitionReader> leader = leaders.leaderReader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
@@ -108,7 +108,7 @@ public final class SeekConsumer {
     String group = found.consumer().group();
     SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
     targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
-    LogBounds bounds = LeaderOffsets.proven(found.cluster(), targets.keySet());
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(found.cluster(), targets.keySet());
     var seek = new GroupRequest.Seek(group, found.memberId(), offsets);
     return runner
         .decide(s -> s.coordinator().seek(seek, bounds, s.nowMs()))

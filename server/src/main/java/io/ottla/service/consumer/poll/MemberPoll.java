@@ -122,7 +122,7 @@ public final class MemberPoll implements AutoCloseable {
 
   private static Optional<ServiceError> refusal(FoundConsumer found, String topic) {
     Optional<String> group = Optional.of(found.consumer().group());
-    return found.permit().refusalOfTopic(found.cluster().name(), topic, group);
+    return found.permit().checkTopic(found.cluster().name(), topic, group);
   }
 
   /**
@@ -132,7 +132,7 @@ public final class MemberPoll implements AutoCloseable {
    */
   public static ServiceResult<GrantedValue<PollPlan>> plan(
       FoundConsumer found, CoordinatorRuntime runner, GroupRequest.Poll request) {
-    return LeaderRetry.acrossCoordinators(
+    return LeaderRetry.callAcrossCoordinators(
         found.cluster(), () -> planOnce(found, runner, request), () -> true);
   }
 
@@ -170,7 +170,7 @@ public final class MemberPoll implements AutoCloseable {
     if (plan.unresolvedStarts().isEmpty()) {
       return ServiceResult.ok(granted);
     }
-    return LeaderRetry.in(cluster, () -> StartOffsets.find(cluster, plan.unresolvedStarts()))
+    return LeaderRetry.call(cluster, () -> StartOffsets.find(cluster, plan.unresolvedStarts()))
         .then(offsets -> startAt(runner, granted, offsets));
   }
 

@@ -114,13 +114,13 @@ final class PartitionPull {
   /** Reads from all partitions once. Returns whether there is something to answer. */
   boolean look() {
     collector.tryAgain();
-    if (cluster.isSpread()) { // The proofs of all leaders begin at once.
+    if (cluster.isMultiNode()) { // The proofs of all leaders begin at once.
       positions
           .keySet()
           .forEach(
               partition ->
                   TopicsSnapshot.dataGroup(cluster, partition)
-                      .ifPresent(group -> group.provenReader(sinceNanos)));
+                      .ifPresent(group -> group.tryLeaderReader(sinceNanos)));
     }
     for (TopicPartition partition : positions.keySet()) {
       while (!collector.isFull() && readOn(partition)) {

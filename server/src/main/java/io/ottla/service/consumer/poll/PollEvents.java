@@ -88,7 +88,7 @@ public final class PollEvents {
           hasWaited.set(true);
           caller.whenGone(end);
         };
-    return LeaderRetry.acrossCoordinators(
+    return LeaderRetry.callAcrossCoordinators(
         polling.found().cluster(), () -> pollOnce(polling, request, noted), () -> !hasWaited.get());
   }
 

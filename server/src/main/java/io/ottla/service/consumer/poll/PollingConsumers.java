@@ -100,10 +100,11 @@ public final class PollingConsumers {
       return ServiceResult.rejected(refusal.get());
     }
     return directory
-        .topicIn(request.cluster(), request.topic().get(), request.group())
+        .topicForGroup(request.cluster(), request.topic().get(), request.group())
         .then(
             topic ->
-                ConsumerRegistration.register(topic.cluster(), request.group(), directory.permit()))
+                ConsumerRegistration.register(
+                    topic.cluster(), request.group(), directory.authorization()))
         .then(
             made ->
                 coordinators.forgetIfRefused(

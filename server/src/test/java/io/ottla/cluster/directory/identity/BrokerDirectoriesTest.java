@@ -23,17 +23,20 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Whose directory is whose, on a disk that forgets what was not forced. */
+/**
+ * Tests identity checks, quarantine and adoption of broker directories, on a simulated disk that
+ * loses unsynced writes.
+ */
 class BrokerDirectoriesTest {
   private static final Path DATA = Path.of("/data");
   private static final UUID CLUSTER = new UUID(1, 1);
 
   private SimulatedDisk disk = new SimulatedDisk();
-  private final HandClock time = new HandClock();
+  private final ManualClock time = new ManualClock();
   private GuardedClock clock = GuardedClock.start(time, Optional.empty());
 
-  /** A wall clock that is set, and a monotonic one, both moved by hand. */
-  private static final class HandClock implements TimeSource {
+  /** A wall clock and a monotonic clock that only the test changes. */
+  private static final class ManualClock implements TimeSource {
     private Instant wall = Instant.parse("2026-11-26T12:00:00Z");
     private long nanos;
 
@@ -47,341 +50,356 @@ class BrokerDirectoriesTest {
       return nanos;
     }
 
-    void passes(Duration duration) {
+    void advance(Duration duration) {
       wall = wall.plus(duration);
       nanos += duration.toNanos();
     }
   }
 
-  private static ClusterIdentity identity(int brokers) {
-    List<BrokerIdentity> list = new ArrayList<>();
-    for (int id = 1; id <= brokers; id++) {
-      list.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
+  private static ClusterIdentity identity(int brokerCount) {
+    List<BrokerIdentity> identities = new ArrayList<>();
+    for (int id = 1; id <= brokerCount; id++) {
+      identities.add(new BrokerIdentity(id, "127.0.0.1", 8080, 0));
     }
     return new ClusterIdentity(
-        CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), list, 0, false, List.of());
+        CLUSTER, 0, "c1", "c1", 3, 168, new UUID(2, 2), identities, 0, false, List.of());
   }
 
-  private static List<GroupSpec> groups(int brokers) {
-    List<Integer> all = new ArrayList<>();
-    for (int id = 1; id <= brokers; id++) {
-      all.add(id);
+  private static List<GroupSpec> groups(int brokerCount) {
+    List<Integer> brokerIds = new ArrayList<>();
+    for (int id = 1; id <= brokerCount; id++) {
+      brokerIds.add(id);
     }
-    return List.of(new GroupSpec(0, new UUID(3, 0), all, 1));
+    return List.of(new GroupSpec(0, new UUID(3, 0), brokerIds, 1));
   }
 
-  private BrokerDirectories homes(ClusterFile file) {
+  private BrokerDirectories newDirectories(ClusterFile file) {
     return new BrokerDirectories(
         new BrokerDirectories.Storage(disk, clock, List.of(DATA)),
         file,
         groups(file.identity().brokers().size()));
   }
 
-  private BrokerDirectories created(int brokers) throws IOException {
-    BrokerDirectories homes = homes(ClusterFile.creating(identity(brokers), KafkaPorts.NONE));
+  private BrokerDirectories createCluster(int brokerCount) throws IOException {
+    BrokerDirectories directories =
+        newDirectories(ClusterFile.creating(identity(brokerCount), KafkaPorts.NONE));
     disk.createDirectories(DATA);
     disk.forceDirectory(Path.of("/"));
-    homes.announce();
-    homes.create(_ -> true, false);
-    for (int id = 1; id <= brokers; id++) {
-      assertThat(homes.prepare(id)).isFalse();
-      host(id);
+    directories.markCreating();
+    directories.create(_ -> true, false);
+    for (int id = 1; id <= brokerCount; id++) {
+      assertThat(directories.prepare(id)).isFalse();
+      createRaftDirectory(id);
     }
-    homes.ready();
-    return homes;
+    directories.markReady();
+    return directories;
   }
 
-  /** What a broker that runs leaves. */
-  private void host(int id) throws IOException {
-    Path raft = place(id).resolve("raft");
+  /** Creates the Raft group directory that a running broker would create. */
+  private void createRaftDirectory(int id) throws IOException {
+    Path raft = brokerPath(id).resolve("raft");
     disk.createDirectories(raft.resolve(new UUID(3, 0).toString()));
     disk.forceDirectory(raft);
-    disk.forceDirectory(place(id));
+    disk.forceDirectory(brokerPath(id));
   }
 
-  private static Path place(int id) {
+  private static Path brokerPath(int id) {
     return DATA.resolve("c1/broker-" + id);
   }
 
-  private BrokerDirectories reopened() throws IOException {
-    var found = new ClusterFiles(disk, List.of(DATA)).read("c1");
-    BrokerDirectories homes = homes(((ClusterFiles.ClusterCopies.Whole) found).file());
-    homes.open();
-    return homes;
+  private BrokerDirectories reopen() throws IOException {
+    var copies = new ClusterFiles(disk, List.of(DATA)).read("c1");
+    BrokerDirectories directories =
+        newDirectories(((ClusterFiles.ReadResult.Intact) copies).file());
+    directories.open();
+    return directories;
   }
 
   @Test
-  void aChoiceOfPortsIsKept() throws IOException {
-    BrokerDirectories homes = created(1);
-    assertThat(homes.kafkaPort()).isEqualTo(KafkaPorts.NONE);
+  void persistsKafkaPort() throws IOException {
+    BrokerDirectories directories = createCluster(1);
+    assertThat(directories.kafkaPort()).isEqualTo(KafkaPorts.NONE);
 
-    homes.listenOn(9192);
-    assertThat(reopened().kafkaPort()).isEqualTo(9192);
+    directories.setKafkaPort(9192);
+    assertThat(reopen().kafkaPort()).isEqualTo(9192);
   }
 
   @Test
-  void aBrokerThatWasDownForManyStartsIsItsOwn() throws IOException {
-    created(3);
+  void acceptsDirectoryOfBrokerThatMissedManyRestarts() throws IOException {
+    createCluster(3);
     for (int start = 0; start < 5; start++) {
       var file =
-          ((ClusterFiles.ClusterCopies.Whole) new ClusterFiles(disk, List.of(DATA)).read("c1"));
-      BrokerDirectories homes = homes(file.file());
-      assertThat(homes.prepare(1)).isTrue();
-      assertThat(homes.prepare(3)).isTrue();
+          ((ClusterFiles.ReadResult.Intact) new ClusterFiles(disk, List.of(DATA)).read("c1"));
+      BrokerDirectories directories = newDirectories(file.file());
+      assertThat(directories.prepare(1)).isTrue();
+      assertThat(directories.prepare(3)).isTrue();
     }
 
-    BrokerDirectories homes = reopened();
+    BrokerDirectories directories = reopen();
 
-    assertThat(homes.prepare(2)).isTrue();
-    assertThat(homes.setAside()).isEmpty();
+    assertThat(directories.prepare(2)).isTrue();
+    assertThat(directories.listQuarantined()).isEmpty();
   }
 
   @Test
-  void aDirectoryFromBeforeTheBrokerWasMadeAgainIsSetAside() throws IOException {
-    created(3);
-    disk.rename(place(2), DATA.resolve("unmounted"));
-    reopened();
-    disk.rename(place(2), DATA.resolve("second"));
-    disk.rename(DATA.resolve("unmounted"), place(2));
+  void quarantinesDirectoryThatPredatesBrokerRecreation() throws IOException {
+    createCluster(3);
+    disk.rename(brokerPath(2), DATA.resolve("unmounted"));
+    reopen();
+    disk.rename(brokerPath(2), DATA.resolve("second"));
+    disk.rename(DATA.resolve("unmounted"), brokerPath(2));
 
-    BrokerDirectories homes = reopened();
+    BrokerDirectories directories = reopen();
 
-    assertThat(homes.prepare(2)).isTrue();
-    assertThat(homes.setAside()).singleElement().matches(each -> each.reason().equals("replaced"));
-    assertThat(disk.list(place(2).resolve("raft"))).isEmpty();
+    assertThat(directories.prepare(2)).isTrue();
+    assertThat(directories.listQuarantined())
+        .singleElement()
+        .matches(directory -> directory.reason().equals("replaced"));
+    assertThat(disk.list(brokerPath(2).resolve("raft"))).isEmpty();
   }
 
   @Test
-  void directoriesOfOthersAreNeverABrokersOwn() throws IOException {
-    created(3);
-    disk.rename(place(1), DATA.resolve("one"));
-    disk.rename(place(2), place(1));
-    disk.rename(DATA.resolve("one"), place(2));
+  void rejectsDirectoryOfAnotherBroker() throws IOException {
+    createCluster(3);
+    disk.rename(brokerPath(1), DATA.resolve("one"));
+    disk.rename(brokerPath(2), brokerPath(1));
+    disk.rename(DATA.resolve("one"), brokerPath(2));
 
-    BrokerDirectories homes = reopened();
+    BrokerDirectories directories = reopen();
 
     for (int id = 1; id <= 2; id++) {
       int broker = id;
-      assertThatThrownBy(() -> homes.prepare(broker))
+      assertThatThrownBy(() -> directories.prepare(broker))
           .isInstanceOf(BrokerDirectoryException.class)
           .hasMessageContaining("other-broker");
     }
-    assertThat(homes.prepare(3)).isTrue();
-    assertThat(homes.setAside()).isEmpty();
+    assertThat(directories.prepare(3)).isTrue();
+    assertThat(directories.listQuarantined()).isEmpty();
   }
 
-  /** What a new process knows of the one before. */
-  private void restart() {
+  /** Simulates a process restart: the new clock starts from the previous clock's history. */
+  private void restartClock() {
     clock = GuardedClock.start(time, Optional.of(clock.history()));
   }
 
-  /** The broker loses its identity beside others that are whole, so that it is made again. */
-  private void setAsideOnce() throws IOException {
-    disk.deleteTree(place(2).resolve("broker.json"));
-    disk.deleteTree(place(2).resolve("broker.copy"));
-    reopened();
-    host(2);
+  /**
+   * Deletes the identity files of broker 2 and reopens the cluster. Because the other brokers are
+   * intact, its directory is quarantined and recreated.
+   */
+  private void quarantineBroker2() throws IOException {
+    disk.deleteTree(brokerPath(2).resolve("broker.json"));
+    disk.deleteTree(brokerPath(2).resolve("broker.copy"));
+    reopen();
+    createRaftDirectory(2);
   }
 
-  private static List<Path> paths(BrokerDirectories homes) throws IOException {
-    return homes.setAside().stream().map(QuarantinedDirectory::path).toList();
+  private static List<Path> quarantinedPaths(BrokerDirectories directories) throws IOException {
+    return directories.listQuarantined().stream().map(QuarantinedDirectory::path).toList();
   }
 
   @Test
-  void theNewestSetAsideStayAndOlderOnesGoAfterAWeek() throws IOException {
-    created(3);
+  void keepsNewestQuarantinedDirectoriesAndDeletesOlderOnesAfterAWeek() throws IOException {
+    createCluster(3);
     for (int i = 0; i < 5; i++) {
-      time.passes(Duration.ofHours(1));
-      setAsideOnce();
+      time.advance(Duration.ofHours(1));
+      quarantineBroker2();
     }
-    List<Path> all = paths(reopened());
+    List<Path> all = quarantinedPaths(reopen());
     assertThat(all).hasSize(5);
 
-    time.passes(Duration.ofDays(8));
+    time.advance(Duration.ofDays(8));
 
-    assertThat(paths(reopened())).isEqualTo(all.subList(2, 5)).hasSize(Quarantine.KEPT);
+    assertThat(quarantinedPaths(reopen()))
+        .isEqualTo(all.subList(2, 5))
+        .hasSize(Quarantine.MIN_RETAINED);
   }
 
   @Test
-  void aDeadClockMakesNoNewerDirectoryTheOldest() throws IOException {
-    created(3);
-    for (int i = 0; i < Quarantine.KEPT; i++) {
-      setAsideOnce();
+  void clockResetDoesNotReorderQuarantinedDirectories() throws IOException {
+    createCluster(3);
+    for (int i = 0; i < Quarantine.MIN_RETAINED; i++) {
+      quarantineBroker2();
     }
-    List<Path> before = paths(reopened());
+    List<Path> before = quarantinedPaths(reopen());
     time.wall = Instant.parse("1970-01-01T00:05:00Z");
-    restart();
-    setAsideOnce();
+    restartClock();
+    quarantineBroker2();
 
-    List<Path> after = paths(reopened());
+    List<Path> after = quarantinedPaths(reopen());
 
-    assertThat(after).hasSize(Quarantine.KEPT + 1).startsWith(before.toArray(Path[]::new));
+    assertThat(after).hasSize(Quarantine.MIN_RETAINED + 1).startsWith(before.toArray(Path[]::new));
     assertThat(after.getLast()).isNotIn(before);
   }
 
   @Test
-  void aClockThatIsAYearAheadRemovesNothingThatWasSetAside() throws IOException {
-    created(3);
+  void forwardClockJumpDeletesNoQuarantinedDirectory() throws IOException {
+    createCluster(3);
     for (int i = 0; i < 5; i++) {
-      setAsideOnce();
+      quarantineBroker2();
     }
-    List<Path> before = paths(reopened());
+    List<Path> before = quarantinedPaths(reopen());
     time.wall = time.wall.plus(Duration.ofDays(365));
 
-    assertThat(paths(reopened())).as("set while the server runs").isEqualTo(before);
-    restart();
-    assertThat(paths(reopened())).as("set while it was off").isEqualTo(before);
+    assertThat(quarantinedPaths(reopen()))
+        .as("clock changed while the server was running")
+        .isEqualTo(before);
+    restartClock();
+    assertThat(quarantinedPaths(reopen()))
+        .as("clock changed while the server was stopped")
+        .isEqualTo(before);
   }
 
   @Test
-  void aDirectoryWithoutANumberIsNotOursAndStays() throws IOException {
-    created(3);
+  void ignoresQuarantineDirectoryWithoutSequenceNumber() throws IOException {
+    createCluster(3);
     for (int month = 1; month <= 5; month++) {
       disk.createDirectories(
           DATA.resolve("c1/broker-2.set-aside-20260%d01T000000Z-older-copy".formatted(month)));
     }
-    setAsideOnce();
-    time.passes(Duration.ofDays(8));
+    quarantineBroker2();
+    time.advance(Duration.ofDays(8));
 
-    List<QuarantinedDirectory> shown = reopened().setAside();
+    List<QuarantinedDirectory> quarantined = reopen().listQuarantined();
 
-    assertThat(shown).hasSize(1);
+    assertThat(quarantined).hasSize(1);
     assertThat(disk.list(DATA.resolve("c1")))
         .filteredOn(path -> path.toString().endsWith("older-copy"))
         .hasSize(5);
-    assertThat(shown.getLast().reason()).isEqualTo("no-identity");
+    assertThat(quarantined.getLast().reason()).isEqualTo("no-identity");
   }
 
   @Test
-  void aPersonMayAdoptTheOlderCopyOfTheOnlyBroker() throws IOException {
-    created(1);
-    makeOld(1);
-    BrokerDirectories homes = reopened();
-    assertThatThrownBy(() -> homes.prepare(1)).hasMessageContaining("older-copy");
+  void operatorCanAdoptStaleCopyOfOnlyBroker() throws IOException {
+    createCluster(1);
+    makeStale(1);
+    BrokerDirectories directories = reopen();
+    assertThatThrownBy(() -> directories.prepare(1)).hasMessageContaining("older-copy");
 
-    assertThat(adoption().objection(1, place(1))).isEmpty();
-    adoption().adopt(1, place(1));
+    assertThat(adoption().validate(1, brokerPath(1))).isEmpty();
+    adoption().adopt(1, brokerPath(1));
 
-    BrokerDirectories after = reopened();
+    BrokerDirectories after = reopen();
     assertThat(after.prepare(1)).isTrue();
-    assertThat(after.setAside()).isEmpty();
-    assertThat(disk.list(place(1).resolve("raft"))).hasSize(1);
+    assertThat(after.listQuarantined()).isEmpty();
+    assertThat(disk.list(brokerPath(1).resolve("raft"))).hasSize(1);
   }
 
   @Test
-  void whatWasSetAsideTakesThePlaceAndWhatStoodThereIsSetAside() throws IOException {
-    created(1);
-    Path aside = DATA.resolve("c1/broker-1.set-aside-0001-20260101T000000Z-no-identity");
-    disk.rename(place(1), aside);
-    disk.createDirectories(place(1).resolve("topics/stray"));
-    disk.open(aside.resolve("mark"), Disk.OpenMode.CREATE).close();
+  void adoptingQuarantinedDirectoryQuarantinesCurrentOne() throws IOException {
+    createCluster(1);
+    Path quarantined = DATA.resolve("c1/broker-1.set-aside-0001-20260101T000000Z-no-identity");
+    disk.rename(brokerPath(1), quarantined);
+    disk.createDirectories(brokerPath(1).resolve("topics/stray"));
+    disk.open(quarantined.resolve("mark"), Disk.OpenMode.CREATE).close();
 
-    adoption().adopt(1, aside);
+    adoption().adopt(1, quarantined);
 
-    BrokerDirectories after = reopened();
+    BrokerDirectories after = reopen();
     assertThat(after.prepare(1)).isTrue();
-    assertThat(disk.exists(place(1).resolve("mark"))).isTrue();
-    assertThat(after.setAside()).singleElement().matches(each -> each.reason().equals("replaced"));
+    assertThat(disk.exists(brokerPath(1).resolve("mark"))).isTrue();
+    assertThat(after.listQuarantined())
+        .singleElement()
+        .matches(directory -> directory.reason().equals("replaced"));
   }
 
   @Test
-  void nobodyIsAdoptedWhomTheOthersCanRebuild() throws IOException {
-    created(3);
-    makeOld(2);
+  void rejectsAdoptionOfCurrentOrRebuildableDirectory() throws IOException {
+    createCluster(3);
+    makeStale(2);
 
-    assertThat(adoption().objection(2, place(2)).orElseThrow()).contains("from the others");
-    assertThat(adoption().objection(1, place(1)).orElseThrow()).contains("current directory");
+    assertThat(adoption().validate(2, brokerPath(2)).orElseThrow()).contains("from the others");
+    assertThat(adoption().validate(1, brokerPath(1)).orElseThrow()).contains("current directory");
     assertThat(adoption().report()).anyMatch(line -> line.contains("older-copy"));
   }
 
   private DirectoryAdoption adoption() throws IOException {
-    var found = (ClusterFiles.ClusterCopies.Whole) new ClusterFiles(disk, List.of(DATA)).read("c1");
+    var copies = (ClusterFiles.ReadResult.Intact) new ClusterFiles(disk, List.of(DATA)).read("c1");
     return new DirectoryAdoption(
         new BrokerDirectories.Storage(disk, clock, List.of(DATA)),
-        found.file(),
-        groups(found.file().identity().brokers().size()));
+        copies.file(),
+        groups(copies.file().identity().brokers().size()));
   }
 
-  /** One start later the broker's files are again those of before. */
-  private void makeOld(int id) throws IOException {
-    byte[] before = disk.readAll(place(id).resolve("broker.json"));
-    reopened();
+  /** Reopens the cluster, then restores the broker's identity files from before that startup. */
+  private void makeStale(int id) throws IOException {
+    byte[] staleBytes = disk.readAll(brokerPath(id).resolve("broker.json"));
+    reopen();
     for (String name : List.of("broker.json", "broker.copy")) {
-      disk.writeDurably(place(id).resolve(name), before);
+      disk.writeDurably(brokerPath(id).resolve(name), staleBytes);
     }
   }
 
-  /** However often power goes at a start, nobody is condemned and no old directory is accepted. */
+  /** Repeated power failures during startup must not make a valid directory appear stale. */
   @Test
-  void aPowerCutAtAnyPointOfAStartCondemnsNobody() throws IOException {
+  void powerFailureDuringStartupQuarantinesNoDirectory() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int run = 0; run < 50; run++) {
       disk = new SimulatedDisk();
-      created(3);
-      for (int cut = 0; cut < 3; cut++) {
+      createCluster(3);
+      for (int failure = 0; failure < 3; failure++) {
         disk.failPowerAfter(random.nextInt(120));
         try {
-          reopened();
+          reopen();
         } catch (PowerFailureException e) {
-          // the next start goes on
+          // Expected: the next startup recovers.
         }
         disk.powerCycle(random);
       }
 
-      BrokerDirectories homes = reopened();
+      BrokerDirectories directories = reopen();
 
       for (int id = 1; id <= 3; id++) {
-        assertThat(homes.prepare(id)).as("seed %d run %d", seed, run).isTrue();
-        assertThat(disk.list(place(id).resolve("raft")))
+        assertThat(directories.prepare(id)).as("seed %d run %d", seed, run).isTrue();
+        assertThat(disk.list(brokerPath(id).resolve("raft")))
             .as("seed %d run %d broker %d", seed, run, id)
             .hasSize(1);
       }
-      assertThat(homes.setAside()).as("seed %d run %d", seed, run).isEmpty();
+      assertThat(directories.listQuarantined()).as("seed %d run %d", seed, run).isEmpty();
     }
   }
 
-  /** The same while a broker is made again: the one of before is never taken for it. */
+  /** The directory that is being replaced must never be mistaken for its replacement. */
   @Test
-  void aPowerCutWhileABrokerIsMadeAgainLeavesTheOldOneASide() throws IOException {
+  void powerFailureDuringBrokerRecreationStillQuarantinesOldDirectory() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int run = 0; run < 50; run++) {
       disk = new SimulatedDisk();
-      created(3);
+      createCluster(3);
       Disk.OpenMode create = Disk.OpenMode.CREATE;
-      try (var mark = disk.open(place(2).resolve("raft/mark"), create)) {
-        mark.force();
+      try (var marker = disk.open(brokerPath(2).resolve("raft/mark"), create)) {
+        marker.force();
       }
-      disk.forceDirectory(place(2).resolve("raft"));
+      disk.forceDirectory(brokerPath(2).resolve("raft"));
       for (String name : List.of("broker.json", "broker.copy")) {
-        disk.delete(place(2).resolve(name));
+        disk.delete(brokerPath(2).resolve(name));
       }
-      disk.forceDirectory(place(2));
+      disk.forceDirectory(brokerPath(2));
       disk.failPowerAfter(random.nextInt(120));
       try {
-        reopened();
+        reopen();
       } catch (PowerFailureException e) {
-        // the next start goes on
+        // Expected: the next startup recovers.
       }
       disk.powerCycle(random);
 
-      BrokerDirectories homes = reopened();
+      BrokerDirectories directories = reopen();
 
-      assertThat(homes.prepare(2)).isTrue();
-      assertThat(disk.exists(place(2).resolve("raft/mark")))
+      assertThat(directories.prepare(2)).isTrue();
+      assertThat(disk.exists(brokerPath(2).resolve("raft/mark")))
           .as("seed %d run %d", seed, run)
           .isFalse();
-      assertThat(homes.setAside())
+      assertThat(directories.listQuarantined())
           .as("seed %d run %d", seed, run)
           .singleElement()
-          .matches(each -> markIn(each.path()));
+          .matches(directory -> containsMarker(directory.path()));
     }
   }
 
-  private boolean markIn(Path aside) {
+  private boolean containsMarker(Path quarantined) {
     try {
-      return disk.exists(aside.resolve("raft/mark"));
+      return disk.exists(quarantined.resolve("raft/mark"));
     } catch (IOException e) {
       throw new AssertionError(e);
     }

@@ -28,7 +28,7 @@ class ChecksummedJsonTest {
   }
 
   @Test
-  void whatIsWrittenIsReadAgain() throws IOException {
+  void roundTripsValue() throws IOException {
     json.write(List.of(path), value);
 
     assertThat(json.read(path)).contains(value);
@@ -37,44 +37,44 @@ class ChecksummedJsonTest {
   }
 
   @Test
-  void everyChangedBitAndEveryMissingTailIsDamage() throws IOException {
+  void detectsEveryBitFlipAndTruncation() throws IOException {
     json.write(List.of(path), value);
-    byte[] whole = Files.readAllBytes(path);
+    byte[] intact = Files.readAllBytes(path);
 
-    for (int bit = 0; bit < whole.length * 8; bit++) {
-      byte[] flipped = whole.clone();
+    for (int bit = 0; bit < intact.length * 8; bit++) {
+      byte[] flipped = intact.clone();
       flipped[bit / 8] ^= (byte) (1 << bit % 8);
       Files.write(path, flipped);
-      assertThat(copies(path).areLost()).as("bit %d", bit).isTrue();
+      assertThat(readCopies(path).isLost()).as("bit %d", bit).isTrue();
     }
-    for (int length = 0; length < whole.length; length++) {
-      Files.write(path, Arrays.copyOf(whole, length));
-      assertThat(copies(path).areLost()).as("length %d", length).isTrue();
+    for (int length = 0; length < intact.length; length++) {
+      Files.write(path, Arrays.copyOf(intact, length));
+      assertThat(readCopies(path).isLost()).as("length %d", length).isTrue();
     }
   }
 
   @Test
-  void aNewerBuildsFileIsToldFromADamagedOne() throws IOException {
+  void distinguishesNewerFormatFromCorruption() throws IOException {
     String body = "{\n  \"version\" : 9,\n  \"unheard_of\" : true";
-    Files.write(path, ChecksummedJson.sealed(body).getBytes(UTF_8));
+    Files.write(path, ChecksummedJson.appendChecksum(body).getBytes(UTF_8));
 
-    assertThatThrownBy(() -> copies(path))
+    assertThatThrownBy(() -> readCopies(path))
         .isInstanceOf(NewerFormatException.class)
         .hasMessageContaining("nothing was touched");
   }
 
   @Test
-  void whatCannotBeReadIsNotMissing() throws IOException {
+  void distinguishesUnreadableFileFromMissingFile() throws IOException {
     Files.createDirectory(path);
 
-    assertThatThrownBy(copies(path)::requireReadable).isInstanceOf(IOException.class);
-    assertThat(copies(path).areLost()).isTrue();
-    assertThat(copies(path.resolveSibling("other")).areLost()).isFalse();
+    assertThatThrownBy(readCopies(path)::requireReadable).isInstanceOf(IOException.class);
+    assertThat(readCopies(path).isLost()).isTrue();
+    assertThat(readCopies(path.resolveSibling("other")).isLost()).isFalse();
   }
 
   @Test
-  void theNewestCopyMendsAllThatCanBeWritten() throws IOException {
-    DeploymentFile newer = value.next(4, List.of());
+  void repairsAllWritableCopiesFromNewest() throws IOException {
+    DeploymentFile newer = value.nextRevision(4, List.of());
     Path blocked =
         Files.createDirectories(path.resolveSibling("blocked").resolve("full")).getParent();
     List<Path> paths =
@@ -83,15 +83,15 @@ class ChecksummedJsonTest {
     json.write(paths.subList(1, 2), newer);
 
     var copies = RedundantFile.read(json, paths);
-    copies.mend(paths, copies.newest(DeploymentFile::revision).orElseThrow(), false);
+    copies.repair(paths, copies.newest(DeploymentFile::revision).orElseThrow(), false);
 
-    assertThat(RedundantFile.read(json, paths).whole().values())
+    assertThat(RedundantFile.read(json, paths).intactCopies().values())
         .containsExactly(newer, newer, newer);
-    assertThatThrownBy(() -> copies.mend(List.of(blocked), newer, false))
+    assertThatThrownBy(() -> copies.repair(List.of(blocked), newer, false))
         .isInstanceOf(IOException.class);
   }
 
-  private RedundantFile<DeploymentFile> copies(Path one) throws IOException {
-    return RedundantFile.read(json, List.of(one));
+  private RedundantFile<DeploymentFile> readCopies(Path file) throws IOException {
+    return RedundantFile.read(json, List.of(file));
   }
 }

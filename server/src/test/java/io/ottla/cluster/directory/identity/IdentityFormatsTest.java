@@ -1,7 +1,7 @@
 package io.ottla.cluster.directory.identity;
 
-import io.ottla.cluster.directory.identity.ClusterFile.Home;
-import io.ottla.cluster.directory.identity.NodeIncarnations.StartMark;
+import io.ottla.cluster.directory.identity.ClusterFile.BrokerEntry;
+import io.ottla.cluster.directory.identity.NodeIncarnations.IncarnationMark;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.platform.time.ClockFile;
 import io.ottla.platform.time.ClockHistory;
@@ -17,25 +17,27 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** The bytes of the small files that say whose a directory is, and how late it is there. */
+/** Pins the on-disk format of the identity files, the recovery file and the clock file. */
 class IdentityFormatsTest {
   private final SimulatedDisk disk = new SimulatedDisk();
   private final Golden golden = Golden.named("identity-files");
 
   @Test
-  void theFilesKeepTheirBytes() throws IOException {
+  void filesMatchGoldenBytes() throws IOException {
     int version = ChecksummedJson.VERSION;
     add(
         "deployment.json",
         new DeploymentFile(version, DeploymentFile.FORMAT, id(1), 5, 2, List.of("c1")));
     add("cluster.json", cluster());
     add("broker.json", BrokerFile.of(cluster(), 1));
-    NodeIncarnations starts =
+    NodeIncarnations incarnations =
         new NodeIncarnations(
-            List.of(new StartMark(id(5), 2, id(6), 3)), List.of(new StartMark(id(7), 4, id(8), 1)));
+            List.of(new IncarnationMark(id(5), 2, id(6), 3)),
+            List.of(new IncarnationMark(id(7), 4, id(8), 1)));
     add(
         "node.json",
-        new NodeFile(version, 6, id(5), id(1), List.of(id(5), id(7)), List.of(2), true, starts));
+        new NodeFile(
+            version, 6, id(5), id(1), List.of(id(5), id(7)), List.of(2), true, incarnations));
     var member =
         new RecoverySwap.MemberSwap(2, List.of("checkpoints/1"), List.of("topics/liked-0"));
     add(
@@ -57,9 +59,9 @@ class IdentityFormatsTest {
         ClusterFile.ClusterStage.READY,
         new ClusterIdentity(
             id(2), 1, "c1", "logs/c1", 3, 168, id(3), brokers, 100, false, List.of()),
-        List.of(new Home(1, id(4), 8, false, "/data", Optional.empty())),
+        List.of(new BrokerEntry(1, id(4), 8, false, "/data", Optional.empty())),
         9092,
-        Optional.of(new ClusterFile.Recovered(true, 1_000)));
+        Optional.of(new ClusterFile.RecoveryState(true, 1_000)));
   }
 
   private void add(String name, Record file) {

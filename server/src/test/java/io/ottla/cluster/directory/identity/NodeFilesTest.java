@@ -10,30 +10,36 @@ import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** A node whose power goes knows everything that it has told the other nodes. */
+/** Tests that the membership that a node has reported to its peers survives a power failure. */
 class NodeFilesTest {
-  private static final Path HOME = Path.of("/data").toAbsolutePath();
-  private static final int CUTS = 200;
+  private static final Path DATA_DIRECTORY = Path.of("/data").toAbsolutePath();
+  private static final int POWER_FAILURES = 200;
 
-  /** Otherwise, this node would listen to the replaced one again, which may have an old vote. */
+  /**
+   * Otherwise this node would again accept messages from the replaced node, whose vote may be
+   * stale.
+   */
   @Test
-  void aPowerCutBringsNoReplacedNodeBack() throws IOException {
+  void nodeReplacementSurvivesPowerFailure() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
-    disk.createDirectoriesDurably(HOME);
-    NodeFiles files = new NodeFiles(disk, HOME);
-    UUID own = files.open().uuid();
-    UUID lost = UUID.randomUUID();
-    NodeFile before = files.open().memberOf(UUID.randomUUID(), List.of(own, lost), List.of());
+    disk.createDirectoriesDurably(DATA_DIRECTORY);
+    NodeFiles files = new NodeFiles(disk, DATA_DIRECTORY);
+    UUID localNode = files.open().uuid();
+    UUID lostNode = UUID.randomUUID();
+    NodeFile before =
+        files.open().memberOf(UUID.randomUUID(), List.of(localNode, lostNode), List.of());
     files.write(before);
 
     NodeFile after =
-        before.memberOf(before.deploymentId(), List.of(own, UUID.randomUUID()), List.of(2));
+        before.memberOf(before.deploymentId(), List.of(localNode, UUID.randomUUID()), List.of(2));
     files.write(after);
 
-    for (int cut = 0; cut < CUTS; cut++) {
-      SimulatedDisk left = disk.fork();
-      left.powerCycle(new Random(cut));
-      assertThat(new NodeFiles(left, HOME).read()).as("cut %d", cut).contains(after);
+    for (int seed = 0; seed < POWER_FAILURES; seed++) {
+      SimulatedDisk crashedDisk = disk.fork();
+      crashedDisk.powerCycle(new Random(seed));
+      assertThat(new NodeFiles(crashedDisk, DATA_DIRECTORY).read())
+          .as("seed %d", seed)
+          .contains(after);
     }
   }
 }

@@ -42,47 +42,47 @@ class LogDirectoriesTest {
         "C:",
         "a\nb"
       })
-  void aDirectoryThatCouldLeadOutsideIsRefused(String hostile) {
+  void rejectsPathThatCouldEscapeDataDirectory(String unsafePath) {
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(directories.refusalOf(hostile))
+    assertThat(directories.validate(unsafePath))
         .hasValueSatisfying(
-            refusal ->
-                assertThat(refusal.attributes()).contains(new ErrorDetail.Field("log_directory")));
+            error ->
+                assertThat(error.attributes()).contains(new ErrorDetail.Field("log_directory")));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"c1", "a/b", "a/b/c/d", "A.b_c-9", "0"})
-  void aRelativeDirectoryOfUpToFourSegmentsIsFine(String plain) {
+  void acceptsRelativePathOfUpToFourSegments(String validPath) {
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(directories.refusalOf(plain)).isEmpty();
+    assertThat(directories.validate(validPath)).isEmpty();
   }
 
   @Test
-  void aSymbolicLinkOnTheWayIsRefused(@TempDir Path elsewhere) throws IOException {
+  void rejectsPathThroughSymbolicLink(@TempDir Path elsewhere) throws IOException {
     Files.createDirectories(dataDirectory.resolve("real"));
     Files.createSymbolicLink(dataDirectory.resolve("link"), elsewhere);
     Files.createSymbolicLink(dataDirectory.resolve("real/inner"), elsewhere);
     var directories = new LogDirectories(List.of(dataDirectory));
 
-    assertThat(directories.refusalOf("link")).isPresent();
-    assertThat(directories.refusalOf("link/x")).isPresent();
-    assertThat(directories.refusalOf("real/inner/x")).isPresent();
-    assertThat(directories.refusalOf("real/other")).isEmpty();
+    assertThat(directories.validate("link")).isPresent();
+    assertThat(directories.validate("link/x")).isPresent();
+    assertThat(directories.validate("real/inner/x")).isPresent();
+    assertThat(directories.validate("real/other")).isEmpty();
   }
 
   @Test
-  void aLinkInTheSecondDataDirectoryIsRefusedToo(@TempDir Path second, @TempDir Path elsewhere)
+  void rejectsSymbolicLinkInSecondDataDirectory(@TempDir Path second, @TempDir Path elsewhere)
       throws IOException {
     Files.createSymbolicLink(second.resolve("c1"), elsewhere);
     var directories = new LogDirectories(List.of(dataDirectory, second));
 
-    assertThat(directories.refusalOf("c1")).isPresent();
+    assertThat(directories.validate("c1")).isPresent();
   }
 
   @Test
-  void whateverIsAcceptedStaysInsideTheDataDirectory() {
+  void acceptedPathsStayInsideDataDirectory() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     var directories = new LogDirectories(List.of(dataDirectory));
@@ -94,7 +94,7 @@ class LogDirectoriesTest {
       for (int length = random.nextInt(12); length >= 0; length--) {
         name.append(alphabet.charAt(random.nextInt(alphabet.length())));
       }
-      if (directories.refusalOf(name.toString()).isEmpty()) {
+      if (directories.validate(name.toString()).isEmpty()) {
         accepted++;
         Path path = directories.clusterDirectories(name.toString()).getFirst();
         assertThat(path.normalize()).as("seed %d", seed).startsWithRaw(dataDirectory);
@@ -106,7 +106,7 @@ class LogDirectoriesTest {
   }
 
   @Test
-  void directoriesOverlapWhenEqualOrNestedOnly() {
+  void directoriesOverlapOnlyIfEqualOrNested() {
     assertThat(LogDirectories.overlap("a", "a")).isTrue();
     assertThat(LogDirectories.overlap("a", "a/b")).isTrue();
     assertThat(LogDirectories.overlap("a/b/c", "a/b")).isTrue();

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.MeasuredSpace;
-import io.ottla.cluster.runtime.TroubledDisk;
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.platform.disk.SystemDisk;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -15,90 +15,90 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class BallastTest {
-  private static final int LOOKS = 4;
-  private static final long RESERVE = 4_000_000;
+  private static final int CHECKS_BEFORE_ALLOCATION = 4;
+  private static final long RESERVE_BYTES = 4_000_000;
 
-  @TempDir private Path broker;
+  @TempDir private Path brokerDirectory;
 
   private Ballast ballast() {
-    return new Ballast(new SystemDisk(), broker);
+    return new Ballast(new SystemDisk(), brokerDirectory);
   }
 
-  private static void tend(Ballast ballast, Level level, int looks) {
-    for (int i = 0; i < looks; i++) {
-      ballast.tend(new MeasuredSpace(level, 0, 0, RESERVE), true);
+  private static void runChecks(Ballast ballast, Level level, int checks) {
+    for (int i = 0; i < checks; i++) {
+      ballast.update(new MeasuredSpace(level, 0, 0, RESERVE_BYTES), true);
     }
   }
 
-  private Path file() {
-    return broker.resolve(Ballast.NAME);
+  private Path ballastFile() {
+    return brokerDirectory.resolve(Ballast.NAME);
   }
 
   @Test
-  void itIsHeldAfterAWhileWithRoomAndGoesWhenTheDiskIsFull() throws IOException {
+  void allocatesAfterDelayAndReleasesWhenDiskIsFull() throws IOException {
     Ballast ballast = ballast();
 
-    tend(ballast, Level.ROOM, LOOKS - 1);
-    assertThat(file()).doesNotExist();
-    tend(ballast, Level.ROOM, 1);
-    assertThat(Files.size(file())).isEqualTo(RESERVE / 4);
-    tend(ballast, Level.BELOW_RESERVE, 1);
-    assertThat(file()).exists();
-    tend(ballast, Level.BELOW_FLOOR, 1);
-    assertThat(file()).doesNotExist();
-    tend(ballast, Level.BELOW_RESERVE, LOOKS);
-    assertThat(file()).doesNotExist();
-    tend(ballast, Level.ROOM, 1);
-    assertThat(Files.size(file())).isEqualTo(RESERVE / 4);
+    runChecks(ballast, Level.NORMAL, CHECKS_BEFORE_ALLOCATION - 1);
+    assertThat(ballastFile()).doesNotExist();
+    runChecks(ballast, Level.NORMAL, 1);
+    assertThat(Files.size(ballastFile())).isEqualTo(RESERVE_BYTES / 4);
+    runChecks(ballast, Level.BELOW_RESERVE, 1);
+    assertThat(ballastFile()).exists();
+    runChecks(ballast, Level.BELOW_FLOOR, 1);
+    assertThat(ballastFile()).doesNotExist();
+    runChecks(ballast, Level.BELOW_RESERVE, CHECKS_BEFORE_ALLOCATION);
+    assertThat(ballastFile()).doesNotExist();
+    runChecks(ballast, Level.NORMAL, 1);
+    assertThat(Files.size(ballastFile())).isEqualTo(RESERVE_BYTES / 4);
   }
 
   @Test
-  void aStoppedBrokerHoldsNothingNew() {
+  void doesNotAllocateForStoppedBroker() {
     Ballast ballast = ballast();
 
-    for (int i = 0; i < 2 * LOOKS; i++) {
-      ballast.tend(new MeasuredSpace(Level.ROOM, 0, 0, RESERVE), false);
+    for (int i = 0; i < 2 * CHECKS_BEFORE_ALLOCATION; i++) {
+      ballast.update(new MeasuredSpace(Level.NORMAL, 0, 0, RESERVE_BYTES), false);
     }
 
-    assertThat(file()).doesNotExist();
+    assertThat(ballastFile()).doesNotExist();
   }
 
   @Test
-  void oneOfAnotherSizeIsMadeAgain() throws IOException {
-    Files.write(file(), new byte[3]);
+  void recreatesBallastOfWrongSize() throws IOException {
+    Files.write(ballastFile(), new byte[3]);
 
-    tend(ballast(), Level.ROOM, LOOKS);
+    runChecks(ballast(), Level.NORMAL, CHECKS_BEFORE_ALLOCATION);
 
-    assertThat(Files.size(file())).isEqualTo(RESERVE / 4);
+    assertThat(Files.size(ballastFile())).isEqualTo(RESERVE_BYTES / 4);
   }
 
   @Test
-  void aDiskThatRefusesTheRestGetsBackWhatItGave() {
+  void deletesPartialBallastAfterFailedWrite() {
     AtomicInteger writes = new AtomicInteger();
-    TroubledDisk disk = new TroubledDisk();
-    disk.setTrouble(
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    disk.setFault(
         (operation, _) -> {
           if (operation == Operation.WRITE && writes.incrementAndGet() == 2) {
             throw new IOException("No space left on device");
           }
         });
-    Ballast ballast = new Ballast(disk, broker);
+    Ballast ballast = new Ballast(disk, brokerDirectory);
 
-    for (int i = 0; i < LOOKS; i++) {
-      ballast.tend(new MeasuredSpace(Level.ROOM, 0, 0, 4 * RESERVE), true);
+    for (int i = 0; i < CHECKS_BEFORE_ALLOCATION; i++) {
+      ballast.update(new MeasuredSpace(Level.NORMAL, 0, 0, 4 * RESERVE_BYTES), true);
     }
 
     assertThat(writes).hasValue(2);
-    assertThat(file()).doesNotExist();
+    assertThat(ballastFile()).doesNotExist();
   }
 
   @Test
-  void aDirectoryThatIsMissingIsNotMade() {
-    Ballast ballast = new Ballast(new SystemDisk(), broker.resolve("gone"));
+  void doesNotCreateMissingBrokerDirectory() {
+    Ballast ballast = new Ballast(new SystemDisk(), brokerDirectory.resolve("gone"));
 
-    tend(ballast, Level.ROOM, LOOKS);
-    tend(ballast, Level.BELOW_FLOOR, 1);
+    runChecks(ballast, Level.NORMAL, CHECKS_BEFORE_ALLOCATION);
+    runChecks(ballast, Level.BELOW_FLOOR, 1);
 
-    assertThat(broker.resolve("gone")).doesNotExist();
+    assertThat(brokerDirectory.resolve("gone")).doesNotExist();
   }
 }

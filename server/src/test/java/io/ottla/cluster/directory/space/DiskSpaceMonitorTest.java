@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.ottla.cluster.directory.space.DiskSpaceMonitor.Level;
-import io.ottla.cluster.runtime.TroubledDisk;
+import io.ottla.cluster.runtime.FaultInjectingDisk;
 import io.ottla.platform.disk.DiskSpace;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -16,10 +16,10 @@ class DiskSpaceMonitorTest {
   private static final long MIB = 1L << 20;
   private static final long GIB = 1L << 30;
 
-  private final TroubledDisk disk = new TroubledDisk();
+  private final FaultInjectingDisk disk = new FaultInjectingDisk();
 
   @Test
-  void theReserveFollowsTheDisksSize() {
+  void defaultReserveScalesWithDiskSize() {
     assertThat(reserveOf(40 * MIB)).isCloseTo(4 * MIB, within(100L));
     assertThat(reserveOf(20 * GIB)).isEqualTo(GIB);
     assertThat(reserveOf(200 * GIB)).isEqualTo(200 * GIB / 100 * 2);
@@ -27,34 +27,34 @@ class DiskSpaceMonitorTest {
   }
 
   private static long reserveOf(long totalBytes) {
-    return DiskReserve.usual().reserveBytes(new DiskSpace(0, totalBytes));
+    return DiskReserve.automatic().reserveBytes(new DiskSpace(0, totalBytes));
   }
 
   @Test
-  void aLevelComesBackOnlyWithSomeToSpare() {
+  void levelRecoversWithHysteresis() {
     Path directory = Path.of("/data/c1/broker-1");
-    var watch =
+    var monitor =
         new DiskSpaceMonitor(disk, new DiskReserve(OptionalLong.of(800)), List.of(directory));
     List<Level> levels = new ArrayList<>();
 
-    for (int usable : List.of(800, 799, 801, 899, 900, 200, 199, 224, 225, 900)) {
-      disk.setSpace(_ -> new DiskSpace(usable, 10_000));
-      watch.look();
-      levels.add(watch.of(1).level());
-      assertThat(watch.isRoomy()).isEqualTo(watch.of(1).level() == Level.ROOM);
+    for (int usableBytes : List.of(800, 799, 801, 899, 900, 200, 199, 224, 225, 900)) {
+      disk.setSpace(_ -> new DiskSpace(usableBytes, 10_000));
+      monitor.poll();
+      levels.add(monitor.reading(1).level());
+      assertThat(monitor.hasFreeSpace()).isEqualTo(monitor.reading(1).level() == Level.NORMAL);
     }
 
     assertThat(levels)
         .containsExactly(
-            Level.ROOM,
+            Level.NORMAL,
             Level.BELOW_RESERVE,
             Level.BELOW_RESERVE,
             Level.BELOW_RESERVE,
-            Level.ROOM,
+            Level.NORMAL,
             Level.BELOW_RESERVE,
             Level.BELOW_FLOOR,
             Level.BELOW_FLOOR,
             Level.BELOW_RESERVE,
-            Level.ROOM);
+            Level.NORMAL);
   }
 }

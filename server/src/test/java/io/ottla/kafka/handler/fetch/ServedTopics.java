@@ -197,7 +197,7 @@ public final class ServedTopics implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    deployment.endWaits();
+    deployment.endLongPolls();
     if (server != null && ports != null) {
       ports.close();
       server.close();

@@ -142,7 +142,7 @@ final class ServedGroups implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    deployment.endWaits();
+    deployment.endLongPolls();
     ports.close();
     server.close();
     uses.close();

@@ -139,7 +139,7 @@ class ShareConsumersTest {
         .until(
             () ->
                 served.cluster().dataGroups().stream()
-                    .flatMap(one -> one.ledHere().stream())
+                    .flatMap(one -> one.localLeader().stream())
                     .flatMap(led -> led.queues().keys().stream())
                     .noneMatch(key -> key.topicId().equals(topicId)));
   }

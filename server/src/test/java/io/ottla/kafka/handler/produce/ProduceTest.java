@@ -258,7 +258,7 @@ class ProduceTest {
             () ->
                 topics
                     .group(topic, 0)
-                    .ledHere()
+                    .localLeader()
                     .filter(
                         led ->
                             led.configs().get(new PartitionId(topic.id(), 0)).usesLogAppendTime())

@@ -128,7 +128,7 @@ class SurvivingProducerTest {
         InstantSource.system(),
         new BrokerSettings(
             ReplicationSettings.forTests(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)),
-        DiskReserve.usual());
+        DiskReserve.automatic());
   }
 
   /** Opens the cluster's ports, with a proxy in front of each. */

@@ -107,7 +107,14 @@ final class AskedCluster implements AutoCloseable {
   private long entriesOf(int group) {
     return IntStream.rangeClosed(1, 3)
         .mapToObj(
-            broker -> deployment.all().getFirst().broker(broker).orElseThrow().raft().orElseThrow())
+            broker ->
+                deployment
+                    .onlineClusters()
+                    .getFirst()
+                    .broker(broker)
+                    .orElseThrow()
+                    .raft()
+                    .orElseThrow())
         .mapToLong(raft -> raft.status(group).appliedIndex())
         .max()
         .orElseThrow();
@@ -141,11 +148,11 @@ final class AskedCluster implements AutoCloseable {
     for (int broker = 1; broker <= 3; broker++) {
       PartitionReader reader =
           deployment
-              .all()
+              .onlineClusters()
               .getFirst()
               .broker(broker)
               .orElseThrow()
-              .store(topic.groupOfPartition().getFirst())
+              .stateMachine(topic.groupOfPartition().getFirst())
               .orElseThrow()
               .reader();
       PartitionRead read =
@@ -231,7 +238,7 @@ final class AskedCluster implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    deployment.endWaits();
+    deployment.endLongPolls();
     useCases.close();
     deployment.close();
   }

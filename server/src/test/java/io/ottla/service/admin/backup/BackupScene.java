@@ -64,7 +64,7 @@ final class BackupScene implements AutoCloseable {
   }
 
   Cluster cluster(String name) {
-    return value(deployment.deployment().readyCluster(Optional.of(name)));
+    return value(deployment.deployment().resolveCluster(Optional.of(name)));
   }
 
   void createTopic(String cluster, String name, int partitions, CleanupPolicy policy) {
@@ -186,7 +186,7 @@ final class BackupScene implements AutoCloseable {
   }
 
   private PartitionReader reader(String cluster, Topic topic, int partition) {
-    return TestDeployment.awaitLed(
+    return TestDeployment.awaitLeaderReplica(
             cluster(cluster).dataGroup(topic.groupOfPartition().get(partition)))
         .reader();
   }

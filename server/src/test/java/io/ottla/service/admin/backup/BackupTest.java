@@ -1,6 +1,6 @@
 package io.ottla.service.admin.backup;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -142,7 +142,7 @@ class BackupTest {
 
   private static void crashAndCompact(BackupScene scene) {
     value(scene.use.clusters().stopBroker("c1", 1, StopMode.CRASH));
-    scene.cluster("c1").upkeep().compactor().sweep();
+    scene.cluster("c1").maintenance().compactor().sweep();
     value(scene.use.clusters().startBroker("c1", 1));
   }
 
@@ -265,8 +265,8 @@ class BackupTest {
       byte[] backup = scene.backup("c1", "t");
       scene.publish("c1", "t", "k", "later");
 
-      ServiceError exists = refusal(scene.restore(backup, "c1"));
-      ServiceError unknown = refusal(scene.restore(backup, "c1", "other"));
+      ServiceError exists = error(scene.restore(backup, "c1"));
+      ServiceError unknown = error(scene.restore(backup, "c1", "other"));
       value(
           scene
               .use
@@ -297,7 +297,7 @@ class BackupTest {
       byte[] harmed = backup.clone();
       harmed[backup.length - 1] ^= 1;
 
-      ServiceError damaged = refusal(scene.restore(harmed, "c2"));
+      ServiceError damaged = error(scene.restore(harmed, "c2"));
 
       assertThat(damaged.code()).isEqualTo(ErrorCode.DAMAGED_BACKUP);
       assertThat(scene.cluster("c2").view().topic("t")).isEmpty();
@@ -313,7 +313,7 @@ class BackupTest {
         .atMost(Duration.ofSeconds(20))
         .until(
             () ->
-                cluster.dataGroup(1).ledHere().stream()
+                cluster.dataGroup(1).localLeader().stream()
                     .allMatch(led -> led.configs().size() == 1)); // __consumer_offsets
   }
 
@@ -405,7 +405,7 @@ class BackupTest {
       var event =
           new io.ottla.cluster.append.Event(null, null, ByteBuffer.wrap(new byte[1]), List.of(), 1);
       ServiceError refusal =
-          refusal(
+          error(
               scene
                   .use
                   .produceEvents(Permissions.ALL)
@@ -434,13 +434,13 @@ class BackupTest {
 
       try (ClusterBackup first = value(scene.use.backupCluster().open(request))) {
         assertThat(first.heading().topics()).isEmpty();
-        assertThat(refusal(scene.use.backupCluster().open(request)).code())
+        assertThat(error(scene.use.backupCluster().open(request)).code())
             .isEqualTo(ErrorCode.BACKUP_RUNNING);
       }
 
       assertThat(scene.backup("c1")).isNotEmpty();
       assertThat(
-              refusal(
+              error(
                       scene
                           .use
                           .backupCluster()

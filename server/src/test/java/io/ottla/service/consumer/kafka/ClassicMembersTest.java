@@ -1,6 +1,6 @@
 package io.ottla.service.consumer.kafka;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -101,8 +101,8 @@ class ClassicMembersTest {
     member.enter();
     member.commit(0, 0);
 
-    assertThat(refusal(createConsumer("g")).code()).isEqualTo(ErrorCode.GROUP_PROTOCOL);
-    assertThat(refusal(uses.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g")).code())
+    assertThat(error(createConsumer("g")).code()).isEqualTo(ErrorCode.GROUP_PROTOCOL);
+    assertThat(error(uses.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g")).code())
         .isEqualTo(ErrorCode.GROUP_ACTIVE);
     GroupDescription seen = value(uses.describeGroups(Permissions.ALL).one(Optional.empty(), "g"));
     assertThat(seen.protocol()).isEqualTo("classic");
@@ -127,7 +127,7 @@ class ClassicMembersTest {
     assertThat(value(uses.groupOffsets(Permissions.ALL).fetch(cluster(), "g"))).hasSize(1);
     value(uses.consumers(Permissions.ALL).delete(consumer));
     value(uses.coordinatedGroups(Permissions.ALL).delete(cluster(), "g"));
-    assertThat(refusal(uses.coordinatedGroups(Permissions.ALL).describe(cluster(), "g")).code())
+    assertThat(error(uses.coordinatedGroups(Permissions.ALL).describe(cluster(), "g")).code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
   }
 

@@ -1,6 +1,6 @@
 package io.ottla.service.consumer.kafka;
 
-import static io.ottla.cluster.runtime.TestDeployment.refusal;
+import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,7 +36,7 @@ class TopicPatternsTest {
             "(?i)\\x{1c80}",
             "(?i)" + (char) 0x1c80,
             "(a)\\1")) {
-      assertThat(refusal(TopicPatterns.compile(pattern)).isInField(TopicPatterns.FIELD)).isTrue();
+      assertThat(error(TopicPatterns.compile(pattern)).isInField(TopicPatterns.FIELD)).isTrue();
     }
   }
 

@@ -4,11 +4,14 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.zip.CRC32C;
 
-/** Identity files as a newer build would leave them. */
-final class NewerFiles {
-  private NewerFiles() {}
+/** Creates identity files as a newer version would write them. */
+final class NewerFormatFiles {
+  private NewerFormatFiles() {}
 
-  /** The same deployment in the format after the one that is known, with a checksum that fits. */
+  /**
+   * Returns the given deployment file with the next, unsupported format number and a valid
+   * checksum.
+   */
   static byte[] deployment(String json) {
     String body = json.substring(0, json.lastIndexOf(",\n  \"crc32c\""));
     String newer = body.replaceFirst("\"format\" : [0-9]+", "\"format\" : 3");

@@ -19,73 +19,79 @@ import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
 /**
- * A replica is rebuilt on a broker whose directories do not have the names that they have on its
- * source: whose one is stands in it.
+ * Tests rebuilding a replica on a broker whose partition directories are named differently from
+ * those of the source. A directory's owner is determined by its metadata file, not by its name.
  */
 @Execution(ExecutionMode.CONCURRENT)
-class TakenNamesTest {
+class RebuildDirectoryConflictTest {
   private static final SystemDisk DISK = new SystemDisk();
-  private static final List<Path> NAMES =
+  private static final List<Path> PARTITION_DIRECTORIES =
       List.of(Path.of("topics/t-0"), Path.of("topics/t-1"), Path.of("topics/t-2"));
 
   @TempDir Path data;
 
   private final AckedEvents events = new AckedEvents("c1");
-  private Path broker;
+  private Path brokerDirectory;
   private Path topics;
 
   @BeforeEach
-  void makeCluster() throws IOException {
-    broker = data.resolve("c1/broker-3");
-    topics = broker.resolve("topics");
+  void createCluster() throws IOException {
+    brokerDirectory = data.resolve("c1/broker-3");
+    topics = brokerDirectory.resolve("topics");
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       events.publish(deployment, 30);
-      // The other two are enough for an ack.
+      // Broker 3 may lag, because the other two suffice for an ack.
       await()
           .atMost(Duration.ofSeconds(30))
-          .until(() -> PartitionDirectories.readOwners(DISK, broker).keySet().containsAll(NAMES));
+          .until(
+              () ->
+                  PartitionDirectories.readOwners(DISK, brokerDirectory)
+                      .keySet()
+                      .containsAll(PARTITION_DIRECTORIES));
     }
   }
 
-  private void assertWholeAfterAStart() throws IOException {
+  private void assertInSyncAfterRestart() throws IOException {
     for (int start = 0; start < 2; start++) {
       try (var deployment = TestDeployment.open(data)) {
         deployment.awaitReady();
-        AckedEvents.awaitWhole(deployment, "c1", 3);
+        AckedEvents.awaitInSync(deployment, "c1", 3);
         events.publish(deployment, 5);
         events.awaitAll(deployment);
-        AckedEvents.awaitWhole(deployment, "c1", 3);
+        AckedEvents.awaitInSync(deployment, "c1", 3);
       }
     }
-    Map<Path, Integer> sources = PartitionDirectories.readOwners(DISK, data.resolve("c1/broker-1"));
-    Map<Path, Integer> rebuilt = PartitionDirectories.readOwners(DISK, broker);
-    assertThat(rebuilt.values()).containsExactlyInAnyOrderElementsOf(sources.values());
+    Map<Path, Integer> sourceGroups =
+        PartitionDirectories.readOwners(DISK, data.resolve("c1/broker-1"));
+    Map<Path, Integer> rebuiltGroups = PartitionDirectories.readOwners(DISK, brokerDirectory);
+    assertThat(rebuiltGroups.values()).containsExactlyInAnyOrderElementsOf(sourceGroups.values());
   }
 
   @Test
-  void aRebuiltReplicaDoesNotTakeTheDirectoryOfAnotherGroup() throws IOException {
+  void rebuildDoesNotOverwriteDirectoryOfAnotherGroup() throws IOException {
     DISK.deleteTree(topics.resolve("t-0"));
-    int other = PartitionDirectories.readOwners(DISK, broker).get(Path.of("topics/t-1"));
+    int otherGroup =
+        PartitionDirectories.readOwners(DISK, brokerDirectory).get(Path.of("topics/t-1"));
     Files.move(topics.resolve("t-1"), topics.resolve("t-0"));
     Files.writeString(topics.resolve("t-0/mark"), "the other group's");
 
-    assertWholeAfterAStart();
+    assertInSyncAfterRestart();
 
     assertThat(topics.resolve("t-0/mark")).hasContent("the other group's");
-    assertThat(PartitionDirectories.readOwners(DISK, broker))
-        .containsEntry(Path.of("topics/t-0"), other);
+    assertThat(PartitionDirectories.readOwners(DISK, brokerDirectory))
+        .containsEntry(Path.of("topics/t-0"), otherGroup);
   }
 
   @Test
-  void aRebuiltReplicaDoesNotTakeADirectoryThatMayBeAnybodys() throws IOException {
+  void rebuildDoesNotOverwriteDirectoryWithUnknownOwner() throws IOException {
     Files.move(topics.resolve("t-0"), topics.resolve("a"));
-    DISK.deleteTree(broker.resolve("raft"));
+    DISK.deleteTree(brokerDirectory.resolve("raft"));
     Files.createDirectory(topics.resolve("t-0"));
     Files.writeString(topics.resolve("t-0/mark"), "unknown");
 
-    assertWholeAfterAStart();
+    assertInSyncAfterRestart();
 
     try (Stream<Path> files = Files.walk(data)) {
       assertThat(files.filter(path -> path.endsWith("t-0/mark")))
@@ -95,11 +101,11 @@ class TakenNamesTest {
   }
 
   @Test
-  void anOldDirectoryOfALostReplicaGoesWhateverItsName() throws IOException {
+  void rebuildDeletesOldDirectoryOfLostReplicaRegardlessOfName() throws IOException {
     Files.move(topics.resolve("t-0"), topics.resolve("a"));
-    DISK.deleteTree(broker.resolve("raft"));
+    DISK.deleteTree(brokerDirectory.resolve("raft"));
 
-    assertWholeAfterAStart();
+    assertInSyncAfterRestart();
 
     assertThat(topics.resolve("a")).doesNotExist();
     assertThat(topics.resolve("t-0")).exists();

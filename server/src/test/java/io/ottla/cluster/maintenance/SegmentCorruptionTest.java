@@ -47,9 +47,12 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Bytes rot in the files of one broker: readers get their events all the same, and it heals. */
+/**
+ * Tests that corrupt segment files are detected and repaired from other replicas, and that reads
+ * keep returning the acknowledged events.
+ */
 @Execution(ExecutionMode.CONCURRENT)
-class RottenBytesTest {
+class SegmentCorruptionTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path data;
@@ -57,40 +60,40 @@ class RottenBytesTest {
   private final List<String> acked = new ArrayList<>();
 
   @Test
-  void aReaderOfADamagedLeaderGetsItsEventsFromTheOthers() throws IOException {
+  void readRepairsCorruptLeaderFromOtherReplicas() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       int leader = leader(deployment);
-      byte[] whole = Files.readAllBytes(file(leader));
-      for (int at : new int[] {8, 10, 23, 61, whole.length / 2, whole.length - 1}) {
-        flip(file(leader), at);
+      byte[] intact = Files.readAllBytes(segmentFile(leader));
+      for (int position : new int[] {8, 10, 23, 61, intact.length / 2, intact.length - 1}) {
+        flipBit(segmentFile(leader), position);
 
-        assertThat(texts(deployment, leader)).isEqualTo(acked);
-        assertThat(Files.readAllBytes(file(leader))).isEqualTo(whole);
+        assertThat(readValues(deployment, leader)).isEqualTo(acked);
+        assertThat(Files.readAllBytes(segmentFile(leader))).isEqualTo(intact);
       }
     }
   }
 
   @Test
-  void aRebuildTakesWhatItsSourceHasDamagedFromAnotherMember() throws IOException {
+  void rebuildFetchesBatchFromAnotherReplicaIfSourceIsCorrupt() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       int leader = leader(deployment);
       int rebuilt = leader % 3 + 1;
       loseReplica(deployment, rebuilt);
-      byte[] whole = Files.readAllBytes(file(leader));
-      flip(file(leader), 70);
+      byte[] intact = Files.readAllBytes(segmentFile(leader));
+      flipBit(segmentFile(leader), 70);
 
       value(new Clusters(deployment.deployment()).startBroker("c1", rebuilt));
       awaitReplica(deployment, rebuilt);
 
-      assertThat(Files.readAllBytes(file(rebuilt))).isEqualTo(whole);
-      assertThat(texts(deployment, rebuilt)).isEqualTo(acked);
+      assertThat(Files.readAllBytes(segmentFile(rebuilt))).isEqualTo(intact);
+      assertThat(readValues(deployment, rebuilt)).isEqualTo(acked);
     }
   }
 
   @Test
-  void damageThatAllHaveKeepsNoReplicaOutAndStaysKnown() throws IOException {
+  void batchCorruptOnAllReplicasDoesNotBlockRebuildAndIsStillReported() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       int leader = leader(deployment);
@@ -98,8 +101,8 @@ class RottenBytesTest {
       int third = rebuilt % 3 + 1;
       loseReplica(deployment, rebuilt);
       awaitReplica(deployment, third);
-      for (int damaged : new int[] {leader, third}) {
-        flip(file(damaged), 24);
+      for (int corrupted : new int[] {leader, third}) {
+        flipBit(segmentFile(corrupted), 24);
       }
 
       value(new Clusters(deployment.deployment()).startBroker("c1", rebuilt));
@@ -109,23 +112,24 @@ class RottenBytesTest {
       assertThatThrownBy(() -> reader.read(topic(deployment).id(), 0, 0, 1))
           .isInstanceOf(CorruptBatchException.class)
           .hasMessageContaining("offset=0");
-      assertThat(texts(reader, topic(deployment), 1)).isEqualTo(acked.subList(1, acked.size()));
+      assertThat(readValues(reader, topic(deployment), 1))
+          .isEqualTo(acked.subList(1, acked.size()));
       publish(deployment, 3);
       awaitReplica(deployment, leader);
-      assertThat(texts(reader(deployment, leader).orElseThrow(), topic(deployment), 1))
+      assertThat(readValues(reader(deployment, leader).orElseThrow(), topic(deployment), 1))
           .isEqualTo(acked.subList(1, acked.size()));
     }
   }
 
   @Test
-  void theOnlyBrokerServesWhatIsNotDamaged() throws IOException {
+  void singleBrokerServesIntactBatches() throws IOException {
     try (var deployment = open(1)) {
       publish(deployment, 30);
     }
-    byte[] whole = Files.readAllBytes(file(1));
-    int batchBytes = whole.length / 30;
-    flip(file(1), 3 * batchBytes + 10);
-    flip(file(1), 5 * batchBytes + 24);
+    byte[] intact = Files.readAllBytes(segmentFile(1));
+    int batchBytes = intact.length / 30;
+    flipBit(segmentFile(1), 3 * batchBytes + 10);
+    flipBit(segmentFile(1), 5 * batchBytes + 24);
 
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
@@ -134,76 +138,78 @@ class RottenBytesTest {
       PartitionReader reader = reader(deployment, 1).orElseThrow();
       for (int offset = 0; offset < acked.size(); offset++) {
         if (offset == 3 || offset == 5) {
-          int damaged = offset;
-          assertThatThrownBy(() -> reader.read(topic(deployment).id(), 0, damaged, 1))
+          int corrupted = offset;
+          assertThatThrownBy(() -> reader.read(topic(deployment).id(), 0, corrupted, 1))
               .isInstanceOf(CorruptBatchException.class)
-              .hasMessageContaining("offset=" + damaged);
+              .hasMessageContaining("offset=" + corrupted);
         } else {
-          assertThat(textAt(reader, topic(deployment), offset)).isEqualTo(acked.get(offset));
+          assertThat(readValueAt(reader, topic(deployment), offset)).isEqualTo(acked.get(offset));
         }
       }
     }
   }
 
   @Test
-  void twoBrokersThatBothLostSomethingHealEachOther() throws IOException {
+  void replicasWithDifferentDamageRepairEachOther() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       awaitReplicas(deployment);
     }
-    byte[] whole = Files.readAllBytes(file(1));
-    Files.write(file(1), Arrays.copyOf(whole, whole.length / 3));
-    flip(file(2), 100);
-    Files.delete(file(3));
+    byte[] intact = Files.readAllBytes(segmentFile(1));
+    Files.write(segmentFile(1), Arrays.copyOf(intact, intact.length / 3));
+    flipBit(segmentFile(2), 100);
+    Files.delete(segmentFile(3));
 
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       publish(deployment, 5);
       for (int broker = 1; broker <= 3; broker++) {
         awaitReplica(deployment, broker);
-        assertThat(texts(deployment, broker)).isEqualTo(acked);
+        assertThat(readValues(deployment, broker)).isEqualTo(acked);
       }
     }
   }
 
   @Test
-  void randomDamageOfOneBrokerIsHealedUnderReadsAndAppends() throws IOException {
+  void repairsRandomCorruptionDuringReadsAndAppends() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     try (var deployment = open(3)) {
       publish(deployment, 20);
       awaitReplicas(deployment);
       for (int round = 0; round < Effort.of(10, 60); round++) {
-        int damaged = 1 + random.nextInt(3);
-        String what = damage(random, file(damaged));
+        int corrupted = 1 + random.nextInt(3);
+        String description = corruptRandomly(random, segmentFile(corrupted));
         publish(deployment, 2);
 
         for (int broker = 1; broker <= 3; broker++) {
-          assertThat(texts(deployment, broker))
-              .as("seed %d round %d broker %d, damaged %d: %s", seed, round, broker, damaged, what)
+          assertThat(readValues(deployment, broker))
+              .as(
+                  "seed %d round %d broker %d, corrupted broker %d: %s",
+                  seed, round, broker, corrupted, description)
               .isEqualTo(acked);
         }
       }
-      byte[] first = Files.readAllBytes(file(1));
-      assertThat(Files.readAllBytes(file(2))).as("seed %d", seed).isEqualTo(first);
-      assertThat(Files.readAllBytes(file(3))).as("seed %d", seed).isEqualTo(first);
+      byte[] first = Files.readAllBytes(segmentFile(1));
+      assertThat(Files.readAllBytes(segmentFile(2))).as("seed %d", seed).isEqualTo(first);
+      assertThat(Files.readAllBytes(segmentFile(3))).as("seed %d", seed).isEqualTo(first);
     }
   }
 
   @Test
-  void theScrubberRepairsWhatNobodyReads() throws IOException {
+  void scrubberRepairsUnreadReplica() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       int follower = leader(deployment) % 3 + 1;
       awaitReplica(deployment, follower);
-      byte[] whole = Files.readAllBytes(file(follower));
-      flip(file(follower), whole.length - 10);
-      write(file(follower), 0, new byte[200]);
+      byte[] intact = Files.readAllBytes(segmentFile(follower));
+      flipBit(segmentFile(follower), intact.length - 10);
+      write(segmentFile(follower), 0, new byte[200]);
 
       Scrubber scrubber =
           new Scrubber(
               "test",
-              () -> cluster(deployment).brokers().get(follower - 1).stores(),
+              () -> cluster(deployment).brokers().get(follower - 1).stateMachines(),
               () -> true,
               new ScrubThrottler(1 << 30));
       await()
@@ -211,52 +217,52 @@ class RottenBytesTest {
           .until(
               () -> {
                 scrubber.step();
-                return scrubber.counts().rounds() > 0;
+                return scrubber.stats().passes() > 0;
               });
 
-      assertThat(Files.readAllBytes(file(follower))).isEqualTo(whole);
+      assertThat(Files.readAllBytes(segmentFile(follower))).isEqualTo(intact);
     }
   }
 
   @Test
-  void aCheckNamesWhoDiffersAndWhatIsDamaged() throws IOException {
+  void checkReportsDivergentReplicasAndCorruptFiles() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       awaitReplicas(deployment);
-      CheckCluster check = new CheckCluster(deployment.deployment());
-      var ofTopic =
+      CheckCluster checker = new CheckCluster(deployment.deployment());
+      var request =
           new CheckCluster.CheckRequest(
               "c1", Optional.of("t"), Optional.empty(), Duration.ofHours(1));
 
-      ClusterCheck.PartitionCheck before = value(check.check(ofTopic)).partitions().getFirst();
-      forge(file(2));
-      ClusterCheck.PartitionCheck forged = value(check.check(ofTopic)).partitions().getFirst();
+      ClusterCheck.PartitionCheck before = value(checker.check(request)).partitions().getFirst();
+      forgeRecord(segmentFile(2));
+      ClusterCheck.PartitionCheck forged = value(checker.check(request)).partitions().getFirst();
       for (int broker = 1; broker <= 3; broker++) {
-        flip(file(broker), 70 + (int) Files.size(file(broker)) / 2);
+        flipBit(segmentFile(broker), 70 + (int) Files.size(segmentFile(broker)) / 2);
       }
-      ClusterCheck.PartitionCheck damaged = value(check.check(ofTopic)).partitions().getFirst();
+      ClusterCheck.PartitionCheck corrupted = value(checker.check(request)).partitions().getFirst();
 
       assertThat(before.equal()).isTrue();
       assertThat(before.brokers()).containsExactly(1, 2, 3);
       assertThat(before.comparedOffsets()).isEqualTo(30);
-      assertThat(before.bytes()).isEqualTo(Files.size(file(1)));
+      assertThat(before.bytes()).isEqualTo(Files.size(segmentFile(1)));
       assertThat(forged.differing()).containsExactly(2);
       assertThat(forged.damaged()).isEmpty();
-      assertThat(damaged.damaged()).hasSize(3);
-      assertThat(damaged.damaged().getFirst().file())
+      assertThat(corrupted.damaged()).hasSize(3);
+      assertThat(corrupted.damaged().getFirst().file())
           .isEqualTo(Path.of("topics/t-0/00000000000000000000.log"));
     }
   }
 
   @Test
-  void aCheckSaysWhoseReplicaItCouldNotLookAt() throws IOException {
+  void checkReportsUnavailableReplica() throws IOException {
     try (var deployment = open(3)) {
       publish(deployment, 30);
       awaitReplica(deployment, 1);
       awaitReplica(deployment, 3);
       value(new Clusters(deployment.deployment()).stopBroker("c1", 2, StopMode.CRASH));
 
-      ClusterCheck check = check(deployment);
+      ClusterCheck check = checkTopic(deployment);
 
       assertThat(check.complete()).isFalse();
       assertThat(check.next()).isEmpty();
@@ -267,24 +273,24 @@ class RottenBytesTest {
   }
 
   @Test
-  void aCheckFindsDamageOfTheOnlyReplica() throws IOException {
+  void checkDetectsCorruptionOfOnlyReplica() throws IOException {
     try (var deployment = open(1)) {
       publish(deployment, 30);
       awaitReplica(deployment, 1);
-      ClusterCheck before = check(deployment);
-      flip(file(1), 70 + (int) Files.size(file(1)) / 2);
+      ClusterCheck before = checkTopic(deployment);
+      flipBit(segmentFile(1), 70 + (int) Files.size(segmentFile(1)) / 2);
 
-      ClusterCheck damaged = check(deployment);
+      ClusterCheck corrupted = checkTopic(deployment);
 
       assertThat(before.equal()).isTrue();
       assertThat(before.partitions().getFirst().comparedOffsets()).isEqualTo(30);
-      assertThat(damaged.equal()).isFalse();
-      assertThat(damaged.complete()).isTrue();
-      assertThat(damaged.partitions().getFirst().damaged()).hasSize(1);
+      assertThat(corrupted.equal()).isFalse();
+      assertThat(corrupted.complete()).isTrue();
+      assertThat(corrupted.partitions().getFirst().damaged()).hasSize(1);
     }
   }
 
-  private static ClusterCheck check(TestDeployment deployment) {
+  private static ClusterCheck checkTopic(TestDeployment deployment) {
     return value(
         new CheckCluster(deployment.deployment())
             .check(
@@ -293,30 +299,33 @@ class RottenBytesTest {
   }
 
   @Test
-  void aCheckThatRunsOutOfTimeGoesOnWhereItStopped() throws IOException {
+  void timedOutCheckResumesFromCursor() throws IOException {
     try (var deployment = open(3)) {
       deployment.createTopic("u", 4);
       publish(deployment, 10);
-      CheckCluster check = new CheckCluster(deployment.deployment());
-      List<String> seen = new ArrayList<>();
+      CheckCluster checker = new CheckCluster(deployment.deployment());
+      List<String> checkedPartitions = new ArrayList<>();
 
       Optional<CheckCursor> from = Optional.empty();
       do {
-        ClusterCheck part =
+        ClusterCheck page =
             value(
-                check.check(
+                checker.check(
                     new CheckCluster.CheckRequest("c1", Optional.empty(), from, Duration.ZERO)));
-        assertThat(part.partitions()).hasSize(1);
-        seen.add(part.partitions().getFirst().topic() + part.partitions().getFirst().partition());
-        from = part.next().flatMap(cursor -> CheckCursor.parse(cursor.toString()));
+        assertThat(page.partitions()).hasSize(1);
+        checkedPartitions.add(
+            page.partitions().getFirst().topic() + page.partitions().getFirst().partition());
+        from = page.next().flatMap(cursor -> CheckCursor.parse(cursor.toString()));
       } while (from.isPresent());
 
-      assertThat(seen).contains("t0", "u0", "u1", "u2", "u3").doesNotHaveDuplicates();
+      assertThat(checkedPartitions).contains("t0", "u0", "u1", "u2", "u3").doesNotHaveDuplicates();
     }
   }
 
-  /** Changes a record and makes the checksum fit. */
-  private static void forge(Path file) throws IOException {
+  /**
+   * Modifies a record in the first batch and recomputes the CRC, so that the batch remains valid.
+   */
+  private static void forgeRecord(Path file) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(file));
     int sizeBytes = 12 + bytes.getInt(8);
     bytes.put(sizeBytes - 2, (byte) (bytes.get(sizeBytes - 2) ^ 1));
@@ -326,24 +335,28 @@ class RottenBytesTest {
     write(file, 0, bytes.array());
   }
 
-  /** Flips, zeroes or overwrites bytes, or cuts a header out of a file in use. */
-  private static String damage(Random random, Path file) throws IOException {
+  /**
+   * Overwrites a random range of the file in place, with zeros or random bytes.
+   *
+   * @return a description of the corruption, for assertion messages
+   */
+  private static String corruptRandomly(Random random, Path file) throws IOException {
     int size = (int) Files.size(file);
-    int at = random.nextInt(size);
+    int position = random.nextInt(size);
     int kind = random.nextInt(4);
     byte[] bytes =
         new byte
             [switch (kind) {
               case 0 -> 1;
-              case 1 -> Math.min(1 + random.nextInt(300), size - at);
-              case 2 -> size - at;
-              default -> Math.min(61, size - at);
+              case 1 -> Math.min(1 + random.nextInt(300), size - position);
+              case 2 -> size - position;
+              default -> Math.min(61, size - position);
             }];
     if (kind == 0 || kind == 3) {
       random.nextBytes(bytes);
     }
-    write(file, at, bytes);
-    return "kind %d at %d of %d".formatted(kind, at, size);
+    write(file, position, bytes);
+    return "kind %d at %d of %d".formatted(kind, position, size);
   }
 
   private TestDeployment open(int brokers) throws IOException {
@@ -353,28 +366,28 @@ class RottenBytesTest {
     return deployment;
   }
 
-  /** The disk of a broker is lost while it is down. */
+  /** Crashes a broker, deletes its data, and publishes one event while it is down. */
   private void loseReplica(TestDeployment deployment, int broker) throws IOException {
     value(new Clusters(deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     Path directory = data.resolve("c1/broker-" + broker);
-    for (String part : List.of("raft", "checkpoints", "topics")) {
-      new SystemDisk().deleteTree(directory.resolve(part));
+    for (String subdirectory : List.of("raft", "checkpoints", "topics")) {
+      new SystemDisk().deleteTree(directory.resolve(subdirectory));
     }
     publish(deployment, 1);
   }
 
-  private Path file(int broker) {
+  private Path segmentFile(int broker) {
     return data.resolve("c1/broker-" + broker + "/topics/t-0/00000000000000000000.log");
   }
 
-  private static void flip(Path file, int at) throws IOException {
+  private static void flipBit(Path file, int position) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
-    write(file, at, new byte[] {(byte) (bytes[at] ^ 4)});
+    write(file, position, new byte[] {(byte) (bytes[position] ^ 4)});
   }
 
-  private static void write(Path file, int at, byte[] bytes) throws IOException {
+  private static void write(Path file, int position, byte[] bytes) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
-      channel.write(ByteBuffer.wrap(bytes), at);
+      channel.write(ByteBuffer.wrap(bytes), position);
     }
   }
 
@@ -400,7 +413,7 @@ class RottenBytesTest {
   }
 
   private static Cluster cluster(TestDeployment deployment) {
-    return deployment.deployment().all().getFirst();
+    return deployment.deployment().onlineClusters().getFirst();
   }
 
   private static ClusterDataGroup group(TestDeployment deployment) {
@@ -418,11 +431,11 @@ class RottenBytesTest {
   private static Optional<PartitionReader> reader(TestDeployment deployment, int broker) {
     return cluster(deployment)
         .broker(broker)
-        .flatMap(found -> found.store(group(deployment).number()))
-        .map(store -> store.reader());
+        .flatMap(localBroker -> localBroker.stateMachine(group(deployment).number()))
+        .map(stateMachine -> stateMachine.reader());
   }
 
-  /** Waits until a broker's replica has all that was acked. */
+  /** Waits until the broker's replica contains all acknowledged events. */
   private void awaitReplica(TestDeployment deployment, int broker) {
     await()
         .atMost(Duration.ofSeconds(30))
@@ -434,19 +447,20 @@ class RottenBytesTest {
                     .isPresent());
   }
 
-  /** Before its files are touched a replica must have them. */
+  /** Waits until all three replicas have caught up. Call this before modifying their files. */
   private void awaitReplicas(TestDeployment deployment) {
     for (int broker = 1; broker <= 3; broker++) {
       awaitReplica(deployment, broker);
     }
   }
 
-  private List<String> texts(TestDeployment deployment, int broker) {
+  private List<String> readValues(TestDeployment deployment, int broker) {
     awaitReplica(deployment, broker);
-    return texts(reader(deployment, broker).orElseThrow(), topic(deployment), 0);
+    return readValues(reader(deployment, broker).orElseThrow(), topic(deployment), 0);
   }
 
-  private static String textAt(PartitionReader reader, Topic topic, int offset) throws IOException {
+  private static String readValueAt(PartitionReader reader, Topic topic, int offset)
+      throws IOException {
     var read = (PartitionRead.Batches) reader.read(topic.id(), 0, offset, 1);
     for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
       for (StoredRecord record : batch.records()) {
@@ -458,19 +472,19 @@ class RottenBytesTest {
     return "nothing";
   }
 
-  private static List<String> texts(PartitionReader reader, Topic topic, int from) {
-    List<String> texts = new ArrayList<>();
+  private static List<String> readValues(PartitionReader reader, Topic topic, int fromOffset) {
+    List<String> values = new ArrayList<>();
     try {
       while (true) {
-        long offset = (long) from + texts.size();
+        long offset = (long) fromOffset + values.size();
         var read = (PartitionRead.Batches) reader.read(topic.id(), 0, offset, 1 << 20);
         if (!read.bytes().hasRemaining()) {
-          return texts;
+          return values;
         }
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
           for (StoredRecord record : batch.records()) {
-            assertThat(record.offset()).isEqualTo(from + texts.size());
-            texts.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
+            assertThat(record.offset()).isEqualTo(fromOffset + values.size());
+            values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());
           }
         }
       }

@@ -25,19 +25,19 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Elections that die because a vote cannot be written, as on a full disk. */
-class LostElectionTest {
-  private static final Duration BACK_WITHIN = Duration.ofSeconds(20);
+/** Tests elections that fail because votes cannot be persisted, for example on a full disk. */
+class VoteWriteFailureTest {
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir private Path data;
 
   @Test
-  void aGroupWhoseVotesCouldNotBeWrittenElectsOnceTheyCan() throws IOException {
+  void electsLeaderOnceVotesCanBePersistedAgain() throws IOException {
     try (var deployment = TestDeployment.open(data)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       assertThat(publish(deployment, Duration.ofSeconds(10))).isInstanceOf(ServiceResult.Ok.class);
-      List<Path> obstacles = obstructVotes();
+      List<Path> blockers = blockVoteWrites();
 
       value(new Clusters(deployment.deployment()).stopBroker("c1", 1, StopMode.CRASH));
       await()
@@ -46,40 +46,43 @@ class LostElectionTest {
           .until(
               () ->
                   publish(deployment, Duration.ofMillis(100)) instanceof ServiceResult.Rejected<?>);
-      for (Path obstacle : obstacles) {
-        Files.delete(obstacle);
+      for (Path blocker : blockers) {
+        Files.delete(blocker);
       }
 
       await()
-          .atMost(BACK_WITHIN)
+          .atMost(RECOVERY_TIMEOUT)
           .until(() -> publish(deployment, Duration.ofMillis(500)) instanceof ServiceResult.Ok<?>);
-      await().atMost(BACK_WITHIN).until(() -> running(deployment) == 2);
+      await().atMost(RECOVERY_TIMEOUT).until(() -> runningBrokers(deployment) == 2);
     }
   }
 
-  private static long running(TestDeployment deployment) {
-    return deployment.deployment().all().getFirst().brokers().stream()
+  private static long runningBrokers(TestDeployment deployment) {
+    return deployment.deployment().onlineClusters().getFirst().brokers().stream()
         .filter(broker -> broker.state() == BrokerState.RUNNING)
         .count();
   }
 
-  /** Directories where the votes' temporary files belong. */
-  private List<Path> obstructVotes() throws IOException {
-    List<Path> obstacles = new ArrayList<>();
+  /**
+   * Makes vote writes fail by creating directories at the paths of their temporary files. Returns
+   * those directories.
+   */
+  private List<Path> blockVoteWrites() throws IOException {
+    List<Path> blockers = new ArrayList<>();
     for (int broker = 1; broker <= 3; broker++) {
       try (Stream<Path> groups = Files.list(data.resolve("c1/broker-" + broker + "/raft"))) {
         for (Path group : groups.toList()) {
           if (Files.exists(group.resolve("current/raft-meta"))) {
-            obstacles.add(Files.createDirectory(group.resolve("current/raft-meta.tmp")));
+            blockers.add(Files.createDirectory(group.resolve("current/raft-meta.tmp")));
           }
         }
       }
     }
-    assertThat(obstacles).hasSize(12);
-    return obstacles;
+    assertThat(blockers).hasSize(12);
+    return blockers;
   }
 
-  /** To the partition whose group broker 1 leads. */
+  /** Publishes one event to the partition whose initial leader is broker 1. */
   private static ServiceResult<ProduceResult> publish(TestDeployment deployment, Duration timeout) {
     ByteBuffer bytes = ByteBuffer.wrap("x".getBytes(StandardCharsets.UTF_8));
     var event = new Event(0, null, bytes, List.of(), Event.NO_TIMESTAMP);

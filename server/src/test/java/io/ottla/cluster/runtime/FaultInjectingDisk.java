@@ -11,36 +11,38 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.function.Function;
 
-/** The machine's disk, where something happens before each operation. Thread-safe. */
-public class TroubledDisk implements Disk {
-  /** What is about to be done. */
+/** Wraps the real file system and calls a fault hook before each {@link Operation}. Thread-safe. */
+public class FaultInjectingDisk implements Disk {
+  /** The kinds of operation that can be intercepted. */
   public enum Operation {
     OPEN,
     CREATE,
     READ,
     WRITE,
     FORCE,
-    NAME,
+    RENAME_OR_MKDIR,
     LIST
   }
 
-  /** May block or fail. Called by any thread. */
-  public interface Trouble {
+  /**
+   * A hook that may block or throw to delay or fail an operation. Can be called from any thread.
+   */
+  public interface Fault {
     void before(Operation operation, Path path) throws IOException;
   }
 
-  private final Disk real = new SystemDisk();
+  private final Disk delegate = new SystemDisk();
   private volatile Function<Path, DiskSpace> space = _ -> DiskSpace.UNBOUNDED;
-  private volatile Trouble trouble = (_, _) -> {};
+  private volatile Fault fault = (_, _) -> {};
 
-  /** From now on it is this that happens. */
-  public void setTrouble(Trouble next) {
-    trouble = next;
+  /** Sets the hook for all subsequent operations. */
+  public void setFault(Fault newFault) {
+    fault = newFault;
   }
 
-  /** What {@link #space} says from now on. */
-  public void setSpace(Function<Path, DiskSpace> next) {
-    space = next;
+  /** Sets the disk space that {@link #space} reports for each directory. Default: unbounded. */
+  public void setSpace(Function<Path, DiskSpace> newSpace) {
+    space = newSpace;
   }
 
   @Override
@@ -50,89 +52,89 @@ public class TroubledDisk implements Disk {
 
   @Override
   public DiskFile open(Path path, OpenMode mode) throws IOException {
-    trouble.before(mode == OpenMode.CREATE ? Operation.CREATE : Operation.OPEN, path);
-    return new TroubledFile(real.open(path, mode), path);
+    fault.before(mode == OpenMode.CREATE ? Operation.CREATE : Operation.OPEN, path);
+    return new FaultInjectingFile(delegate.open(path, mode), path);
   }
 
   @Override
   public void rename(Path from, Path to) throws IOException {
-    trouble.before(Operation.NAME, to);
-    real.rename(from, to);
+    fault.before(Operation.RENAME_OR_MKDIR, to);
+    delegate.rename(from, to);
   }
 
   @Override
   public void delete(Path path) throws IOException {
-    real.delete(path);
+    delegate.delete(path);
   }
 
   @Override
   public void deleteTree(Path path) throws IOException {
-    real.deleteTree(path);
+    delegate.deleteTree(path);
   }
 
   @Override
   public void createDirectories(Path directory) throws IOException {
-    trouble.before(Operation.NAME, directory);
-    real.createDirectories(directory);
+    fault.before(Operation.RENAME_OR_MKDIR, directory);
+    delegate.createDirectories(directory);
   }
 
   @Override
   public void forceDirectory(Path directory) throws IOException {
-    trouble.before(Operation.FORCE, directory);
-    real.forceDirectory(directory);
+    fault.before(Operation.FORCE, directory);
+    delegate.forceDirectory(directory);
   }
 
   @Override
   public List<Path> list(Path directory) throws IOException {
-    trouble.before(Operation.LIST, directory);
-    return real.list(directory);
+    fault.before(Operation.LIST, directory);
+    return delegate.list(directory);
   }
 
   @Override
   public boolean exists(Path path) throws IOException {
-    return real.exists(path);
+    return delegate.exists(path);
   }
 
   @Override
   public long sizeBytes(Path path) throws IOException {
-    return real.sizeBytes(path);
+    return delegate.sizeBytes(path);
   }
 
   @Override
   public byte[] readAll(Path path) throws IOException {
-    trouble.before(Operation.READ, path);
-    return real.readAll(path);
+    fault.before(Operation.READ, path);
+    return delegate.readAll(path);
   }
 
   @Override
   public void writeDurably(Path path, byte[] bytes) throws IOException {
-    trouble.before(Operation.WRITE, path);
-    real.writeDurably(path, bytes);
+    fault.before(Operation.WRITE, path);
+    delegate.writeDurably(path, bytes);
   }
 
-  private final class TroubledFile extends ForwardingDiskFile {
+  private final class FaultInjectingFile extends ForwardingDiskFile {
     private final Path path;
 
-    TroubledFile(DiskFile file, Path path) {
+    FaultInjectingFile(DiskFile file, Path path) {
       super(file);
       this.path = path;
     }
 
     @Override
     public int read(ByteBuffer target, long positionBytes) throws IOException {
-      trouble.before(Operation.READ, path);
+      fault.before(Operation.READ, path);
       return super.read(target, positionBytes);
     }
 
     @Override
     public void write(ByteBuffer source, long positionBytes) throws IOException {
-      trouble.before(Operation.WRITE, path);
+      fault.before(Operation.WRITE, path);
       super.write(source, positionBytes);
     }
 
     @Override
     public void force() throws IOException {
-      trouble.before(Operation.FORCE, path);
+      fault.before(Operation.FORCE, path);
       super.force();
     }
   }

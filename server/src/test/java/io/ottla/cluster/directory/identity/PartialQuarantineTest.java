@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** Parts of a broker's directory are set aside, and the power goes. */
-class SetAsidePartsTest {
+/** Tests power failures while subdirectories of a broker directory are being quarantined. */
+class PartialQuarantineTest {
   private static final Path CLUSTER = Path.of("/data/c1");
   private static final Path BROKER = CLUSTER.resolve("broker-2");
   private static final List<Path> PARTS =
@@ -29,39 +29,41 @@ class SetAsidePartsTest {
       GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
 
   @Test
-  void eachPartIsInOneOfTheTwoAfterAPowerCutAtAnyStep() throws IOException {
-    SimulatedDisk whole = filled();
-    long before = whole.operationCount();
-    move(whole, clock);
-    int steps = (int) (whole.operationCount() - before);
-    assertThat(whole.list(BROKER.resolve("topics"))).isEmpty();
+  void powerFailureAtAnyStepLosesNoSubdirectory() throws IOException {
+    SimulatedDisk referenceDisk = populatedDisk();
+    long operationsBefore = referenceDisk.operationCount();
+    quarantineParts(referenceDisk, clock);
+    int steps = (int) (referenceDisk.operationCount() - operationsBefore);
+    assertThat(referenceDisk.list(BROKER.resolve("topics"))).isEmpty();
 
-    int cutShort = 0;
+    int interruptedRuns = 0;
     for (int seed = 0; seed < 40; seed++) {
-      for (int cut = 0; cut <= steps; cut++) {
-        SimulatedDisk disk = filled();
-        Random random = new Random(1_000L * seed + cut);
-        disk.failPowerAfter(cut);
+      for (int failAfter = 0; failAfter <= steps; failAfter++) {
+        SimulatedDisk disk = populatedDisk();
+        Random random = new Random(1_000L * seed + failAfter);
+        disk.failPowerAfter(failAfter);
         try {
-          move(disk, clock);
+          quarantineParts(disk, clock);
         } catch (PowerFailureException e) {
-          cutShort++;
+          interruptedRuns++;
         }
         disk.powerCycle(random);
 
         for (Path part : PARTS) {
-          assertThat(places(disk, part)).as("seed %d cut %d: %s", seed, cut, part).isNotEmpty();
+          assertThat(findIntactCopies(disk, part))
+              .as("seed %d, power failure after %d operations: %s", seed, failAfter, part)
+              .isNotEmpty();
         }
       }
     }
-    assertThat(cutShort).isGreaterThan(400);
+    assertThat(interruptedRuns).isGreaterThan(400);
   }
 
-  private static void move(Disk disk, GuardedClock clock) throws IOException {
+  private static void quarantineParts(Disk disk, GuardedClock clock) throws IOException {
     new Quarantine(disk, clock).moveParts(BROKER, PARTS, "unknown-partitions");
   }
 
-  private static SimulatedDisk filled() throws IOException {
+  private static SimulatedDisk populatedDisk() throws IOException {
     SimulatedDisk disk = new SimulatedDisk();
     for (Path part : PARTS) {
       disk.createDirectories(BROKER.resolve(part));
@@ -77,15 +79,17 @@ class SetAsidePartsTest {
     return disk;
   }
 
-  /** Where a part is, whole. */
-  private static List<Path> places(Disk disk, Path part) throws IOException {
-    List<Path> places = new ArrayList<>();
+  /**
+   * Returns the broker and quarantine directories that contain an intact copy of the subdirectory.
+   */
+  private static List<Path> findIntactCopies(Disk disk, Path part) throws IOException {
+    List<Path> locations = new ArrayList<>();
     for (Path directory : disk.list(CLUSTER)) {
-      Path mark = directory.resolve(part).resolve("mark");
-      if (disk.exists(mark) && disk.sizeBytes(mark) == 1) {
-        places.add(directory);
+      Path marker = directory.resolve(part).resolve("mark");
+      if (disk.exists(marker) && disk.sizeBytes(marker) == 1) {
+        locations.add(directory);
       }
     }
-    return places;
+    return locations;
   }
 }

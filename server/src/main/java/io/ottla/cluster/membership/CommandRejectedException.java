@@ -3,10 +3,10 @@ package io.ottla.cluster.membership;
 import java.io.IOException;
 
 /** Signals that a command for the controller quorum was rejected. The message gives the reason. */
-public final class CommandRefusedException extends IOException {
+public final class CommandRejectedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  CommandRefusedException(String reason) {
+  CommandRejectedException(String reason) {
     super(reason);
   }
 }

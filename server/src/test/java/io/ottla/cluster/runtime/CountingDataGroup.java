@@ -12,18 +12,22 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A data group with an accumulator of its own, whose entries are counted. Thread-safe. */
-public final class CountedGroup implements FakeDataGroup, AutoCloseable {
-  private final DataGroup real;
+/**
+ * Wraps a data group with a separate accumulator and counts the proposals that it submits.
+ * Thread-safe.
+ */
+public final class CountingDataGroup implements FakeDataGroup, AutoCloseable {
+  private final DataGroup delegate;
   private final Accumulator accumulator;
 
-  public CountedGroup(DataGroup real, AtomicInteger entries) {
-    this.real = real;
+  public CountingDataGroup(DataGroup delegate, AtomicInteger proposalCount) {
+    this.delegate = delegate;
     this.accumulator =
-        Accumulator.start(counted(real.replication(), entries), AccumulatorLimits.production());
+        Accumulator.start(
+            counting(delegate.replication(), proposalCount), AccumulatorLimits.production());
   }
 
-  private static ReplicationGroup counted(ReplicationGroup group, AtomicInteger entries) {
+  private static ReplicationGroup counting(ReplicationGroup group, AtomicInteger proposalCount) {
     return new ReplicationGroup() {
       @Override
       public int number() {
@@ -37,7 +41,7 @@ public final class CountedGroup implements FakeDataGroup, AutoCloseable {
 
       @Override
       public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
-        entries.incrementAndGet();
+        proposalCount.incrementAndGet();
         return group.submit(term, payload);
       }
 
@@ -50,12 +54,12 @@ public final class CountedGroup implements FakeDataGroup, AutoCloseable {
 
   @Override
   public int number() {
-    return real.number();
+    return delegate.number();
   }
 
   @Override
   public ReplicationGroup replication() {
-    return real.replication();
+    return delegate.replication();
   }
 
   @Override
@@ -65,17 +69,17 @@ public final class CountedGroup implements FakeDataGroup, AutoCloseable {
 
   @Override
   public Optional<PartitionReader> leaderReader() {
-    return real.leaderReader();
+    return delegate.leaderReader();
   }
 
   @Override
   public Optional<PartitionReader> mostRecentReader() {
-    return real.mostRecentReader();
+    return delegate.mostRecentReader();
   }
 
   @Override
-  public Optional<LeaderReplica> ledHere() {
-    return real.ledHere();
+  public Optional<LeaderReplica> localLeader() {
+    return delegate.localLeader();
   }
 
   @Override

@@ -27,38 +27,41 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whatever fails in a round, its shares are answered, and the next round is made. */
+/**
+ * Verifies that after any failure in a proposal, its appends complete and the accumulator
+ * continues.
+ */
 @Timeout(60)
-class FailingRoundsTest {
+class ProposalFailureTest {
   private static final UUID TOPIC = new UUID(7, 7);
-  private static final long SOON = TimeUnit.SECONDS.toNanos(30);
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  private final ScriptedGroup scripted = new ScriptedGroup();
-  private final AtomicBoolean throwing = new AtomicBoolean();
+  private final ScriptedGroup group = new ScriptedGroup();
+  private final AtomicBoolean failNextSubmit = new AtomicBoolean();
 
   @AutoClose
   private final Accumulator accumulator =
-      Accumulator.start(new Throwing(), AccumulatorLimits.production());
+      Accumulator.start(new ThrowingGroup(), AccumulatorLimits.production());
 
-  /** The scripted group, whose submissions throw an error when they are told to. */
-  private final class Throwing implements ReplicationGroup {
+  /** Delegates to the scripted group, but throws an error from {@code submit} on demand. */
+  private final class ThrowingGroup implements ReplicationGroup {
     @Override
     public int number() {
-      return scripted.number();
+      return group.number();
     }
 
     @Override
     public Optional<Leadership> leadership() {
-      return scripted.leadership();
+      return group.leadership();
     }
 
     @Override
     public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
-      if (throwing.getAndSet(false)) {
-        var _ = scripted.submit(term, payload); // it may have been appended all the same
+      if (failNextSubmit.getAndSet(false)) {
+        var _ = group.submit(term, payload); // the entry may still be appended
         throw new LinkageError("thrown by the test");
       }
-      return scripted.submit(term, payload);
+      return group.submit(term, payload);
     }
 
     @Override
@@ -69,7 +72,7 @@ class FailingRoundsTest {
     return new Event(0, null, ByteBuffer.wrap(new byte[] {1}), List.of(), Event.NO_TIMESTAMP);
   }
 
-  private static PartitionAppend share(List<Event> events, long forNanos) {
+  private static PartitionAppend appendOf(List<Event> events, long timeoutNanos) {
     return new PartitionAppend(
         TOPIC,
         0,
@@ -77,30 +80,30 @@ class FailingRoundsTest {
         events,
         1_000,
         new PartitionAppend.Condition.None(),
-        System.nanoTime() + forNanos);
+        System.nanoTime() + timeoutNanos);
   }
 
-  private void assertGoesOn() {
-    PendingAppend next = accumulator.append(share(List.of(event()), SOON));
-    scripted.next().succeed();
+  private void assertNextAppendSucceeds() {
+    PendingAppend next = accumulator.append(appendOf(List.of(event()), TIMEOUT_NANOS));
+    group.next().succeed();
     assertThat(next.await()).isInstanceOf(Appended.class);
     assertThat(accumulator.isAlive()).isTrue();
-    await().until(() -> accumulator.roundAge().isZero());
+    await().until(() -> accumulator.proposalAge().isZero());
   }
 
   @Test
-  void anErrorInSubmittingIsAnsweredAsUnknownAndTheNextRoundFollows() {
-    throwing.set(true);
+  void submitErrorYieldsUnknownAndAccumulatorContinues() {
+    failNextSubmit.set(true);
 
-    PendingAppend pending = accumulator.append(share(List.of(event()), SOON));
+    PendingAppend pending = accumulator.append(appendOf(List.of(event()), TIMEOUT_NANOS));
 
     assertThat(pending.await()).isInstanceOf(Unknown.class);
-    scripted.next();
-    assertGoesOn();
+    group.next();
+    assertNextAppendSucceeds();
   }
 
   @Test
-  void anErrorInPackingIsAnsweredAsNotAppendedAndTheNextRoundFollows() {
+  void proposalBuildErrorYieldsNotAppendedAndAccumulatorContinues() {
     AtomicBoolean armed = new AtomicBoolean();
     List<Event> events =
         new AbstractList<>() {
@@ -117,38 +120,38 @@ class FailingRoundsTest {
             return 1;
           }
         };
-    PendingAppend pending = accumulator.prepare(share(events, SOON));
+    PendingAppend pending = accumulator.prepare(appendOf(events, TIMEOUT_NANOS));
     armed.set(true);
 
     accumulator.enqueue(List.of(pending));
 
     assertThat(pending.await()).isEqualTo(new NotAppended(Reason.FAILED, "an internal error"));
-    assertThat(scripted.isIdle()).isTrue();
-    assertGoesOn();
+    assertThat(group.isIdle()).isTrue();
+    assertNextAppendSucceeds();
   }
 
   @Test
-  void anErrorAnswersControlCommandsToo() {
-    throwing.set(true);
+  void submitErrorAlsoCompletesControlCommands() {
+    failNextSubmit.set(true);
 
-    CommandResult outcome =
+    CommandResult result =
         accumulator.submitAndAwait(List.of(new DataCommand.TrimFront(TOPIC, 0, 1)));
 
-    assertThat(outcome).isInstanceOf(CommandResult.Unknown.class);
-    scripted.next();
-    assertGoesOn();
+    assertThat(result).isInstanceOf(CommandResult.Unknown.class);
+    group.next();
+    assertNextAppendSucceeds();
   }
 
   @Test
-  void whatIsWithdrawnWhileItsRoundGathersDoesNotEndTheRounds() throws InterruptedException {
-    AtomicBoolean over = new AtomicBoolean();
-    Thread answering =
+  void appendsWithdrawnDuringLingerDoNotStopAccumulator() throws InterruptedException {
+    AtomicBoolean stopped = new AtomicBoolean();
+    Thread completer =
         Thread.ofVirtual()
             .start(
                 () -> {
-                  while (!over.get()) {
+                  while (!stopped.get()) {
                     try {
-                      ScriptedGroup.Submitted next = scripted.nextWithin(1);
+                      ScriptedGroup.Submission next = group.poll(1);
                       if (next != null) {
                         next.succeed();
                       }
@@ -164,28 +167,28 @@ class FailingRoundsTest {
               .start(
                   () -> {
                     for (int n = 0; n < 1_000; n++) {
-                      accumulator.append(share(List.of(event()), 500_000)).await();
+                      accumulator.append(appendOf(List.of(event()), 500_000)).await();
                     }
                   }));
     }
     for (Thread caller : callers) {
       caller.join();
     }
-    // A round of theirs may still come. It is answered before the one of this later share.
-    CommandResult last = accumulator.append(share(List.of(event()), SOON)).await();
-    over.set(true);
-    answering.join();
+    // A proposal from those callers may still be pending. It completes before this later append.
+    CommandResult last = accumulator.append(appendOf(List.of(event()), TIMEOUT_NANOS)).await();
+    stopped.set(true);
+    completer.join();
 
     assertThat(last).isInstanceOf(Appended.class);
-    assertGoesOn();
+    assertNextAppendSucceeds();
   }
 
   @Test
-  void aRoundWithoutAnOutcomeIsSeenAndEndsWithTheCluster() {
-    PendingAppend pending = accumulator.append(share(List.of(event()), SOON));
-    scripted.next();
+  void stuckProposalReportsItsAgeAndCompletesAsUnknownOnClose() {
+    PendingAppend pending = accumulator.append(appendOf(List.of(event()), TIMEOUT_NANOS));
+    group.next();
 
-    await().until(() -> accumulator.roundAge().compareTo(Duration.ofMillis(50)) > 0);
+    await().until(() -> accumulator.proposalAge().compareTo(Duration.ofMillis(50)) > 0);
     accumulator.close();
 
     assertThat(pending.await()).isInstanceOf(Unknown.class);
@@ -193,17 +196,17 @@ class FailingRoundsTest {
   }
 
   @Test
-  void controlCommandsAreNotWaitedForForEver() {
+  void waitForControlCommandsTimesOut() {
     DataCommand trim = new DataCommand.TrimFront(TOPIC, 0, 1);
-    Duration brief = Duration.ofMillis(1);
+    Duration shortTimeout = Duration.ofMillis(1);
 
     assertThat(
             new PendingControl(List.of(trim), OptionalLong.empty())
-                .await(brief, new DeadlineTimer("unstarted", List::of), () -> false))
+                .await(shortTimeout, new DeadlineTimer("unstarted", List::of), () -> false))
         .isInstanceOf(CommandResult.Unknown.class);
     assertThat(
             new PendingControl(List.of(trim), OptionalLong.empty())
-                .await(brief, new DeadlineTimer("unstarted", List::of), () -> true))
+                .await(shortTimeout, new DeadlineTimer("unstarted", List::of), () -> true))
         .isInstanceOf(CommandResult.NotAppended.class);
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.cluster.runtime;
 import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -16,59 +16,62 @@ import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A force that fails once says that bytes may be gone: no later force of that file counts. */
-class FailedForceTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+/**
+ * Tests that a failed fsync is not retried. Data may have been lost even if a later fsync of the
+ * same file succeeds.
+ */
+class FsyncFailureTest {
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir Path data;
 
   private final AckedEvents events = new AckedEvents("c1");
 
-  /** Of broker 2's files, since one could not be forced. */
-  private final List<Path> forcedLater = new CopyOnWriteArrayList<>();
+  /** Partition files of broker 2 that were fsynced after the injected failure. */
+  private final List<Path> syncedAfterFailure = new CopyOnWriteArrayList<>();
 
-  private final AtomicReference<Path> failed = new AtomicReference<>();
+  private final AtomicReference<Path> failedFile = new AtomicReference<>();
 
-  private void before(Operation operation, Path path) throws IOException {
+  private void failFirstSegmentFsync(Operation operation, Path path) throws IOException {
     String name = path.toString();
     if (operation != Operation.FORCE || !name.contains("/broker-2/topics/")) {
       return;
     }
-    if (name.endsWith(".log") && failed.compareAndSet(null, path)) {
+    if (name.endsWith(".log") && failedFile.compareAndSet(null, path)) {
       throw new IOException("Input/output error");
     }
-    if (failed.get() != null) {
-      forcedLater.add(path);
+    if (failedFile.get() != null) {
+      syncedAfterFailure.add(path);
     }
   }
 
   @Test
-  void aForceThatFailsOnceFailsItsBrokerUntilAPersonStartsItAndTheOthersGoOn() throws IOException {
-    TroubledDisk disk = new TroubledDisk();
+  void fsyncFailureStopsOnlyAffectedBrokerUntilManualRestart() throws IOException {
+    FaultInjectingDisk disk = new FaultInjectingDisk();
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 3);
       Broker broker = deployment.deployment().find("c1").orElseThrow().brokers().get(1);
-      disk.setTrouble(this::before);
+      disk.setFault(this::failFirstSegmentFsync);
 
       events.publish(deployment, 20);
       await().until(() -> broker.state() == BrokerState.FAILED);
 
-      assertThat(broker.failure().orElseThrow().waitsFor()).isEmpty();
+      assertThat(broker.failure().orElseThrow().shortage()).isEmpty();
       events.publish(deployment, 20);
       events.awaitAll(deployment);
       await().until(() -> broker.raft().isEmpty());
-      assertThat(forcedLater).doesNotContain(failed.get());
+      assertThat(syncedAfterFailure).doesNotContain(failedFile.get());
 
       value(new Clusters(deployment.deployment()).startBroker("c1", 2));
       assertThat(broker.state()).isEqualTo(BrokerState.RUNNING);
-      AckedEvents.awaitWhole(deployment, "c1", 2);
+      AckedEvents.awaitInSync(deployment, "c1", 2);
       events.publish(deployment, 20);
       events.awaitAll(deployment);
     }
   }
 
   private static ConditionFactory await() {
-    return Awaitility.await().atMost(PATIENCE);
+    return Awaitility.await().atMost(TIMEOUT);
   }
 }

@@ -4,7 +4,7 @@ import static io.ottla.cluster.runtime.TestDeployment.value;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.cluster.runtime.TroubledDisk.Operation;
+import io.ottla.cluster.runtime.FaultInjectingDisk.Operation;
 import io.ottla.service.admin.Clusters;
 import io.ottla.service.admin.Clusters.StopMode;
 import java.io.IOException;
@@ -15,44 +15,44 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The end of a cluster beside whatever else happens to its brokers. */
-class ClusterEndTest {
+/** Tests closing a cluster concurrently with operations on its brokers. */
+class ClusterShutdownTest {
   @TempDir Path data;
 
-  private final TroubledDisk disk = new TroubledDisk();
+  private final FaultInjectingDisk disk = new FaultInjectingDisk();
 
   @Test
-  void aBrokerThatIsJustBeingStartedIsClosedToo() throws IOException {
-    var begun = new CountDownLatch(1);
-    var goOn = new CountDownLatch(1);
+  void closeStopsBrokerThatIsStarting() throws IOException {
+    var startupBlocked = new CountDownLatch(1);
+    var resumeStartup = new CountDownLatch(1);
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.createCluster("c1", 3);
-      var control = new Clusters(deployment.deployment());
-      value(control.stopBroker("c1", 2, StopMode.CLEAN));
-      Cluster cluster = deployment.deployment().all().getFirst();
+      var clusters = new Clusters(deployment.deployment());
+      value(clusters.stopBroker("c1", 2, StopMode.CLEAN));
+      Cluster cluster = deployment.deployment().onlineClusters().getFirst();
       Path directory = cluster.brokers().get(1).directory();
-      disk.setTrouble(
+      disk.setFault(
           (operation, path) -> {
             if (operation == Operation.LIST && path.startsWith(directory)) {
-              begun.countDown();
-              awaitQuietly(goOn);
+              startupBlocked.countDown();
+              awaitQuietly(resumeStartup);
             }
           });
-      var starting = CompletableFuture.supplyAsync(() -> control.startBroker("c1", 2));
-      awaitQuietly(begun);
+      var startup = CompletableFuture.supplyAsync(() -> clusters.startBroker("c1", 2));
+      awaitQuietly(startupBlocked);
 
-      Thread ending = Thread.ofPlatform().start(cluster::close);
+      Thread closer = Thread.ofPlatform().start(cluster::close);
       await()
           .atMost(Duration.ofSeconds(20))
           .until(
               () ->
-                  ending.getState() == Thread.State.TERMINATED
+                  closer.getState() == Thread.State.TERMINATED
                       || cluster.brokers().getFirst().state() == BrokerState.STOPPED
-                      || ending.getState() == Thread.State.WAITING);
-      goOn.countDown();
-      starting.handle((answer, failure) -> answer).join();
+                      || closer.getState() == Thread.State.WAITING);
+      resumeStartup.countDown();
+      startup.handle((result, failure) -> result).join();
 
-      await().atMost(Duration.ofSeconds(20)).until(() -> !ending.isAlive());
+      await().atMost(Duration.ofSeconds(20)).until(() -> !closer.isAlive());
       assertThat(cluster.brokers()).allMatch(broker -> broker.state() == BrokerState.STOPPED);
       assertThat(cluster.brokers()).allMatch(broker -> broker.raft().isEmpty());
     }

@@ -15,31 +15,34 @@ import java.util.zip.ZipInputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A data directory that an earlier build has written: three brokers, a topic and a group. */
-class EarlierDataTest {
-  private static final String DATA = "/data-of-2026-12-21.zip";
+/**
+ * Tests opening a data directory written by an older version, with three brokers, a topic and a
+ * consumer group.
+ */
+class LegacyDataDirectoryTest {
+  private static final String ARCHIVE = "/data-of-2026-12-21.zip";
 
   @TempDir private Path directory;
 
   @Test
-  void itIsRefusedAndItsEventsStay() throws IOException {
+  void keepsClusterOfflineAndLeavesSegmentsUnchanged() throws IOException {
 
     unpackInto(directory);
-    Map<Path, ByteBuffer> before = segments(directory);
+    Map<Path, ByteBuffer> before = readSegments(directory);
 
-    try (TestDeployment test = TestDeployment.open(directory)) {
-      assertThat(test.deployment().notServed())
+    try (TestDeployment deployment = TestDeployment.open(directory)) {
+      assertThat(deployment.deployment().offlineClusters())
           .extracting(OfflineCluster::logDirectory)
           .containsExactly("c1");
     }
 
-    assertThat(segments(directory)).isNotEmpty().isEqualTo(before);
+    assertThat(readSegments(directory)).isNotEmpty().isEqualTo(before);
   }
 
-  private static Map<Path, ByteBuffer> segments(Path data) throws IOException {
+  private static Map<Path, ByteBuffer> readSegments(Path data) throws IOException {
     Map<Path, ByteBuffer> segments = new HashMap<>();
     try (Stream<Path> paths = Files.walk(data)) {
-      for (Path path : paths.filter(each -> each.toString().endsWith("0.log")).toList()) {
+      for (Path path : paths.filter(file -> file.toString().endsWith("0.log")).toList()) {
         segments.put(path, ByteBuffer.wrap(Files.readAllBytes(path)));
       }
     }
@@ -47,8 +50,8 @@ class EarlierDataTest {
   }
 
   private static void unpackInto(Path data) throws IOException {
-    try (InputStream packed = EarlierDataTest.class.getResourceAsStream(DATA);
-        ZipInputStream entries = new ZipInputStream(packed)) {
+    try (InputStream archive = LegacyDataDirectoryTest.class.getResourceAsStream(ARCHIVE);
+        ZipInputStream entries = new ZipInputStream(archive)) {
       ZipEntry entry = entries.getNextEntry();
       while (entry != null) {
         Path path = data.resolve(entry.getName());

@@ -1,0 +1,111 @@
+package io.ottla.cluster.listener;
+
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.util.Collection;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/**
+ * Selects and validates a cluster's Kafka ports so that they do not conflict with other clusters.
+ * Immutable.
+ *
+ * @param address the server's listener configuration
+ * @param brokerCount the number of brokers in the cluster
+ * @param localBrokers the ids of the cluster's brokers in this process
+ * @param currentPorts the ports that the cluster currently uses
+ * @param otherClusters the ports of the other clusters
+ */
+public record PortAllocator(
+    KafkaAddress address,
+    int brokerCount,
+    List<Integer> localBrokers,
+    Collection<Integer> currentPorts,
+    List<ClusterPorts> otherClusters) {
+  /** The ports of another cluster. */
+  public record ClusterPorts(String cluster, int brokerCount, KafkaPorts ports) {
+    private boolean contains(int port) {
+      OptionalInt firstPort = ports.firstPort();
+      return firstPort.isPresent()
+          && firstPort.getAsInt() != KafkaPorts.ANY
+          && port >= firstPort.getAsInt()
+          && port < firstPort.getAsInt() + brokerCount;
+    }
+  }
+
+  /**
+   * Returns the port setting for a cluster that specifies none. It gets the server's default ports
+   * unless another cluster uses them, even if another program currently has them bound.
+   */
+  public int defaultSetting() {
+    OptionalInt defaultPort = address.defaultPort();
+    return defaultPort.isPresent() && findConflictingCluster(defaultPort.getAsInt()).isEmpty()
+        ? KafkaPorts.DEFAULT
+        : KafkaPorts.NONE;
+  }
+
+  /**
+   * Returns an error if the requested ports are out of range or in use.
+   *
+   * @param firstPort the first port, {@link KafkaPorts#NONE} or {@link KafkaPorts#ANY}
+   */
+  public Optional<ServiceError> validate(int firstPort) {
+    if (firstPort == KafkaPorts.NONE || firstPort == KafkaPorts.ANY) {
+      return Optional.empty();
+    }
+    int maxFirstPort = KafkaPorts.MAX_PORT - brokerCount + 1;
+    if (firstPort < 0 || firstPort > maxFirstPort) {
+      return Optional.of(
+          ServiceError.invalid(
+              "kafka_port",
+              "kafka_port must be 1 to %d (brokers use consecutive ports), 0 for any"
+                      .formatted(maxFirstPort)
+                  + " free ports, or null for none"));
+    }
+    Optional<String> other = findConflictingCluster(firstPort);
+    if (other.isPresent()) {
+      return inUse(
+          "ports %d to %d overlap the ports of cluster %s"
+              .formatted(firstPort, firstPort + brokerCount - 1, other.get()));
+    }
+    for (int broker : localBrokers) {
+      int port = firstPort + broker - 1;
+      if (!currentPorts.contains(port) && !isFree(port)) {
+        return inUse("port " + port + " is in use by another program");
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static Optional<ServiceError> inUse(String detail) {
+    return Optional.of(ServiceError.of(ErrorCode.PORT_IN_USE, detail).inField("kafka_port"));
+  }
+
+  /**
+   * Returns the name of a cluster whose ports overlap the range that starts at {@code firstPort}.
+   */
+  private Optional<String> findConflictingCluster(int firstPort) {
+    for (int port = firstPort; port < firstPort + brokerCount; port++) {
+      for (ClusterPorts other : otherClusters) {
+        if (other.contains(port)) {
+          return Optional.of(other.cluster());
+        }
+      }
+    }
+    return Optional.empty();
+  }
+
+  private boolean isFree(int port) {
+    try (ServerSocket socket = new ServerSocket()) {
+      socket.setReuseAddress(true);
+      socket.bind(new InetSocketAddress(address.host(), port));
+      return true;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

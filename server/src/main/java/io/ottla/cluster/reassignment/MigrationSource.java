@@ -1,0 +1,162 @@
+package io.ottla.cluster.reassignment;
+
+import io.ottla.cluster.directory.identity.ClusterFile;
+import io.ottla.cluster.directory.identity.ClusterFiles;
+import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
+import io.ottla.cluster.directory.identity.DeploymentFiles;
+import io.ottla.cluster.directory.identity.IntactCluster;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.platform.disk.Disk;
+import io.ottla.state.metadata.ClusterIdentity;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Exposes the clusters of a standalone server that is being migrated to multiple nodes. Its brokers
+ * are stopped during the transfer. Thread-safe.
+ *
+ * <p>Node k requests manifest k, which has the entire directory of broker k of each cluster:
+ * journals, votes, ack watermarks, checkpoints and partitions. Each broker thus keeps its vote and
+ * all acknowledged entries, so the migration is invisible to Raft.
+ */
+public final class MigrationSource implements TransferSource {
+  private final Disk disk;
+  private final Path bootstrapFile;
+  private final int nextClusterNumber;
+  private final List<IntactCluster> clusters;
+  private final Map<Integer, TransferManifest> manifests = new ConcurrentHashMap<>();
+
+  private MigrationSource(
+      Disk disk, Path bootstrapFile, int nextClusterNumber, List<IntactCluster> clusters) {
+    this.disk = disk;
+    this.bootstrapFile = bootstrapFile;
+    this.nextClusterNumber = nextClusterNumber;
+    this.clusters = List.copyOf(clusters);
+  }
+
+  /**
+   * Finds the clusters in the data directories, without modifying them.
+   *
+   * @param nodeCount the number of nodes after the migration
+   * @param bootstrapFile a file to copy into the first data directory of every node. It must exist
+   *     by the time of the first request
+   * @throws IOException if a cluster cannot be distributed across the nodes; the message includes
+   *     the remedy
+   */
+  public static MigrationSource open(
+      Disk disk, List<Path> dataDirectories, int nodeCount, Path bootstrapFile) throws IOException {
+    ClusterFiles files = new ClusterFiles(disk, dataDirectories);
+    DeploymentFiles deploymentFiles = DeploymentFiles.open(disk, dataDirectories, files);
+    Set<String> logDirectories = new TreeSet<>(deploymentFiles.logDirectories());
+    logDirectories.addAll(files.search());
+    List<IntactCluster> clusters = new ArrayList<>();
+    for (String logDirectory : logDirectories) {
+      switch (files.read(logDirectory)) {
+        case ReadResult.Damaged(String reason) ->
+            throw cannotMigrate(
+                "the cluster in log_directory " + logDirectory + " is damaged", reason);
+        case ReadResult.Intact(ClusterFile file) -> {
+          // Skip partially created or deleted clusters, which the next startup removes.
+          if (file.state() == ClusterFile.ClusterStage.READY) {
+            if (!deploymentFiles.logDirectories().contains(logDirectory)) {
+              throw cannotMigrate(
+                  "the cluster in log_directory "
+                      + logDirectory
+                      + " is not registered with this server",
+                  "move that directory away");
+            }
+            requireOneBrokerPerNode(nodeCount, file.identity());
+            clusters.add(
+                IntactCluster.inspect(
+                    disk, dataDirectories, file, ClusterLayout.groups(file.identity())));
+          }
+        }
+      }
+    }
+    return new MigrationSource(disk, bootstrapFile, deploymentFiles.nextClusterNumber(), clusters);
+  }
+
+  private static void requireOneBrokerPerNode(int nodeCount, ClusterIdentity cluster)
+      throws IOException {
+    int brokerCount = cluster.brokers().size();
+    if (nodeCount > ClusterLayout.CELL_BROKERS) {
+      throw cannotMigrate(
+          "a server with existing clusters must first be migrated to three nodes",
+          "list three nodes in --join, and add the others afterwards");
+    }
+    if (brokerCount != nodeCount) {
+      throw cannotMigrate(
+          "cluster %s has %d brokers, but each of the %d nodes needs exactly one"
+              .formatted(cluster.name(), brokerCount, nodeCount),
+          "start this server standalone, back up the cluster and delete it; restore it after the"
+              + " migration");
+    }
+  }
+
+  private static IOException cannotMigrate(String problem, String detail) {
+    return new IOException("nothing was changed, because " + problem + ": " + detail);
+  }
+
+  /** Returns whether there is anything that other nodes must copy. */
+  public boolean hasClusters() {
+    return !clusters.isEmpty();
+  }
+
+  /** Returns the clusters. They keep their identities and numbers in the new deployment. */
+  public List<ClusterIdentity> clusters() {
+    return clusters.stream().map(IntactCluster::identity).toList();
+  }
+
+  /** Returns the number for the next cluster. Lower numbers are never reused. */
+  public int nextClusterNumber() {
+    return nextClusterNumber;
+  }
+
+  @Override
+  public List<TransferFile> files(int node) throws IOException {
+    return manifestFor(node).files();
+  }
+
+  private TransferManifest manifestFor(int node) throws IOException {
+    TransferManifest manifest = manifests.get(node);
+    if (manifest == null) {
+      manifest = buildManifest(node);
+      manifests.put(node, manifest);
+    }
+    return manifest;
+  }
+
+  private TransferManifest buildManifest(int node) throws IOException {
+    TransferManifest manifest = new TransferManifest(disk);
+    manifest.addTree(bootstrapFile, bootstrapFile.getFileName());
+    for (IntactCluster cluster : clusters) {
+      Path destination = Path.of(cluster.identity().logDirectory());
+      manifest.addDirectory(cluster.directory(), destination);
+      for (Path child : disk.list(cluster.directory())) {
+        if (!TransferManifest.isDirectory(disk, child)) {
+          manifest.addTree(child, destination.resolve(child.getFileName().toString()));
+        }
+      }
+      if (node < 1 || node > cluster.brokers().size()) {
+        throw new IOException("unknown node " + node);
+      }
+      Path brokerDirectory = cluster.brokers().get(node - 1);
+      manifest.addTree(
+          brokerDirectory, destination.resolve(brokerDirectory.getFileName().toString()));
+    }
+    return manifest;
+  }
+
+  @Override
+  public int read(int node, int fileIndex, ByteBuffer target, long positionBytes)
+      throws IOException {
+    return manifestFor(node).read(fileIndex, target, positionBytes);
+  }
+}

@@ -1,0 +1,360 @@
+package io.ottla.cluster.runtime;
+
+import io.ottla.cluster.directory.identity.BrokerDirectories;
+import io.ottla.cluster.directory.identity.ClusterFile;
+import io.ottla.cluster.directory.identity.ClusterFiles;
+import io.ottla.cluster.directory.identity.ClusterFiles.ReadResult;
+import io.ottla.cluster.directory.identity.DirectoryAdoption;
+import io.ottla.cluster.directory.identity.GroupRecovery;
+import io.ottla.cluster.directory.identity.NodeFile;
+import io.ottla.cluster.directory.identity.NodeFiles;
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.directory.layout.DeploymentLock;
+import io.ottla.platform.disk.Disk;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.replication.api.GroupSpec;
+import io.ottla.state.metadata.ClusterIdentity;
+import io.ottla.state.partition.PartitionDirectories;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Offline disaster recovery for the data directories of a stopped server. It can report their
+ * contents, force a broker to adopt a directory that startup would reject, and replace all replicas
+ * of a group with one of them. Not thread-safe. The directories stay locked until it is closed.
+ */
+public final class OfflineRecovery implements AutoCloseable {
+  private final DeploymentLock lock;
+  private final List<Path> dataDirectories;
+  private final Disk disk;
+  private final InstantSource wallClock;
+  private final ClusterFiles files;
+
+  private OfflineRecovery(
+      DeploymentLock lock, List<Path> dataDirectories, Disk disk, InstantSource wallClock) {
+    this.lock = lock;
+    this.dataDirectories = dataDirectories;
+    this.disk = disk;
+    this.wallClock = wallClock;
+    this.files = new ClusterFiles(disk, dataDirectories);
+  }
+
+  /**
+   * Locks the data directories, without modifying their contents.
+   *
+   * @throws IOException if a directory is missing or in use by a server
+   */
+  public static OfflineRecovery open(List<Path> dataDirectories, Disk disk, InstantSource clock)
+      throws IOException {
+    List<Path> realPaths = new ArrayList<>();
+    for (Path directory : dataDirectories) {
+      realPaths.add(directory.toRealPath());
+    }
+    return new OfflineRecovery(DeploymentLock.acquire(realPaths), realPaths, disk, clock);
+  }
+
+  /** Returns human-readable lines that describe each cluster and its broker directories. */
+  public List<String> report() throws IOException {
+    List<String> lines = new ArrayList<>();
+    for (String logDirectory : files.search()) {
+      switch (files.read(logDirectory)) {
+        case ReadResult.Damaged(String reason) ->
+            lines.add("log_directory " + logDirectory + " is damaged: " + reason);
+        case ReadResult.Intact(ClusterFile file) -> {
+          lines.add("cluster " + file.identity().name() + " in log_directory " + logDirectory);
+          lines.addAll(adoption(file).report());
+          describeUnfinished(file).ifPresent(lines::add);
+        }
+      }
+    }
+    return lines;
+  }
+
+  private Optional<String> describeUnfinished(ClusterFile file) {
+    try {
+      return GroupRecovery.describeUnfinished(storage(file), file)
+          .map(description -> "  " + description + ": run it again with --execute");
+    } catch (IOException e) {
+      return Optional.of("  a recovery is unfinished, and its files cannot be read: " + e);
+    }
+  }
+
+  /**
+   * Makes a broker adopt a directory.
+   *
+   * @param logDirectory the log directory of the cluster
+   * @param directory the absolute path of the directory to adopt
+   * @param execute false for a dry run
+   * @return the lines to print, or an error if the directory cannot be adopted
+   */
+  public ServiceResult<List<String>> adopt(
+      String logDirectory, int brokerId, Path directory, boolean execute) throws IOException {
+    if (!(files.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file))) {
+      return ServiceResult.rejected(
+          ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster found in " + logDirectory);
+    }
+    DirectoryAdoption adoption = adoption(file);
+    Path realPath = directory.toRealPath();
+    Optional<String> error = adoption.validate(brokerId, realPath);
+    if (error.isPresent()) {
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, error.get());
+    }
+    List<String> lines = new ArrayList<>();
+    lines.add(realPath + " becomes the directory of broker " + brokerId + ".");
+    lines.add(
+        "Its contents are then treated as everything that this broker has acknowledged. Events"
+            + " acknowledged later are lost unless another intact broker has them.");
+    if (execute) {
+      // In a multi-node deployment, the other nodes still have the metadata.
+      if (!isMultiNode()) {
+        adoption.beginRecovery();
+      }
+      adoption.adopt(brokerId, realPath);
+      lines.add("Done.");
+    } else {
+      lines.add("Nothing was changed. Run again with --execute to apply.");
+    }
+    return ServiceResult.ok(lines);
+  }
+
+  /**
+   * Replaces all replicas of a group with that of one broker, and reports the events that are lost.
+   *
+   * @param cluster the name of the cluster
+   * @param execute false for a dry run
+   * @return the lines to print, or an error if the group cannot be recovered
+   */
+  public ServiceResult<List<String>> recoverGroup(
+      String cluster, int group, int sourceBroker, boolean execute) throws IOException {
+    Optional<ClusterFile> clusterFile = find(cluster);
+    if (clusterFile.isEmpty()) {
+      return clusterNotFound(cluster);
+    }
+    if (isMultiNode()) {
+      return multiNodeError();
+    }
+    if (group < 0 || group >= ClusterLayout.groups(clusterFile.get().identity()).size()) {
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, "group " + group + " does not exist");
+    }
+    return recoverOne(clusterFile.get(), group, sourceBroker, execute)
+        .then(lines -> withSummary(lines, execute));
+  }
+
+  /**
+   * Recovers, one at a time, all groups that could not elect a leader at the next startup. With
+   * several cells, only the source broker's cell is considered. An unfinished recovery is completed
+   * first, because the other groups cannot be assessed until then. May be called again after an
+   * interruption.
+   *
+   * @param execute false for a dry run
+   * @return the lines to print, or an error if a group needs recovery but cannot be recovered. That
+   *     does not prevent the recovery of the other groups
+   */
+  public ServiceResult<List<String>> recoverAllGroups(
+      String cluster, int sourceBroker, boolean execute) throws IOException {
+    Optional<ClusterFile> clusterFile = find(cluster);
+    if (clusterFile.isEmpty()) {
+      return clusterNotFound(cluster);
+    }
+    if (isMultiNode()) {
+      return multiNodeError();
+    }
+    List<String> lines = new ArrayList<>();
+    Optional<Integer> unfinishedGroup =
+        GroupRecovery.unfinishedGroup(storage(clusterFile.get()), clusterFile.get());
+    if (unfinishedGroup.isPresent()) {
+      ServiceResult<List<String>> result =
+          recoverOne(clusterFile.get(), unfinishedGroup.get(), sourceBroker, execute);
+      if (!(result instanceof ServiceResult.Ok<List<String>>(List<String> groupLines))
+          || !execute) {
+        return result.then(output -> withSummary(output, execute));
+      }
+      lines.addAll(groupLines);
+    }
+    boolean allRecoverable = true;
+    for (GroupSpec group : groupsToCheck(clusterFile.get().identity(), sourceBroker)) {
+      switch (recoverIfNeeded(cluster, group.number(), sourceBroker, execute)) {
+        case ServiceResult.Ok<List<String>>(List<String> groupLines) -> lines.addAll(groupLines);
+        case ServiceResult.Rejected<List<String>>(ServiceError error) -> {
+          allRecoverable = false;
+          lines.addAll(error.detail().lines().toList());
+          lines.add("  This group is left unchanged.");
+        }
+      }
+    }
+    return allRecoverable
+        ? withSummary(lines, execute)
+        : ServiceResult.rejected(
+            ErrorCode.BROKER_FAILED,
+            "not all groups can be recovered\n" + String.join("\n", lines));
+  }
+
+  /**
+   * Converts a node of a multi-node deployment to a standalone server. May be called again after an
+   * interruption.
+   *
+   * @param execute false for a dry run
+   * @return the lines to print, or an error if the directories do not belong to a multi-node
+   *     deployment
+   */
+  public ServiceResult<List<String>> convertToStandalone(boolean execute) throws IOException {
+    Path primaryDirectory = dataDirectories.getFirst();
+    NodeFiles nodeFiles = new NodeFiles(disk, primaryDirectory);
+    Optional<NodeFile> node = nodeFiles.read().filter(NodeFile::hasDeployment);
+    if (node.isEmpty()) {
+      return ServiceResult.rejected(
+          ErrorCode.BROKER_FAILED,
+          primaryDirectory + " does not belong to a multi-node deployment");
+    }
+    List<String> lines = new ArrayList<>();
+    lines.add(
+        "%s belongs to node %d of %d."
+            .formatted(primaryDirectory, node.get().id(), node.get().ids().size()));
+    lines.add(
+        "This node becomes a standalone server, which starts without --peer and --join. Never"
+            + " restart the other nodes with their existing data.");
+    lines.add(
+        "Also run --all-groups for each cell of each cluster, to recreate all replicas from this"
+            + " node's data.");
+    if (execute) {
+      Path archiveDirectory = primaryDirectory.resolve(".left-" + wallClock.millis());
+      disk.createDirectories(archiveDirectory);
+      nodeFiles.moveTo(archiveDirectory);
+      lines.add("Done. The controller quorum state was moved to " + archiveDirectory + ".");
+    } else {
+      lines.add("Nothing was changed. Run again with --execute to apply.");
+    }
+    return ServiceResult.ok(lines);
+  }
+
+  private static List<GroupSpec> groupsToCheck(ClusterIdentity cluster, int broker) {
+    List<GroupSpec> allGroups = ClusterLayout.groups(cluster);
+    List<GroupSpec> cellGroups =
+        allGroups.stream().filter(group -> group.memberBrokerIds().contains(broker)).toList();
+    return cluster.usesCells() && !cellGroups.isEmpty() ? cellGroups : allGroups;
+  }
+
+  private ServiceResult<List<String>> recoverIfNeeded(
+      String cluster, int group, int sourceBroker, boolean execute) throws IOException {
+    try {
+      // Reread the file, because each recovery may change it.
+      ClusterFile file =
+          find(cluster)
+              .orElseThrow(() -> new IOException("cluster " + cluster + " no longer exists"));
+      return recovery(file, group).isNeeded()
+          ? recoverOne(file, group, sourceBroker, execute)
+          : ServiceResult.ok(
+              List.of(
+                  title(file, group)
+                      + ": no recovery needed, a leader will be elected at the next startup"));
+    } catch (IOException e) {
+      throw new IOException(
+          "group "
+              + group
+              + ": "
+              + e.getMessage()
+              + " (the preceding groups need no further recovery)",
+          e);
+    }
+  }
+
+  /** Recovers one group, and returns its report without the final summary line. */
+  private ServiceResult<List<String>> recoverOne(
+      ClusterFile file, int group, int sourceBroker, boolean execute) throws IOException {
+    GroupRecovery recovery = recovery(file, group);
+    List<String> lines = new ArrayList<>();
+    lines.add(title(file, group));
+    lines.addAll(recovery.report());
+    Optional<String> error = recovery.validate(sourceBroker);
+    if (error.isPresent()) {
+      lines.add(error.get());
+      return ServiceResult.rejected(ErrorCode.BROKER_FAILED, String.join("\n", lines));
+    }
+    lines.addAll(
+        recovery.isInProgress(sourceBroker)
+            ? List.of("This recovery was already started and only needs to be completed.")
+            : recovery.describeDataLoss(sourceBroker));
+    if (execute) {
+      recovery.execute(sourceBroker);
+    }
+    return ServiceResult.ok(lines);
+  }
+
+  private static ServiceResult<List<String>> withSummary(List<String> lines, boolean executed) {
+    List<String> output = new ArrayList<>(lines);
+    output.add(
+        executed
+            ? "Done. The previous data is quarantined next to each broker directory."
+            : "Nothing was changed. Run again with --execute to apply.");
+    return ServiceResult.ok(output);
+  }
+
+  private GroupRecovery recovery(ClusterFile file, int group) {
+    List<GroupSpec> groups = ClusterLayout.groups(file.identity());
+    return new GroupRecovery(
+        storage(file),
+        file,
+        groups,
+        groups.get(group),
+        broker -> PartitionDirectories.readOwners(disk, broker));
+  }
+
+  private static String title(ClusterFile file, int group) {
+    return "group " + group + " of cluster " + file.identity().name();
+  }
+
+  private boolean isMultiNode() throws IOException {
+    return new NodeFiles(disk, dataDirectories.getFirst())
+        .read()
+        .filter(NodeFile::hasDeployment)
+        .isPresent();
+  }
+
+  /**
+   * Returns the error for a multi-node deployment, whose remote replicas would diverge from the
+   * recovered ones.
+   */
+  private static ServiceResult<List<String>> multiNodeError() {
+    return ServiceResult.rejected(
+        ErrorCode.BROKER_FAILED,
+        "these directories belong to one of several nodes, and a recovery cannot reach the others:"
+            + " if they are lost for good, --standalone has to come first");
+  }
+
+  private static ServiceResult<List<String>> clusterNotFound(String cluster) {
+    return ServiceResult.rejected(
+        ErrorCode.CLUSTER_NOT_FOUND, "no intact cluster named " + cluster);
+  }
+
+  private Optional<ClusterFile> find(String cluster) throws IOException {
+    for (String logDirectory : files.search()) {
+      if (files.read(logDirectory) instanceof ReadResult.Intact(ClusterFile file)
+          && file.identity().name().equals(cluster)) {
+        return Optional.of(file);
+      }
+    }
+    return Optional.empty();
+  }
+
+  private BrokerDirectories.Storage storage(ClusterFile file) {
+    ClusterClock clock =
+        ClusterClock.open(
+            file.identity().name(), disk, file.mainDirectory(dataDirectories), wallClock);
+    return new BrokerDirectories.Storage(disk, clock.clock(), dataDirectories);
+  }
+
+  private DirectoryAdoption adoption(ClusterFile file) {
+    return new DirectoryAdoption(storage(file), file, ClusterLayout.groups(file.identity()));
+  }
+
+  @Override
+  public void close() throws IOException {
+    lock.close();
+  }
+}

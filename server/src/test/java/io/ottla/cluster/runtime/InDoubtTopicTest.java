@@ -1,0 +1,105 @@
+package io.ottla.cluster.runtime;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.Topics;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Tests requests for a topic whose state is in doubt, because its creation timed out or its cluster
+ * is still starting.
+ */
+class InDoubtTopicTest {
+
+  @TempDir Path directory;
+
+  @Test
+  void identicalRetryOfTimedOutCreationSucceedsOnce() throws IOException {
+    FaultInjectingDisk disk = new FaultInjectingDisk();
+    try (TestDeployment fixture = TestDeployment.open(TestDeployment.config(disk, directory))) {
+      fixture.createCluster("c1", 1);
+      Deployment deployment = fixture.deployment();
+      InDoubtTopicCreations inDoubt = new InDoubtTopicCreations();
+      var withShortTimeout = new Topics(deployment, inDoubt, Duration.ofSeconds(2));
+      var withLongTimeout = new Topics(deployment, inDoubt, Duration.ofSeconds(30));
+      Cluster cluster = deployment.find("c1").orElseThrow();
+      CompletableFuture<Void> firstReturned = new CompletableFuture<>();
+      disk.setFault(
+          (_, path) -> {
+            if (path.getFileName().toString().startsWith("t-0")) {
+              // Block partition creation until the first request has timed out.
+              firstReturned.join();
+            }
+          });
+
+      ServiceResult<TopicDescription> first;
+      try {
+        first = withShortTimeout.create(TestDeployment.topicRequest("t", 2));
+      } finally {
+        firstReturned.complete(null);
+      }
+      await().until(() -> cluster.view().topic("t").isPresent());
+      ServiceResult<TopicDescription> differentRequest =
+          withLongTimeout.create(TestDeployment.topicRequest("t", 3));
+      ServiceResult<TopicDescription> retry =
+          withLongTimeout.create(TestDeployment.topicRequest("t", 2));
+      ServiceResult<TopicDescription> secondRetry =
+          withLongTimeout.create(TestDeployment.topicRequest("t", 2));
+
+      assertThat(first).isInstanceOf(ServiceResult.Rejected.class);
+      assertThat(codeOf(differentRequest)).isEqualTo(ErrorCode.TOPIC_EXISTS);
+      assertThat(retry).isInstanceOf(ServiceResult.Ok.class);
+      assertThat(codeOf(secondRetry)).isEqualTo(ErrorCode.TOPIC_EXISTS);
+    }
+  }
+
+  @Test
+  void ambiguousTopicIsNeverResolvedWhileClustersStart() throws IOException {
+    try (TestDeployment fixture = TestDeployment.open(directory)) {
+      for (String name : new String[] {"c1", "c2"}) {
+        fixture.createCluster(name, 1);
+        var request = TestDeployment.topicRequest("t", 1);
+        new Topics(fixture.deployment())
+            .create(
+                new Topics.TopicRequest(
+                    Optional.of(name),
+                    request.name(),
+                    request.partitions(),
+                    request.retentionHours(),
+                    request.retentionBytes(),
+                    request.segmentBytes(),
+                    request.compression(),
+                    request.cleanupPolicy(),
+                    request.maxRecordBytes(),
+                    Optional.empty()));
+      }
+    }
+
+    try (TestDeployment fixture = TestDeployment.open(directory)) {
+      Deployment deployment = fixture.deployment();
+      await()
+          .pollInterval(Duration.ofMillis(1))
+          .until(
+              () -> {
+                var result = deployment.resolveTopic(Optional.empty(), "t");
+                assertThat(result).isInstanceOf(ServiceResult.Rejected.class);
+                return codeOf(result) == ErrorCode.CLUSTER_REQUIRED;
+              });
+    }
+  }
+
+  private static ErrorCode codeOf(ServiceResult<?> result) {
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error) ? error.code() : null;
+  }
+}
