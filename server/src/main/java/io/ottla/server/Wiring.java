@@ -19,7 +19,7 @@ import io.ottla.security.token.Tokens;
 import io.ottla.server.config.Configuration;
 import io.ottla.server.config.Settings;
 import io.ottla.service.Services;
-import io.ottla.service.webhook.TargetRules;
+import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.storage.record.Compression;
 import java.io.IOException;
@@ -235,7 +235,7 @@ final class Wiring {
             () -> NodeJoin.join(configuration, http, protection.security().tokens(), stopping));
     temporary.deleteLeftOvers(); // the lock of the data directories is held
     var targets =
-        new TargetRules(
+        new EndpointPolicy(
             HostNames.isLoopback(configuration.get(Settings.HOST)),
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
     Services useCases = Services.of(deployment, clock, new WebhookClient(targets));
@@ -312,7 +312,7 @@ final class Wiring {
 
   /** Waits until each group is led by its preferred broker, for at most {@code limit}. */
   void awaitSpreadLeaders(Duration limit) throws InterruptedException {
-    useCases.readiness().awaitSpreadLeaders(limit);
+    useCases.readiness().awaitPreferredLeaders(limit);
   }
 
   /**

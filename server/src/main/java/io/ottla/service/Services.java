@@ -43,11 +43,11 @@ import io.ottla.service.fetch.FetchEvents;
 import io.ottla.service.fetch.FindOffsets;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.monitoring.ActivityRecorder;
+import io.ottla.service.monitoring.DeploymentStatsCollector;
 import io.ottla.service.monitoring.DescribeHistory;
-import io.ottla.service.monitoring.LagTimes;
-import io.ottla.service.monitoring.ObserveDeployment;
 import io.ottla.service.monitoring.SummarizeGroups;
 import io.ottla.service.monitoring.SummarizeTopics;
+import io.ottla.service.monitoring.TimeLagSampler;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.DescribeProducers;
@@ -63,7 +63,7 @@ import io.ottla.service.transaction.KafkaTransactions;
 import io.ottla.service.transaction.PublishAndCommit;
 import io.ottla.service.transaction.TransactionCoordinators;
 import io.ottla.service.transaction.TransactionCounts;
-import io.ottla.service.webhook.TargetRules;
+import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.service.webhook.Webhooks;
 import java.time.InstantSource;
@@ -71,22 +71,23 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The use cases of one deployment, and the right that each needs. Thread-safe.
+ * Provides the services of a deployment, and defines which permission each requires. Thread-safe.
  *
- * <p>A method that takes the caller's rights returns a small object for one request, which finds
- * only what those rights cover. All state lives here, once for all callers.
+ * <p>A method that takes {@link Permissions} returns a lightweight, per-request service that can
+ * access only the permitted resources. All long-lived state is held here and shared between
+ * requests.
  *
- * <p>A method without rights returns a use case about the whole deployment. The door checks the
- * right before it calls one.
+ * <p>A method without permissions returns a deployment-wide service. The protocol handler must
+ * authorize the request before calling it.
  */
 public final class Services implements AutoCloseable {
   private final Deployment deployment;
   private final InstantSource clock;
   private final GroupCoordinators coordinators;
-  private final LagTimes lagTimes;
-  private final ActivityRecorder activity;
-  private final BatchReader batches = new BatchReader();
-  private final QueueReader queueReader = new QueueReader(batches.traffic());
+  private final TimeLagSampler lagTimes;
+  private final ActivityRecorder activityRecorder;
+  private final BatchReader batchReader = new BatchReader();
+  private final QueueReader queueReader = new QueueReader(batchReader.traffic());
   private final TakeEvents takeEvents = new TakeEvents(queueReader);
   private final ShareMembers shareMembers = new ShareMembers();
   private final TopicPatterns patterns = new TopicPatterns();
@@ -105,24 +106,24 @@ public final class Services implements AutoCloseable {
   private final RestoreBackup restoreBackup;
   private final AdministerNodes administerNodes;
   private final Readiness readiness;
-  private final ObserveDeployment observeDeployment;
+  private final DeploymentStatsCollector observeDeployment;
 
   private Services(
       Deployment deployment,
       InstantSource clock,
       GroupCoordinators coordinators,
-      LagTimes lagTimes,
-      WebhookClient targets) {
+      TimeLagSampler lagTimes,
+      WebhookClient webhookClient) {
     this.deployment = deployment;
     this.clock = clock;
     this.coordinators = coordinators;
     this.lagTimes = lagTimes;
     produce = new ProduceEvents(deployment, clock);
     producerIds = new AllocateProducerId(deployment);
-    poll = new PollEvents(deployment, coordinators, batches);
-    stream = new StreamEvents(deployment, coordinators, batches);
+    poll = new PollEvents(deployment, coordinators, batchReader);
+    stream = new StreamEvents(deployment, coordinators, batchReader);
     commit = new CommitOffsets(deployment, coordinators);
-    webhooks = new Webhooks(deployment, takeEvents, targets);
+    webhooks = new Webhooks(deployment, takeEvents, webhookClient);
     transactions = new TransactionCoordinators(deployment, producerIds);
     clusters = new Clusters(deployment);
     topics = new Topics(deployment);
@@ -132,42 +133,49 @@ public final class Services implements AutoCloseable {
     restoreBackup = new RestoreBackup(deployment, coordinators);
     administerNodes = new AdministerNodes(deployment);
     readiness = new Readiness(deployment);
-    observeDeployment = new ObserveDeployment(deployment, lagTimes);
-    activity =
+    observeDeployment = new DeploymentStatsCollector(deployment, lagTimes);
+    activityRecorder =
         new ActivityRecorder(
             deployment,
             () -> deployment.nodes().map(local -> local.quorum().isLeading()).orElse(true),
-            produce.counts().traffic(),
-            batches.traffic(),
+            produce.metrics().traffic(),
+            batchReader.traffic(),
             new ActivityRecorder.Clocks(System::nanoTime, clock));
   }
 
-  /** Creates the use cases, and starts the coordinators and recorders that {@link #close} ends. */
+  /**
+   * Creates the services with a default webhook client, and starts their background tasks. {@link
+   * #close} stops them.
+   */
   public static Services of(Deployment deployment, InstantSource clock) {
-    return of(deployment, clock, new WebhookClient(new TargetRules(false, List.of())));
+    return of(deployment, clock, new WebhookClient(new EndpointPolicy(false, List.of())));
   }
 
-  /** Creates the use cases of a server whose webhooks reach their targets in this way. */
-  public static Services of(Deployment deployment, InstantSource clock, WebhookClient targets) {
-    var all =
+  /**
+   * Creates the services with the given webhook client, and starts their background tasks. {@link
+   * #close} stops them.
+   */
+  public static Services of(
+      Deployment deployment, InstantSource clock, WebhookClient webhookClient) {
+    var services =
         new Services(
             deployment,
             clock,
             GroupCoordinators.start(deployment),
-            LagTimes.start(deployment),
-            targets);
-    all.activity.start();
-    all.webhooks.start();
-    all.transactions.start();
-    return all;
+            TimeLagSampler.start(deployment),
+            webhookClient);
+    services.activityRecorder.start();
+    services.webhooks.start();
+    services.transactions.start();
+    return services;
   }
 
-  /** Returns the clusters that this process serves, whoever calls. */
+  /** Returns all clusters that this process serves, without an authorization check. */
   public List<ServingCluster> servedClusters() {
     return deployment.clusters();
   }
 
-  /** Returns the nodes over which the deployment is spread; empty if there is only this one. */
+  /** Returns the nodes of a multi-node deployment, or empty for a standalone server. */
   public Optional<Nodes> nodes() {
     return deployment.nodes();
   }
@@ -208,141 +216,151 @@ public final class Services implements AutoCloseable {
     return readiness;
   }
 
-  public ObserveDeployment observeDeployment() {
+  public DeploymentStatsCollector observeDeployment() {
     return observeDeployment;
   }
 
-  public DescribeClusters describeClusters(Permissions caller) {
-    return new DescribeClusters(deployment, new AuthorizationContext(caller, DESCRIBE));
+  public DescribeClusters describeClusters(Permissions permissions) {
+    return new DescribeClusters(deployment, new AuthorizationContext(permissions, DESCRIBE));
   }
 
-  public DescribeTopics describeTopics(Permissions caller) {
-    return new DescribeTopics(deployment, new AuthorizationContext(caller, DESCRIBE));
+  public DescribeTopics describeTopics(Permissions permissions) {
+    return new DescribeTopics(deployment, new AuthorizationContext(permissions, DESCRIBE));
   }
 
-  public SummarizeTopics summarizeTopics(Permissions caller) {
-    return new SummarizeTopics(seen(caller, DESCRIBE), activity.lastHour());
+  public SummarizeTopics summarizeTopics(Permissions permissions) {
+    return new SummarizeTopics(directoryFor(permissions, DESCRIBE), activityRecorder.history());
   }
 
-  public DescribeVolume describeVolume(Permissions caller) {
-    return new DescribeVolume(seen(caller, DESCRIBE), clock);
+  public DescribeVolume describeVolume(Permissions permissions) {
+    return new DescribeVolume(directoryFor(permissions, DESCRIBE), clock);
   }
 
-  public DescribeHistory describeHistory(Permissions caller) {
-    return new DescribeHistory(seen(caller, DESCRIBE), activity.lastHour());
+  public DescribeHistory describeHistory(Permissions permissions) {
+    return new DescribeHistory(directoryFor(permissions, DESCRIBE), activityRecorder.history());
   }
 
-  public DescribeProducers describeProducers(Permissions caller) {
-    return new DescribeProducers(seen(caller, DESCRIBE));
+  public DescribeProducers describeProducers(Permissions permissions) {
+    return new DescribeProducers(directoryFor(permissions, DESCRIBE));
   }
 
-  public DescribeConsumers describeConsumers(Permissions caller) {
-    return new DescribeConsumers(seen(caller, DESCRIBE), coordinators);
+  public DescribeConsumers describeConsumers(Permissions permissions) {
+    return new DescribeConsumers(directoryFor(permissions, DESCRIBE), coordinators);
   }
 
-  public SummarizeGroups summarizeGroups(Permissions caller) {
+  public SummarizeGroups summarizeGroups(Permissions permissions) {
     return new SummarizeGroups(
-        seen(caller, DESCRIBE), describeGroups(caller), lagTimes, activity.lastHour());
+        directoryFor(permissions, DESCRIBE),
+        describeGroups(permissions),
+        lagTimes,
+        activityRecorder.history());
   }
 
-  public DescribeConsumerGroups describeGroups(Permissions caller) {
-    return new DescribeConsumerGroups(seen(caller, DESCRIBE), coordinators);
+  public DescribeConsumerGroups describeGroups(Permissions permissions) {
+    return new DescribeConsumerGroups(directoryFor(permissions, DESCRIBE), coordinators);
   }
 
-  public DescribeOffsets describeOffsets(Permissions caller) {
-    return new DescribeOffsets(seen(caller, DESCRIBE), coordinators);
+  public DescribeOffsets describeOffsets(Permissions permissions) {
+    return new DescribeOffsets(directoryFor(permissions, DESCRIBE), coordinators);
   }
 
-  public FindOffsets findOffsets(Permissions caller) {
-    return new FindOffsets(seen(caller, DESCRIBE));
+  public FindOffsets findOffsets(Permissions permissions) {
+    return new FindOffsets(directoryFor(permissions, DESCRIBE));
   }
 
-  public ProduceEvents produceEvents(Permissions caller) {
-    return produce.with(seen(caller, PRODUCE));
+  public ProduceEvents produceEvents(Permissions permissions) {
+    return produce.withDirectory(directoryFor(permissions, PRODUCE));
   }
 
-  public AppendBatches appendBatches(Permissions caller) {
-    return new AppendBatches(seen(caller, PRODUCE), produce.counts());
+  public AppendBatches appendBatches(Permissions permissions) {
+    return new AppendBatches(directoryFor(permissions, PRODUCE), produce.metrics());
   }
 
-  public AllocateProducerId allocateProducerId(Permissions caller) {
-    return producerIds.with(seen(caller, PRODUCE));
+  public AllocateProducerId allocateProducerId(Permissions permissions) {
+    return producerIds.withDirectory(directoryFor(permissions, PRODUCE));
   }
 
-  public RegisterProducer registerProducer(Permissions caller) {
-    return new RegisterProducer(seen(caller, PRODUCE));
+  public RegisterProducer registerProducer(Permissions permissions) {
+    return new RegisterProducer(directoryFor(permissions, PRODUCE));
   }
 
-  public PublishAndCommit publishAndCommit(Permissions caller) {
+  public PublishAndCommit publishAndCommit(Permissions permissions) {
     return new PublishAndCommit(
-        seen(caller, PRODUCE), produceEvents(caller), commitOffsets(caller), transactions);
+        directoryFor(permissions, PRODUCE),
+        produceEvents(permissions),
+        commitOffsets(permissions),
+        transactions);
   }
 
-  public KafkaTransactions kafkaTransactions(Permissions caller) {
-    return new KafkaTransactions(caller, transactions);
+  public KafkaTransactions kafkaTransactions(Permissions permissions) {
+    return new KafkaTransactions(permissions, transactions);
   }
 
-  public DescribeTransactions describeTransactions(Permissions caller) {
-    return new DescribeTransactions(seen(caller, DESCRIBE));
+  public DescribeTransactions describeTransactions(Permissions permissions) {
+    return new DescribeTransactions(directoryFor(permissions, DESCRIBE));
   }
 
   public TransactionCounts transactionCounts() {
     return transactions.counts();
   }
 
-  public FetchEvents fetchEvents(Permissions caller) {
-    return new FetchEvents(seen(caller, CONSUME), batches);
+  public FetchEvents fetchEvents(Permissions permissions) {
+    return new FetchEvents(directoryFor(permissions, CONSUME), batchReader);
   }
 
-  public FetchBatches fetchBatches(Permissions caller) {
-    return new FetchBatches(seen(caller, CONSUME), batches.traffic());
+  public FetchBatches fetchBatches(Permissions permissions) {
+    return new FetchBatches(directoryFor(permissions, CONSUME), batchReader.traffic());
   }
 
-  public PollEvents pollEvents(Permissions caller) {
-    return poll.with(seen(caller, CONSUME));
+  public PollEvents pollEvents(Permissions permissions) {
+    return poll.withDirectory(directoryFor(permissions, CONSUME));
   }
 
-  public StreamEvents streamEvents(Permissions caller) {
-    return stream.with(seen(caller, CONSUME));
+  public StreamEvents streamEvents(Permissions permissions) {
+    return stream.withDirectory(directoryFor(permissions, CONSUME));
   }
 
-  public SearchEvents searchEvents(Permissions caller) {
-    return new SearchEvents(seen(caller, CONSUME), batches.traffic());
+  public SearchEvents searchEvents(Permissions permissions) {
+    return new SearchEvents(directoryFor(permissions, CONSUME), batchReader.traffic());
   }
 
-  public CommitOffsets commitOffsets(Permissions caller) {
-    return commit.with(seen(caller, CONSUME));
+  public CommitOffsets commitOffsets(Permissions permissions) {
+    return commit.withDirectory(directoryFor(permissions, CONSUME));
   }
 
-  public Consumers consumers(Permissions caller) {
-    return new Consumers(seen(caller, CONSUME), coordinators);
+  public Consumers consumers(Permissions permissions) {
+    return new Consumers(directoryFor(permissions, CONSUME), coordinators);
   }
 
-  public SeekConsumer seekConsumer(Permissions caller) {
-    return new SeekConsumer(seen(caller, CONSUME), coordinators);
+  public SeekConsumer seekConsumer(Permissions permissions) {
+    return new SeekConsumer(directoryFor(permissions, CONSUME), coordinators);
   }
 
-  public GroupMembership groupMembership(Permissions caller) {
-    return new GroupMembership(seen(caller, CONSUME), coordinators, patterns);
+  public GroupMembership groupMembership(Permissions permissions) {
+    return new GroupMembership(directoryFor(permissions, CONSUME), coordinators, patterns);
   }
 
-  public GroupOffsets groupOffsets(Permissions caller) {
-    return new GroupOffsets(seen(caller, CONSUME), seen(caller, DESCRIBE), coordinators);
+  public GroupOffsets groupOffsets(Permissions permissions) {
+    return new GroupOffsets(
+        directoryFor(permissions, CONSUME), directoryFor(permissions, DESCRIBE), coordinators);
   }
 
-  public CoordinatedGroups coordinatedGroups(Permissions caller) {
-    return new CoordinatedGroups(seen(caller, DESCRIBE), seen(caller, OPERATE), coordinators);
+  public CoordinatedGroups coordinatedGroups(Permissions permissions) {
+    return new CoordinatedGroups(
+        directoryFor(permissions, DESCRIBE), directoryFor(permissions, OPERATE), coordinators);
   }
 
-  public DeleteGroup deleteGroup(Permissions caller) {
-    return new DeleteGroup(seen(caller, OPERATE), coordinators);
+  public DeleteGroup deleteGroup(Permissions permissions) {
+    return new DeleteGroup(directoryFor(permissions, OPERATE), coordinators);
   }
 
   /**
-   * Returns the queues as the caller finds them for this action. The next three take what it finds.
+   * Returns the queue service, restricted to queues on which the action is permitted. {@link
+   * #takeEvents()}, {@link #queueReader()} and {@link #shareMembers()} operate on queues that were
+   * looked up through it.
    */
-  public Queues queues(Permissions caller, Action action) {
-    return new Queues(seen(caller, action));
+  public Queues queues(Permissions permissions, Action action) {
+    return new Queues(directoryFor(permissions, action));
   }
 
   public TakeEvents takeEvents() {
@@ -357,17 +375,19 @@ public final class Services implements AutoCloseable {
     return shareMembers;
   }
 
-  /** Returns the topics and clusters as this caller finds them for this action. */
-  private TopicDirectory seen(Permissions caller, Action action) {
-    AuthorizationContext permit = new AuthorizationContext(caller, action);
-    return permit.isUnlimited() ? deployment : new AuthorizedDirectory(deployment, permit);
+  /** Returns a directory restricted to the topics and clusters on which the action is permitted. */
+  private TopicDirectory directoryFor(Permissions permissions, Action action) {
+    AuthorizationContext authorization = new AuthorizationContext(permissions, action);
+    return authorization.isUnlimited()
+        ? deployment
+        : new AuthorizedDirectory(deployment, authorization);
   }
 
   @Override
   public void close() {
     webhooks.close();
     transactions.close();
-    activity.close();
+    activityRecorder.close();
     lagTimes.close();
     coordinators.close();
   }

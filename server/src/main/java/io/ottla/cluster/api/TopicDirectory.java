@@ -36,7 +36,7 @@ public interface TopicDirectory {
   /**
    * Returns the tracker that records activity in the clusters, so that timers can sleep while idle.
    */
-  default IdleTracker activity() {
+  default IdleTracker idleTracker() {
     return IdleTracker.ALWAYS_ACTIVE;
   }
 

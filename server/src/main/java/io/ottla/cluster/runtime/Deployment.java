@@ -208,7 +208,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     if (cluster.brokerDirectories().kafkaPort() != kafkaPort) {
       cluster.brokerDirectories().setKafkaPort(kafkaPort);
       cluster.locator().ports().reconfigure(kafkaPort);
-      activity().markActive();
+      idleTracker().markActive();
     }
   }
 
@@ -273,7 +273,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
     List<Cluster> updated = new ArrayList<>(clusters);
     updated.add(cluster);
     clusters = sorted(updated);
-    activity().markActive();
+    idleTracker().markActive();
   }
 
   /** Runs the action while no other thread can create or delete a cluster. */
@@ -406,7 +406,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   void deleteLocal(Cluster cluster) throws IOException {
     List<Cluster> previous = clusters;
     clusters = previous.stream().filter(other -> other != cluster).toList();
-    activity().markActive();
+    idleTracker().markActive();
     try {
       provisioner.delete(cluster);
     } catch (IOException e) {
@@ -533,7 +533,7 @@ public final class Deployment implements TopicDirectory, AutoCloseable {
   }
 
   @Override
-  public IdleTracker activity() {
+  public IdleTracker idleTracker() {
     return provisioner.idleTracker();
   }
 

@@ -43,7 +43,7 @@ public final class PartitionsJson {
           count++;
           repeated += isRepeated ? 1 : 0;
           committed.put(
-              partition, committed.getOrDefault(partition, CommittedRange.NONE).plus(offset));
+              partition, committed.getOrDefault(partition, CommittedRange.EMPTY).including(offset));
         }
         case Failed(int partition, ServiceError refusal) -> failed.put(partition, refusal);
       }

@@ -64,9 +64,9 @@ record ClusterJson(
         retentionHours,
         TopicConfig.defaults(cluster.retentionHours()).retentionMs(),
         cluster.brokers().stream().map(BrokerJson::of).toList(),
-        cluster.kafka(),
+        cluster.kafkaBootstrap(),
         Instant.ofEpochMilli(cluster.createdAtMs()),
-        cluster.setAside().map(all -> all.stream().map(SetAsideJson::of).toList()),
+        cluster.quarantined().map(all -> all.stream().map(SetAsideJson::of).toList()),
         cluster.topics().map(all -> all.stream().map(TopicOutlineJson::of).toList()));
   }
 }

@@ -98,8 +98,8 @@ public final class ClusterRoutes {
     return Reply.json(
         200,
         new ListedClusters(
-            clusters.all().stream().map(ClusterJson::of).toList(),
-            clusters.notServed().stream().map(Unserved::of).toList()));
+            clusters.describeAll().stream().map(ClusterJson::of).toList(),
+            clusters.offlineClusters().stream().map(Unserved::of).toList()));
   }
 
   /** {@code GET /cluster/{name}}: a cluster with its topics, or without them. */
@@ -107,7 +107,8 @@ public final class ClusterRoutes {
     boolean isSummary = SummaryView.isAsked(request.fields(Set.of(SummaryView.FIELD)));
     var clusters = use.describeClusters(request.rights());
     String name = request.pathParameter(0);
-    ClusterDescription cluster = orProblem(isSummary ? clusters.outline(name) : clusters.one(name));
+    ClusterDescription cluster =
+        orProblem(isSummary ? clusters.summarize(name) : clusters.describe(name));
     return Reply.json(200, ClusterJson.of(cluster));
   }
 

@@ -118,7 +118,7 @@ public final class ConsumerRoutes {
     List<ConsumerSummary> consumers =
         orProblem(
             use.describeConsumers(request.rights())
-                .lastSeen(fields.text("cluster"), fields.text("group"), most));
+                .listRecent(fields.text("cluster"), fields.text("group"), most));
     return Reply.json(
         200, new ListedConsumers(consumers.stream().map(ListedConsumer::of).toList()));
   }
@@ -127,7 +127,7 @@ public final class ConsumerRoutes {
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     ConsumerDescription consumer =
-        orProblem(use.describeConsumers(request.rights()).one(consumerId(request)));
+        orProblem(use.describeConsumers(request.rights()).describe(consumerId(request)));
     return Reply.json(200, ConsumerJson.of(consumer));
   }
 

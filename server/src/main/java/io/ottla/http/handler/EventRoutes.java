@@ -48,7 +48,8 @@ public final class EventRoutes {
 
   private Map<Media, Handling> publishing() {
     PostEvents.Publisher produce = (caller, events) -> use.produceEvents(caller).produce(events);
-    PostEventLines.UploadOpener open = (caller, stream) -> use.produceEvents(caller).open(stream);
+    PostEventLines.UploadOpener open =
+        (caller, stream) -> use.produceEvents(caller).openStream(stream);
     return Map.of(
         Media.JSON,
         new Handling.OfWhole(

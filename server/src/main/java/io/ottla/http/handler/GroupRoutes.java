@@ -12,7 +12,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
-import io.ottla.service.consumer.DescribeConsumerGroups.Which;
+import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
@@ -97,11 +97,11 @@ public final class GroupRoutes {
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD));
     Optional<String> cluster = fields.text("cluster");
-    Which which = fields.bool("all").orElse(false) ? Which.ALL : Which.USED;
+    GroupFilter which = fields.bool("all").orElse(false) ? GroupFilter.ALL : GroupFilter.IN_USE;
     if (SummaryView.isAsked(fields) || fields.has("topic")) {
       List<GroupSummary> groups =
           orProblem(
-              use.summarizeGroups(request.rights()).all(cluster, which, fields.text("topic")));
+              use.summarizeGroups(request.rights()).list(cluster, which, fields.text("topic")));
       return Reply.json(
           200, new GroupSummaries(groups.stream().map(GroupSummaryJson::of).toList()));
     }
@@ -113,7 +113,7 @@ public final class GroupRoutes {
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     GroupDescription group =
-        orProblem(use.describeGroups(request.rights()).one(cluster, request.pathParameter(0)));
+        orProblem(use.describeGroups(request.rights()).describe(cluster, request.pathParameter(0)));
     return Reply.json(200, GroupJson.of(group));
   }
 

@@ -12,8 +12,8 @@ import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
 import io.ottla.service.monitoring.DescribeHistory;
 import io.ottla.service.monitoring.DescribeHistory.History;
-import io.ottla.service.monitoring.history.Flow;
-import io.ottla.service.monitoring.history.LastHour;
+import io.ottla.service.monitoring.history.ActivityHistory;
+import io.ottla.service.monitoring.history.TrafficSample;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -40,18 +40,18 @@ public final class HistoryRoutes {
       List<Optional<Long>> publishedBytes,
       List<Optional<Long>> readEvents,
       List<Optional<Long>> readBytes) {
-    static TrafficJson of(History<Flow> history) {
+    static TrafficJson of(History<TrafficSample> history) {
       return new TrafficJson(
-          LastHour.INTERVAL.toMillis(),
+          ActivityHistory.INTERVAL.toMillis(),
           history.untilMs(),
-          numbers(history, Flow::publishedEvents),
-          numbers(history, Flow::publishedBytes),
-          numbers(history, Flow::readEvents),
-          numbers(history, Flow::readBytes));
+          numbers(history, TrafficSample::publishedEvents),
+          numbers(history, TrafficSample::publishedBytes),
+          numbers(history, TrafficSample::readEvents),
+          numbers(history, TrafficSample::readBytes));
     }
 
     private static List<Optional<Long>> numbers(
-        History<Flow> history, Function<Flow, Long> number) {
+        History<TrafficSample> history, Function<TrafficSample, Long> number) {
       return history.intervals().stream().map(flow -> flow.map(number)).toList();
     }
   }
@@ -73,15 +73,15 @@ public final class HistoryRoutes {
       throw InvalidJsonException.field("group", "\"group\" cannot stand beside \"topic\".");
     }
     if (group.isPresent()) {
-      History<Long> lags = orProblem(histories.ofGroup(cluster, group.get()));
+      History<Long> lags = orProblem(histories.groupLag(cluster, group.get()));
       return Reply.json(
-          200, new LagJson(LastHour.INTERVAL.toMillis(), lags.untilMs(), lags.intervals()));
+          200, new LagJson(ActivityHistory.INTERVAL.toMillis(), lags.untilMs(), lags.intervals()));
     }
-    History<Flow> traffic =
+    History<TrafficSample> traffic =
         orProblem(
             topic.isPresent()
-                ? histories.ofTopic(cluster, topic.get())
-                : histories.ofCluster(cluster));
+                ? histories.topicTraffic(cluster, topic.get())
+                : histories.clusterTraffic(cluster));
     return Reply.json(200, TrafficJson.of(traffic));
   }
 }

@@ -38,7 +38,7 @@ public final class NodeRoutes {
   /** {@code GET /node}: the nodes of the deployment, as the node that is asked sees them. */
   private Reply list(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.json(200, use.administerNodes().all(ownUrl));
+    return Reply.json(200, use.administerNodes().describeAll(ownUrl));
   }
 
   /** Changes the node that the path names, and answers with all nodes. */

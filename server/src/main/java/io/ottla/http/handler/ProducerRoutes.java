@@ -11,7 +11,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
-import io.ottla.service.produce.DescribeProducers.Registered;
+import io.ottla.service.produce.DescribeProducers.RegisteredProducer;
 import io.ottla.state.metadata.Producer;
 import java.time.Instant;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class ProducerRoutes {
 
   /** A producer in the list. */
   record ListedProducer(long producerId, String name, String cluster, Instant createdAt) {
-    static ListedProducer of(Registered registered) {
+    static ListedProducer of(RegisteredProducer registered) {
       Producer producer = registered.producer();
       return new ListedProducer(
           producer.id(),
@@ -64,10 +64,10 @@ public final class ProducerRoutes {
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "name", "max_producers"));
     int most = fields.integer("max_producers", 1, MAX_PRODUCERS).orElse(DEFAULT_PRODUCERS);
-    List<Registered> producers =
+    List<RegisteredProducer> producers =
         orProblem(
             use.describeProducers(request.rights())
-                .newest(fields.text("cluster"), fields.text("name"), most));
+                .listNewest(fields.text("cluster"), fields.text("name"), most));
     return Reply.json(
         200, new ListedProducers(producers.stream().map(ListedProducer::of).toList()));
   }

@@ -15,12 +15,12 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.Services;
-import io.ottla.service.search.DamagedOffsets;
+import io.ottla.service.search.CorruptOffsetRange;
 import io.ottla.service.search.EventFilter;
 import io.ottla.service.search.FoundEvent;
 import io.ottla.service.search.SearchRequest;
 import io.ottla.service.search.SearchResult;
-import io.ottla.service.search.ValueTest;
+import io.ottla.service.search.ValuePredicate;
 import io.ottla.state.group.model.StartFrom;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -62,16 +62,16 @@ public final class SearchRoutes {
     if (result.cursor().isPresent()) {
       out.raw(",\"cursor\":").string(result.cursor().get());
     }
-    if (!result.damaged().isEmpty()) {
-      writeDamaged(out, result.damaged());
+    if (!result.corruptRanges().isEmpty()) {
+      writeDamaged(out, result.corruptRanges());
     }
     return out.raw(result.fromLeaders() ? "}" : ",\"leader\":false}");
   }
 
-  private static void writeDamaged(JsonBuffer out, List<DamagedOffsets> damaged) {
+  private static void writeDamaged(JsonBuffer out, List<CorruptOffsetRange> damaged) {
     out.raw(",\"damaged\":[");
     boolean comma = false;
-    for (DamagedOffsets range : damaged) {
+    for (CorruptOffsetRange range : damaged) {
       out.raw(comma ? ",{" : "{").raw("\"partition\":").number(range.partition());
       out.raw(",\"from\":").number(range.fromOffset());
       out.raw(",\"to\":").number(range.nextOffset()).raw('}');
@@ -134,7 +134,7 @@ public final class SearchRoutes {
           : Optional.empty();
     }
 
-    private static Optional<ValueTest> value(Fields fields) throws InvalidJsonException {
+    private static Optional<ValuePredicate> value(Fields fields) throws InvalidJsonException {
       Optional<String> pointer = fields.text("pointer");
       Optional<String> expected = fields.text("equals");
       if (pointer.isEmpty()) {

@@ -16,7 +16,7 @@ import io.ottla.service.Services;
 import io.ottla.service.admin.TopicDescription;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.admin.TrimTopic;
-import io.ottla.service.admin.TrimTopic.Trimmed;
+import io.ottla.service.admin.TrimTopic.TrimmedPartition;
 import io.ottla.service.fetch.Volume;
 import io.ottla.service.fetch.VolumeRequest;
 import io.ottla.service.monitoring.TopicSummary;
@@ -84,11 +84,12 @@ public final class TopicRoutes {
     Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD));
     Optional<String> cluster = fields.text("cluster");
     if (SummaryView.isAsked(fields)) {
-      List<TopicSummary> topics = orProblem(use.summarizeTopics(request.rights()).all(cluster));
+      List<TopicSummary> topics = orProblem(use.summarizeTopics(request.rights()).list(cluster));
       return Reply.json(
           200, new TopicSummaries(topics.stream().map(TopicSummaryJson::of).toList()));
     }
-    List<TopicDescription> topics = orProblem(use.describeTopics(request.rights()).all(cluster));
+    List<TopicDescription> topics =
+        orProblem(use.describeTopics(request.rights()).describeAll(cluster));
     return Reply.json(200, new ListedTopics(topics.stream().map(TopicJson::of).toList()));
   }
 
@@ -96,9 +97,10 @@ public final class TopicRoutes {
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     TopicDescription topic =
-        orProblem(use.describeTopics(request.rights()).one(cluster, request.pathParameter(0)));
+        orProblem(use.describeTopics(request.rights()).describe(cluster, request.pathParameter(0)));
     return Reply.json(
-        200, TopicJson.of(topic, use.describeTransactions(request.rights()).open(topic.cluster())));
+        200,
+        TopicJson.of(topic, use.describeTransactions(request.rights()).listOpen(topic.cluster())));
   }
 
   record VolumeJson(String topic, long since, long until, long bucketMs, List<Long> counts) {}
@@ -132,7 +134,7 @@ public final class TopicRoutes {
     return Reply.json(200, TopicJson.of(orProblem(use.topics().alter(wanted))));
   }
 
-  record TrimmedTopic(String topic, List<Trimmed> partitions) {}
+  record TrimmedTopic(String topic, List<TrimmedPartition> partitions) {}
 
   /**
    * {@code DELETE /topic/{name}/events}: removes the events of a topic, or those of a partition

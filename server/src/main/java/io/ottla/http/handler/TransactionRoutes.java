@@ -29,7 +29,7 @@ import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.queue.Lease;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.transaction.DescribeTransactions;
-import io.ottla.service.transaction.DescribeTransactions.HeldPartition;
+import io.ottla.service.transaction.DescribeTransactions.BlockedPartition;
 import io.ottla.service.transaction.PublishAndCommit;
 import io.ottla.service.transaction.PublishAndCommit.CommittedTransaction;
 import io.ottla.service.transaction.PublishAndCommit.TransactionRequest;
@@ -118,7 +118,7 @@ public final class TransactionRoutes {
         new TransactionJson(
             true,
             wanted.events().size(),
-            Optional.of(true).filter(_ -> done.isRepeated()),
+            Optional.of(true).filter(_ -> done.isDuplicate()),
             done.commit().map(CommitResult::group),
             done.commit().map(CommitResult::committed)));
   }
@@ -134,7 +134,7 @@ public final class TransactionRoutes {
       List<Lease> leases = leases(fields);
       return use.queues(caller, CONSUME)
           .find(wanted.cluster(), fields.requiredText("queue"))
-          .then(ServedQueue::forWorkers)
+          .then(ServedQueue::requireNotWebhook)
           .then(queue -> transaction.accept(wanted, queue, leases));
     }
     if (commits) {
@@ -165,7 +165,7 @@ public final class TransactionRoutes {
                   () -> fields.invalid("accept", "must have leases that take has answered")));
     }
     if (leases.isEmpty()
-        || leases.stream().mapToInt(lease -> lease.ranges().size()).sum() > Lease.MOST_EVENTS) {
+        || leases.stream().mapToInt(lease -> lease.ranges().size()).sum() > Lease.MAX_EVENTS) {
       throw fields.invalid("accept", "must have 1 to 1,000 leases");
     }
     return leases;
@@ -176,7 +176,7 @@ public final class TransactionRoutes {
       String cluster,
       Instant since,
       int timeoutMs,
-      List<HeldPartition> partitions) {}
+      List<BlockedPartition> partitions) {}
 
   record OpenListJson(List<OpenJson> transactions) {}
 
@@ -189,7 +189,7 @@ public final class TransactionRoutes {
             ? describe.directory().clusters()
             : List.of(orProblem(describe.directory().cluster(named)))) {
       describe
-          .open(cluster)
+          .listOpen(cluster)
           .forEach(
               one ->
                   all.add(

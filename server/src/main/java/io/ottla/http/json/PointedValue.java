@@ -1,7 +1,7 @@
 package io.ottla.http.json;
 
 import io.ottla.http.json.JsonScan.Finding;
-import io.ottla.service.search.ValueTest;
+import io.ottla.service.search.ValuePredicate;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Optional;
@@ -10,7 +10,7 @@ import java.util.Optional;
  * The condition that a value is JSON in which a pointer leads to something, or to a certain value.
  * Immutable.
  */
-public final class PointedValue implements ValueTest {
+public final class PointedValue implements ValuePredicate {
   private final KeyPointer pointer;
   private final Optional<String> expected;
   private final byte[] expectedUtf8;
@@ -25,7 +25,7 @@ public final class PointedValue implements ValueTest {
   }
 
   @Override
-  public boolean holds(byte[] bytes, int from, int to) {
+  public boolean matches(byte[] bytes, int from, int to) {
     if (Json.oneValue(bytes, from, to) == Finding.NOT_JSON) {
       return false;
     }

@@ -60,7 +60,7 @@ public record Request(
         bodyLengthBytes,
         RequestMemory.unbounded(),
         Principal.ANONYMOUS,
-        WaitingClient.PATIENT,
+        WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
         Optional::empty);
   }

@@ -264,7 +264,8 @@ final class Dispatcher {
             : Optional.empty();
     return consumer.isEmpty()
         ? answer(request, client, arriving, memory)
-        : ScopedValue.where(ConsumerRegistration.REGISTERED, Long.valueOf(consumer.get()))
+        : ScopedValue.where(
+                ConsumerRegistration.FORWARDED_CONSUMER_ID, Long.valueOf(consumer.get()))
             .call(() -> answer(request, client, arriving, memory));
   }
 

@@ -65,7 +65,7 @@ public final class BrokerPorts implements AutoCloseable {
   private BrokerPorts(TopicDirectory directory, PortOpener opener) {
     this.directory = directory;
     this.opener = opener;
-    this.task = new RecurringTask("kafka-ports", PAUSE, directory.activity(), this::look);
+    this.task = new RecurringTask("kafka-ports", PAUSE, directory.idleTracker(), this::look);
   }
 
   /** Opens the ports of all clusters, and keeps them as they should be until it is closed. */

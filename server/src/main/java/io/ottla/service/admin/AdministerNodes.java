@@ -14,8 +14,8 @@ import io.ottla.cluster.runtime.Deployment;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.NodeDescription.HostedBroker;
-import io.ottla.service.admin.NodeDescription.MoveDescription;
 import io.ottla.service.admin.NodeDescription.NodeList;
+import io.ottla.service.admin.NodeDescription.ReassignmentDescription;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,11 +32,11 @@ public final class AdministerNodes {
   }
 
   /**
-   * Returns all nodes. A deployment of one process has one node.
+   * Describes all nodes. A standalone server is reported as a single node.
    *
-   * @param ownUrl where clients reach this process, if it is the only node
+   * @param localUrl the client URL to report if this server is standalone
    */
-  public NodeList all(String ownUrl) {
+  public NodeList describeAll(String localUrl) {
     return deployment
         .nodes()
         .map(AdministerNodes::describe)
@@ -45,11 +45,11 @@ public final class AdministerNodes {
                 new NodeList(
                     List.of(
                         new NodeDescription(
-                            1, ownUrl, "up", true, true, true, false, "", ownBrokers())),
+                            1, localUrl, "up", true, true, true, false, "", localBrokers())),
                     List.of()));
   }
 
-  private List<HostedBroker> ownBrokers() {
+  private List<HostedBroker> localBrokers() {
     return deployment.onlineClusters().stream()
         .flatMap(
             cluster ->
@@ -67,122 +67,137 @@ public final class AdministerNodes {
   private static NodeList describe(Nodes nodes) {
     DeploymentView view = nodes.quorum().view();
     Topology topology = view.topology();
-    Map<Integer, BrokersStatus> words = nodes.members().brokerStatuses();
-    List<NodeDescription> described = new ArrayList<>();
+    Map<Integer, BrokersStatus> statusByNode = nodes.members().brokerStatuses();
+    List<NodeDescription> descriptions = new ArrayList<>();
     for (Nodes.NodeState node : nodes.states()) {
-      BrokersStatus word = words.getOrDefault(node.id(), BrokersStatus.NONE);
-      List<BrokerName> held =
+      BrokersStatus status = statusByNode.getOrDefault(node.id(), BrokersStatus.NONE);
+      List<BrokerName> assigned =
           view.brokers().stream()
               .filter(name -> topology.assignment(name).node() == node.id())
               .toList();
       List<HostedBroker> brokers =
-          held.stream()
+          assigned.stream()
               .filter(name -> !name.cluster().equals(BrokerName.VOTERS))
-              .map(name -> hosted(view, name, word.broker(name, topology.assignment(name))))
+              .map(
+                  name ->
+                      describeBroker(view, name, status.broker(name, topology.assignment(name))))
               .toList();
-      described.add(
+      descriptions.add(
           new NodeDescription(
               node.id(),
               node.url(),
               node.isUp() ? "up" : "unreachable",
               node.isController(),
               node.id() == nodes.members().id(),
-              held.size() > brokers.size(),
+              assigned.size() > brokers.size(),
               topology.draining().contains(node.id()),
-              word.capacity().zone(),
+              status.capacity().zone(),
               brokers));
     }
     return new NodeList(
-        described,
+        descriptions,
         topology.reassignments().stream()
-            .map(move -> describe(view, move, words.getOrDefault(move.to(), BrokersStatus.NONE)))
+            .map(
+                reassignment ->
+                    describe(
+                        view,
+                        reassignment,
+                        statusByNode.getOrDefault(reassignment.to(), BrokersStatus.NONE)))
             .toList());
   }
 
-  private static MoveDescription describe(
-      DeploymentView view, Reassignment move, BrokersStatus target) {
+  private static ReassignmentDescription describe(
+      DeploymentView view, Reassignment reassignment, BrokersStatus targetStatus) {
     int percent =
-        target
-            .cluster(move.name().cluster())
-            .map(word -> word.copyProgress().get(move.id()))
+        targetStatus
+            .cluster(reassignment.name().cluster())
+            .map(status -> status.copyProgress().get(reassignment.id()))
             .orElse(0);
-    return new MoveDescription(
-        clusterOf(view, move.name()),
-        move.name().broker(),
-        move.from(),
-        move.to(),
-        move.isHandingOver() ? "handing" : "copying",
+    return new ReassignmentDescription(
+        clusterName(view, reassignment.name()),
+        reassignment.name().broker(),
+        reassignment.from(),
+        reassignment.to(),
+        reassignment.isHandingOver() ? "handing" : "copying",
         percent);
   }
 
-  private static HostedBroker hosted(
-      DeploymentView view, BrokerName name, Optional<LocalBrokerStatus> word) {
+  private static HostedBroker describeBroker(
+      DeploymentView view, BrokerName name, Optional<LocalBrokerStatus> status) {
     return new HostedBroker(
-        clusterOf(view, name),
+        clusterName(view, name),
         name.broker(),
-        word.map(LocalBrokerStatus::sizeBytes).orElse(0L),
-        word.filter(LocalBrokerStatus::isInSync).isPresent());
+        status.map(LocalBrokerStatus::sizeBytes).orElse(0L),
+        status.filter(LocalBrokerStatus::isInSync).isPresent());
   }
 
-  private static String clusterOf(DeploymentView view, BrokerName name) {
+  private static String clusterName(DeploymentView view, BrokerName name) {
     return view.cluster(name.cluster()).orElseThrow().identity().name();
   }
 
   /**
-   * Replaces a node that does not answer by the only one that waits to join. The new node gets the
-   * lost one's brokers, which are rebuilt from those of the other nodes.
+   * Replaces an unreachable node with the only node that is waiting to join. The new node takes
+   * over the lost node's brokers, which are rebuilt from the other replicas.
+   *
+   * @return the updated node list, or an error such as {@code NODE_IN_USE} if the node is still
+   *     reachable
    */
   public ServiceResult<NodeList> replace(int id) {
-    return having(id, "replace")
+    return requireNode(id, "replace")
         .then(
             nodes ->
                 nodes.members().addressOf(id).isPresent()
                     ? ServiceResult.rejected(
                         ErrorCode.NODE_IN_USE,
-                        "node " + id + " answers, so its place is not free: stop it first")
-                    : agree(
+                        "node " + id + " is still reachable and cannot be replaced: stop it first")
+                    : commit(
                         nodes, () -> nodes.controller().replace(id), ErrorCode.NOT_ENOUGH_NODES));
   }
 
   /**
-   * Has all brokers leave a node, or ends that. Those of a node that does not answer are made again
-   * from the rest of their cells.
+   * Starts or cancels draining a node, which reassigns all its brokers to other nodes. The brokers
+   * of an unreachable node are rebuilt from the other brokers of their cells.
+   *
+   * @param shouldDrain true to start draining, false to cancel
+   * @return the updated node list, or an error such as {@code NOT_ENOUGH_NODES} if fewer than three
+   *     nodes would remain
    */
-  public ServiceResult<NodeList> drain(int id, boolean drains) {
-    return having(id, "drain")
+  public ServiceResult<NodeList> drain(int id, boolean shouldDrain) {
+    return requireNode(id, "drain")
         .then(
             nodes -> {
               Set<Integer> draining = nodes.quorum().view().topology().draining();
-              long left =
+              long remainingNodes =
                   nodes.members().ids().stream()
                       .filter(other -> other != id && !draining.contains(other))
                       .count();
-              return drains && left < ClusterLayout.CELL_BROKERS
+              return shouldDrain && remainingNodes < ClusterLayout.CELL_BROKERS
                   ? ServiceResult.rejected(
                       ErrorCode.NOT_ENOUGH_NODES,
-                      "three nodes must stay, and %d would: add a node first".formatted(left))
-                  : agree(
+                      "three nodes are required, but only %d would remain: add a node first"
+                          .formatted(remainingNodes))
+                  : commit(
                       nodes,
                       () ->
                           nodes
                               .controller()
-                              .changeTopology(new TopologyCommand.DrainNode(id, drains)),
+                              .changeTopology(new TopologyCommand.DrainNode(id, shouldDrain)),
                       ErrorCode.NODE_NOT_FOUND);
             });
   }
 
-  /** Removes a node that is drained. */
+  /** Removes a drained node from the deployment, and returns the updated node list. */
   public ServiceResult<NodeList> remove(int id) {
-    return having(id, "remove")
+    return requireNode(id, "remove")
         .then(
             nodes ->
-                agree(
+                commit(
                     nodes,
                     () -> nodes.controller().changeTopology(new TopologyCommand.RemoveNode(id)),
                     ErrorCode.NODE_IN_USE));
   }
 
-  private ServiceResult<Nodes> having(int id, String verb) {
+  private ServiceResult<Nodes> requireNode(int id, String verb) {
     return deployment
         .nodes()
         .filter(nodes -> nodes.members().ids().contains(id))
@@ -198,13 +213,13 @@ public final class AdministerNodes {
     void submit() throws IOException, InterruptedException;
   }
 
-  private static ServiceResult<NodeList> agree(
-      Nodes nodes, NodeChange change, ErrorCode ifRefused) {
+  private static ServiceResult<NodeList> commit(
+      Nodes nodes, NodeChange change, ErrorCode rejectionCode) {
     try {
       change.submit();
       return ServiceResult.ok(describe(nodes));
     } catch (CommandRejectedException e) {
-      return ServiceResult.rejected(ifRefused, e.getMessage());
+      return ServiceResult.rejected(rejectionCode, e.getMessage());
     } catch (IOException e) {
       return ServiceResult.rejected(ErrorCode.NOT_COMMITTED, e.getMessage());
     } catch (InterruptedException e) {

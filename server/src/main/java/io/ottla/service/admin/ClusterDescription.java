@@ -9,15 +9,16 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * A cluster as its users see it. Immutable.
+ * The user-facing description of a cluster. Immutable.
  *
- * @param durability which failures the cluster survives, for a person
- * @param retentionHours the retention in hours, with fractions; -1 means for ever
- * @param kafka where Kafka's clients connect first, as {@code host:port}, or else a clause that
- *     says why they cannot; empty if the cluster has no ports for them
- * @param setAside the directories that stood in the place of brokers' directories but belong to
- *     none; empty if the description was requested without them
- * @param topics the topics; empty if the description was requested without them
+ * @param durability a human-readable summary of the failures that the cluster tolerates
+ * @param partitions the default number of partitions for new topics
+ * @param retentionHours the default retention in hours, possibly fractional; -1 means unlimited
+ * @param kafkaBootstrap the Kafka bootstrap address as {@code host:port}, or a phrase that explains
+ *     why it is unavailable; empty if the cluster has no Kafka ports
+ * @param quarantined directories that were found at a broker's path but belong to no broker; empty
+ *     if not requested
+ * @param topics the topics; empty if not requested
  */
 public record ClusterDescription(
     UUID clusterId,
@@ -29,19 +30,18 @@ public record ClusterDescription(
     int partitions,
     double retentionHours,
     List<BrokerDescription> brokers,
-    Optional<String> kafka,
+    Optional<String> kafkaBootstrap,
     long createdAtMs,
-    Optional<List<QuarantinedDirectory>> setAside,
+    Optional<List<QuarantinedDirectory>> quarantined,
     Optional<List<TopicDescription>> topics) {
 
   /**
    * A broker of the cluster.
    *
-   * @param kafkaPort the port for Kafka's clients; empty if the broker has none at the moment
-   * @param directory the directory, relative to the data directory
-   * @param reason the reason why the broker has failed or cannot start, or the resource that it
-   *     waits for
-   * @param space the space on the broker's disk; empty if this process does not know it
+   * @param kafkaPort the Kafka port; empty if the broker currently has none
+   * @param directory the broker directory, relative to the data directory
+   * @param reason why the broker has failed or cannot start, or the resource that it is waiting for
+   * @param space the usage of the broker's disk; empty if it is unknown or the broker is remote
    */
   public record BrokerDescription(
       int id,

@@ -16,66 +16,69 @@ import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Describes clusters as their users see them. Thread-safe. */
+/** Builds {@link ClusterDescription} instances. Stateless. */
 public final class ClusterDescriptions {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterDescriptions.class);
 
   private ClusterDescriptions() {}
 
-  /** Describes a cluster without its topics. */
+  /** Describes a cluster without its topics and quarantined directories. */
   public static ClusterDescription of(Cluster cluster) {
     return describe(cluster, Optional.empty(), Optional.empty());
   }
 
-  /** Describes a cluster without its topics, but with the directories that were set aside. */
-  static ClusterDescription outline(Cluster cluster) {
-    return describe(cluster, Optional.of(setAside(cluster)), Optional.empty());
+  /** Describes a cluster with its quarantined directories, but without its topics. */
+  static ClusterDescription summary(Cluster cluster) {
+    return describe(cluster, Optional.of(listQuarantined(cluster)), Optional.empty());
   }
 
-  /** Describes the same with the topics and partitions that the permit covers. */
-  static ClusterDescription whole(Cluster cluster, AuthorizationContext permit) {
+  /**
+   * Describes a cluster with its quarantined directories and the topics that the principal may
+   * describe.
+   */
+  static ClusterDescription withTopics(Cluster cluster, AuthorizationContext authorization) {
     return describe(
         cluster,
-        Optional.of(setAside(cluster)),
-        Optional.of(TopicDescriptions.all(cluster, permit)));
+        Optional.of(listQuarantined(cluster)),
+        Optional.of(TopicDescriptions.describeAll(cluster, authorization)));
   }
 
-  private static List<QuarantinedDirectory> setAside(Cluster cluster) {
+  private static List<QuarantinedDirectory> listQuarantined(Cluster cluster) {
     try {
       return cluster.brokerDirectories().listQuarantined();
     } catch (IOException e) {
-      LOG.warn("directories set aside cannot be listed: cluster={}", cluster.name(), e);
+      LOG.warn("failed to list quarantined directories: cluster={}", cluster.name(), e);
       return List.of();
     }
   }
 
   private static ClusterDescription describe(
       Cluster cluster,
-      Optional<List<QuarantinedDirectory>> setAside,
+      Optional<List<QuarantinedDirectory>> quarantined,
       Optional<List<TopicDescription>> topics) {
     ClusterIdentity identity = cluster.identity();
-    int brokers = identity.brokers().size();
+    int brokerCount = identity.brokers().size();
     return new ClusterDescription(
         identity.clusterId(),
         identity.name(),
-        ClusterLayout.replicationFactor(brokers),
-        ClusterLayout.toleratedFailures(brokers),
+        ClusterLayout.replicationFactor(brokerCount),
+        ClusterLayout.toleratedFailures(brokerCount),
         cluster.locator().durability(),
         identity.logDirectory(),
         identity.defaultPartitions(),
         identity.retentionHours(),
-        cluster.brokers().stream().map(broker -> broker(cluster, broker)).toList(),
+        cluster.brokers().stream().map(broker -> describeBroker(cluster, broker)).toList(),
         cluster.locator().kafkaAddress(),
         identity.createdAtMs(),
-        setAside,
+        quarantined,
         topics);
   }
 
-  static BrokerDescription broker(Cluster cluster, Broker broker) {
-    return broker(cluster, broker, cluster.locator().stateOf(broker));
+  static BrokerDescription describeBroker(Cluster cluster, Broker broker) {
+    return describeBroker(cluster, broker, cluster.locator().stateOf(broker));
   }
 
-  static BrokerDescription broker(Cluster cluster, Broker broker, BrokerState state) {
+  static BrokerDescription describeBroker(Cluster cluster, Broker broker, BrokerState state) {
     NodeAddress address = cluster.locator().addressOf(broker);
     return new BrokerDescription(
         broker.id(),

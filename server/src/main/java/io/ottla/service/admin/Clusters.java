@@ -18,12 +18,12 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 
 /**
- * Creates, changes and deletes clusters, and stops and starts their brokers. After a restart of the
- * process, all brokers start again. Thread-safe.
+ * Creates, alters and deletes clusters, and stops and starts their brokers. Stopping a broker is
+ * not persistent: all brokers start when the process restarts. Thread-safe.
  */
 public final class Clusters {
-  /** The name of the cluster that comes with the first topic. */
-  static final String FIRST_NAME = "main";
+  /** The name of the cluster that is created automatically for the first topic. */
+  static final String DEFAULT_CLUSTER_NAME = "main";
 
   private static final int DEFAULT_PARTITIONS = 3;
   static final double DEFAULT_RETENTION_HOURS = 168;
@@ -35,11 +35,11 @@ public final class Clusters {
   }
 
   /**
-   * A request to create a cluster; absent settings get their defaults.
+   * A request to create a cluster. Empty settings take their defaults.
    *
-   * @param retentionHours the retention in hours, with fractions; -1 means for ever
-   * @param kafkaPort the first port for Kafka's clients, or one of the other choices of {@link
-   *     KafkaPorts}. If absent, the first cluster gets the usual ports
+   * @param retentionHours the retention in hours, possibly fractional; -1 means unlimited
+   * @param kafkaPort the first Kafka port, or a special value defined by {@link KafkaPorts}. If
+   *     empty, the first cluster gets the default ports
    */
   public record NewCluster(
       String name,
@@ -48,7 +48,7 @@ public final class Clusters {
       OptionalInt partitions,
       OptionalDouble retentionHours,
       OptionalInt kafkaPort) {
-    /** Creates a request that says nothing of ports for Kafka's clients. */
+    /** Creates a request that does not specify a Kafka port. */
     public NewCluster(
         String name,
         OptionalInt numBrokers,
@@ -59,7 +59,7 @@ public final class Clusters {
     }
   }
 
-  /** Creates the cluster as requested, or not at all. */
+  /** Creates a cluster atomically, and waits for its Kafka ports to open. */
   public ServiceResult<ClusterDescription> create(NewCluster request) {
     return create(request, OptionalInt.empty())
         .then(
@@ -70,26 +70,27 @@ public final class Clusters {
   }
 
   /**
-   * Creates the cluster as requested, or not at all.
+   * Creates a cluster atomically, without waiting for its Kafka ports.
    *
-   * @param formerNumber the number that the cluster had, if it is restored from a backup
+   * @param originalNumber the cluster's original number if it is being restored from a backup,
+   *     otherwise empty
    */
-  public ServiceResult<Cluster> create(NewCluster request, OptionalInt formerNumber) {
+  public ServiceResult<Cluster> create(NewCluster request, OptionalInt originalNumber) {
     int brokers = request.numBrokers().orElse(deployment.defaultBrokers());
-    int mostPartitions = deployment.maxTopicPartitions();
-    int partitions = request.partitions().orElse(Math.min(DEFAULT_PARTITIONS, mostPartitions));
+    int maxPartitions = deployment.maxTopicPartitions();
+    int partitions = request.partitions().orElse(Math.min(DEFAULT_PARTITIONS, maxPartitions));
     double retentionHours = request.retentionHours().orElse(DEFAULT_RETENTION_HOURS);
     if (!Names.isClusterName(request.name())) {
       return invalid("name", "name must match " + Names.CLUSTER_REGEX);
     }
     if (brokers < 1 || brokers > deployment.maxBrokers()) {
-      return invalid("num_brokers", "num_brokers must be 1 to " + deployment.maxBrokers());
+      return invalid("num_brokers", "num_brokers must be between 1 and " + deployment.maxBrokers());
     }
-    Optional<ServiceError> badDefault =
-        TopicRules.partitionsRefusal(partitions, mostPartitions)
-            .or(() -> TopicRules.configRefusal(TopicConfig.defaults(retentionHours)));
-    if (badDefault.isPresent()) {
-      return ServiceResult.rejected(badDefault.get());
+    Optional<ServiceError> topicDefaultsError =
+        TopicRules.validatePartitions(partitions, maxPartitions)
+            .or(() -> TopicRules.validateConfig(TopicConfig.defaults(retentionHours)));
+    if (topicDefaultsError.isPresent()) {
+      return ServiceResult.rejected(topicDefaultsError.get());
     }
     String logDirectory = request.logDirectory().orElse(request.name());
     return deployment.createCluster(
@@ -99,15 +100,17 @@ public final class Clusters {
             logDirectory,
             partitions,
             retentionHours,
-            formerNumber,
+            originalNumber,
             request.kafkaPort()));
   }
 
-  /** Creates the cluster {@value #FIRST_NAME} with the defaults, unless there is any cluster. */
-  ServiceResult<Done> createFirst() {
+  /**
+   * Creates the cluster {@value #DEFAULT_CLUSTER_NAME} with default settings if no cluster exists.
+   */
+  ServiceResult<Done> createDefaultCluster() {
     var request =
         new NewCluster(
-            FIRST_NAME,
+            DEFAULT_CLUSTER_NAME,
             OptionalInt.empty(),
             Optional.empty(),
             OptionalInt.empty(),
@@ -120,10 +123,10 @@ public final class Clusters {
   }
 
   /**
-   * Changes a cluster, or nothing if it is refused. Waits until the ports are open.
+   * Alters a cluster, and waits for its Kafka ports to open. A rejected request changes nothing.
    *
-   * @param kafkaPort the first port, or one of the other choices of {@link KafkaPorts}; empty if
-   *     nothing is to change
+   * @param kafkaPort the first Kafka port, or a special value defined by {@link KafkaPorts}; empty
+   *     to leave it unchanged
    */
   public ServiceResult<ClusterDescription> alter(String cluster, OptionalInt kafkaPort) {
     return deployment
@@ -136,32 +139,33 @@ public final class Clusters {
   }
 
   /**
-   * Splits the cells of a cluster until it has this number of brokers, a multiple of the present
-   * one.
+   * Adds brokers to a cluster by splitting its cells, and waits for the cluster to become ready.
+   *
+   * @param brokers the new number of brokers, which must be a multiple of the current number
    */
   public ServiceResult<ClusterDescription> split(String cluster, int brokers) {
     return deployment
         .resolveCluster(Optional.of(cluster))
-        .then(found -> SplitCluster.into(brokers, found, deployment.nodes()))
-        .map(split -> ClusterDescriptions.of(split));
+        .then(resolved -> SplitCluster.split(brokers, resolved, deployment.nodes()))
+        .map(expanded -> ClusterDescriptions.of(expanded));
   }
 
-  /** Deletes the cluster, and answers once its directory is removed. */
+  /** Deletes a cluster, and blocks until its directory has been removed. */
   public ServiceResult<Done> delete(String name) {
     return deployment.deleteCluster(name);
   }
 
   /** The ways to stop a broker. */
   public enum StopMode {
-    /** The broker first hands over its leaderships. */
+    /** Transfers the leadership of the broker's groups before stopping. */
     CLEAN,
-    /** The broker stops as if its machine were lost. */
+    /** Stops abruptly, simulating a machine failure. */
     CRASH
   }
 
   /** Stops a broker; has no effect on a stopped one. */
   public ServiceResult<BrokerDescription> stopBroker(String cluster, int brokerId, StopMode mode) {
-    return control(
+    return controlBroker(
         cluster,
         brokerId,
         switch (mode) {
@@ -171,48 +175,52 @@ public final class Clusters {
   }
 
   /**
-   * Starts a broker; has no effect on a running one. The broker then catches up, or is rebuilt,
-   * without further requests.
+   * Starts a broker; has no effect on a running one. The broker then catches up or is rebuilt
+   * automatically.
    */
   public ServiceResult<BrokerDescription> startBroker(String cluster, int brokerId) {
-    return control(cluster, brokerId, BrokerAction.START);
+    return controlBroker(cluster, brokerId, BrokerAction.START);
   }
 
-  private ServiceResult<BrokerDescription> control(
+  private ServiceResult<BrokerDescription> controlBroker(
       String cluster, int brokerId, BrokerAction action) {
-    return find(cluster, brokerId)
+    return findBroker(cluster, brokerId)
         .then(
-            found -> {
-              String refusal = found.cluster.locator().control(found.broker, action);
-              return refusal.isEmpty()
+            resolved -> {
+              String error = resolved.cluster.locator().control(resolved.broker, action);
+              return error.isEmpty()
                   ? ServiceResult.ok(
-                      ClusterDescriptions.broker(found.cluster, found.broker, after(found, action)))
-                  : ServiceResult.rejected(ErrorCode.BROKER_FAILED, refusal);
+                      ClusterDescriptions.describeBroker(
+                          resolved.cluster, resolved.broker, stateAfter(resolved, action)))
+                  : ServiceResult.rejected(ErrorCode.BROKER_FAILED, error);
             });
   }
 
-  /** Returns the state of the broker now. Other nodes report it a moment later. */
-  private static BrokerState after(FoundBroker found, BrokerAction action) {
-    if (found.cluster.locator().isLocal(found.broker)) {
-      return found.broker.state();
+  /**
+   * Returns the broker's state after an action. For a remote broker, it is inferred from the
+   * action, because status reports arrive with a delay.
+   */
+  private static BrokerState stateAfter(ResolvedBroker resolved, BrokerAction action) {
+    if (resolved.cluster.locator().isLocal(resolved.broker)) {
+      return resolved.broker.state();
     }
     return action == BrokerAction.START ? BrokerState.RUNNING : BrokerState.STOPPED;
   }
 
-  private record FoundBroker(Cluster cluster, Broker broker) {}
+  private record ResolvedBroker(Cluster cluster, Broker broker) {}
 
-  private ServiceResult<FoundBroker> find(String cluster, int brokerId) {
+  private ServiceResult<ResolvedBroker> findBroker(String cluster, int brokerId) {
     return deployment
         .resolveCluster(Optional.of(cluster))
-        .then(found -> findBroker(found, brokerId));
+        .then(resolved -> findBroker(resolved, brokerId));
   }
 
-  private static ServiceResult<FoundBroker> findBroker(Cluster cluster, int brokerId) {
+  private static ServiceResult<ResolvedBroker> findBroker(Cluster cluster, int brokerId) {
     var broker = cluster.broker(brokerId);
     if (broker.isEmpty()) {
       return ServiceResult.rejected(
           ErrorCode.BROKER_NOT_FOUND, "cluster " + cluster.name() + " has no broker " + brokerId);
     }
-    return ServiceResult.ok(new FoundBroker(cluster, broker.get()));
+    return ServiceResult.ok(new ResolvedBroker(cluster, broker.get()));
   }
 }

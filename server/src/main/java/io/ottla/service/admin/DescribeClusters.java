@@ -13,48 +13,54 @@ import java.util.function.Function;
 /** Describes clusters. Thread-safe. */
 public final class DescribeClusters {
   private final Deployment deployment;
-  private final AuthorizationContext permit;
+  private final AuthorizationContext authorization;
 
   public DescribeClusters(Deployment deployment) {
     this(deployment, AuthorizationContext.UNLIMITED);
   }
 
-  /** Creates the use case for a caller who sees what this permit covers. */
-  public DescribeClusters(Deployment deployment, AuthorizationContext permit) {
+  /** Creates a service that describes only the resources that the principal is authorized for. */
+  public DescribeClusters(Deployment deployment, AuthorizationContext authorization) {
     this.deployment = deployment;
-    this.permit = permit;
+    this.authorization = authorization;
   }
 
-  /** Returns all clusters, without their topics. */
-  public List<ClusterDescription> all() {
+  /** Describes all authorized clusters, without their topics. */
+  public List<ClusterDescription> describeAll() {
     return deployment.onlineClusters().stream()
-        .filter(cluster -> permit.allowsCluster(cluster.name()))
+        .filter(cluster -> authorization.allowsCluster(cluster.name()))
         .map(ClusterDescriptions::of)
         .toList();
   }
 
-  /** Returns the clusters that lie in the data directories and are not served. */
-  public List<OfflineCluster> notServed() {
-    return permit.isUnlimited() ? deployment.offlineClusters() : List.of();
+  /**
+   * Returns the clusters that exist on disk but are offline. The list is empty unless the principal
+   * is authorized for all resources.
+   */
+  public List<OfflineCluster> offlineClusters() {
+    return authorization.isUnlimited() ? deployment.offlineClusters() : List.of();
   }
 
-  /** Returns one cluster, with its topics and the directories that were set aside. */
-  public ServiceResult<ClusterDescription> one(String name) {
-    return one(name, cluster -> ClusterDescriptions.whole(cluster, permit));
+  /** Describes a cluster with its topics and quarantined directories. */
+  public ServiceResult<ClusterDescription> describe(String name) {
+    return describe(name, cluster -> ClusterDescriptions.withTopics(cluster, authorization));
   }
 
-  /** Returns the same without the topics, of which there may be thousands. */
-  public ServiceResult<ClusterDescription> outline(String name) {
-    return one(name, ClusterDescriptions::outline);
+  /**
+   * Describes a cluster with its quarantined directories but without its topics, of which there may
+   * be thousands.
+   */
+  public ServiceResult<ClusterDescription> summarize(String name) {
+    return describe(name, ClusterDescriptions::summary);
   }
 
-  private ServiceResult<ClusterDescription> one(
-      String name, Function<Cluster, ClusterDescription> describe) {
-    Optional<ServiceError> forbidden = permit.checkCluster(name);
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
+  private ServiceResult<ClusterDescription> describe(
+      String name, Function<Cluster, ClusterDescription> describer) {
+    Optional<ServiceError> authorizationError = authorization.checkCluster(name);
+    return authorizationError.isPresent()
+        ? ServiceResult.rejected(authorizationError.get())
         : deployment
             .resolveCluster(Optional.of(name))
-            .then(cluster -> ServiceResult.ok(describe.apply(cluster)));
+            .then(cluster -> ServiceResult.ok(describer.apply(cluster)));
   }
 }

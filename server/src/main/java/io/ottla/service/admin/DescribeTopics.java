@@ -11,39 +11,45 @@ import java.util.Optional;
 /** Describes topics. Thread-safe. */
 public final class DescribeTopics {
   private final Deployment deployment;
-  private final AuthorizationContext permit;
+  private final AuthorizationContext authorization;
 
   public DescribeTopics(Deployment deployment) {
     this(deployment, AuthorizationContext.UNLIMITED);
   }
 
-  /** Creates the use case for a caller who sees what this permit covers. */
-  public DescribeTopics(Deployment deployment, AuthorizationContext permit) {
+  /** Creates a service that describes only the topics that the principal is authorized for. */
+  public DescribeTopics(Deployment deployment, AuthorizationContext authorization) {
     this.deployment = deployment;
-    this.permit = permit;
+    this.authorization = authorization;
   }
 
-  /** Returns every topic of the named cluster, or of all clusters, by cluster and name. */
-  public ServiceResult<List<TopicDescription>> all(Optional<String> cluster) {
-    if (cluster.isEmpty()) {
+  /**
+   * Describes the authorized topics of the named cluster, or of all clusters if none is named. The
+   * result is ordered by cluster and topic name.
+   */
+  public ServiceResult<List<TopicDescription>> describeAll(Optional<String> clusterName) {
+    if (clusterName.isEmpty()) {
       return ServiceResult.ok(
           deployment.onlineClusters().stream()
-              .flatMap(one -> TopicDescriptions.all(one, permit).stream())
+              .flatMap(cluster -> TopicDescriptions.describeAll(cluster, authorization).stream())
               .toList());
     }
-    Optional<ServiceError> forbidden = permit.checkCluster(cluster.get());
-    return forbidden.isPresent()
-        ? ServiceResult.rejected(forbidden.get())
+    Optional<ServiceError> authorizationError = authorization.checkCluster(clusterName.get());
+    return authorizationError.isPresent()
+        ? ServiceResult.rejected(authorizationError.get())
         : deployment
-            .resolveCluster(cluster)
-            .then(one -> ServiceResult.ok(TopicDescriptions.all(one, permit)));
+            .resolveCluster(clusterName)
+            .then(
+                cluster -> ServiceResult.ok(TopicDescriptions.describeAll(cluster, authorization)));
   }
 
-  /** Returns one topic, from the named cluster or from the only cluster that has it. */
-  public ServiceResult<TopicDescription> one(Optional<String> cluster, String name) {
-    return new AuthorizedDirectory(deployment, permit)
-        .topic(cluster, name)
-        .then(found -> deployment.resolveTopic(Optional.of(found.cluster().name()), name))
-        .then(found -> ServiceResult.ok(TopicDescriptions.of(found.cluster(), found.topic())));
+  /** Describes a topic. If no cluster is named, the topic must exist in exactly one cluster. */
+  public ServiceResult<TopicDescription> describe(Optional<String> clusterName, String name) {
+    return new AuthorizedDirectory(deployment, authorization)
+        .topic(clusterName, name)
+        .then(resolved -> deployment.resolveTopic(Optional.of(resolved.cluster().name()), name))
+        .then(
+            resolved ->
+                ServiceResult.ok(TopicDescriptions.of(resolved.cluster(), resolved.topic())));
   }
 }

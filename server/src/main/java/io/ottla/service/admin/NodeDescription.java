@@ -3,15 +3,15 @@ package io.ottla.service.admin;
 import java.util.List;
 
 /**
- * A node of the deployment, as one of them sees it. Immutable; it is also the JSON of {@code GET
- * /node}.
+ * A node of the deployment, as observed by the responding node. Immutable. Serialized in the
+ * response to {@code GET /node}, so the component names are public API.
  *
- * @param url where clients reach it; empty while it does not answer
+ * @param url the node's client URL; empty while it is unreachable
  * @param state {@code up} or {@code unreachable}
- * @param leading whether it leads the deployment, as far as is known
- * @param asked whether it is the node that gives this description
- * @param voter whether it is one of the three that replicate the list of clusters and nodes
- * @param brokers the brokers whose home it is
+ * @param leading whether the node is the last known controller
+ * @param asked whether this is the responding node
+ * @param voter whether the node is one of the three voters of the controller quorum
+ * @param brokers the brokers assigned to the node
  */
 public record NodeDescription(
     int id,
@@ -31,13 +31,17 @@ public record NodeDescription(
   public record HostedBroker(String cluster, int id, long sizeBytes, boolean inSync) {}
 
   /**
-   * A broker on its way.
+   * A broker reassignment in progress.
    *
-   * @param step {@code copying} while the broker runs, and {@code handing} while it stands still
+   * @param from the id of the source node
+   * @param to the id of the target node
+   * @param step {@code copying} while the broker is still running, or {@code handing} while it is
+   *     stopped for the final transfer
+   * @param percent the progress of the copy
    */
-  public record MoveDescription(
+  public record ReassignmentDescription(
       String cluster, int broker, int from, int to, String step, int percent) {}
 
-  /** All nodes by number, and the brokers that move between them. */
-  public record NodeList(List<NodeDescription> nodes, List<MoveDescription> moves) {}
+  /** All nodes, ordered by id, and the reassignments in progress. */
+  public record NodeList(List<NodeDescription> nodes, List<ReassignmentDescription> moves) {}
 }

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Checks that every cluster is served, also to Kafka's clients, and that each of its groups has a
- * leader that appends. Thread-safe.
+ * Readiness checks: every cluster must be online with its Kafka ports open, and each of its groups
+ * must have a leader that accepts appends. Thread-safe.
  */
 public final class Readiness {
-  private static final String REMOVED = "this node was removed: stop it";
+  private static final String REMOVED = "this node was removed from the deployment: stop it";
 
   private final Deployment deployment;
 
@@ -27,20 +27,22 @@ public final class Readiness {
   }
 
   /**
-   * Waits until each group is led by its preferred broker, for at most {@code limit}. A group that
-   * is ready earlier may briefly lose its leader when its leadership moves to that broker.
+   * Blocks until the preferred broker of each group is its leader, or the timeout expires. Before
+   * that, a ready group may briefly be without a leader during the leadership transfer.
    */
-  public void awaitSpreadLeaders(Duration limit) throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + limit.toNanos();
+  public void awaitPreferredLeaders(Duration timeout) throws InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
     for (Cluster cluster : deployment.onlineClusters()) {
       cluster.awaitPreferredLeaders(Duration.ofNanos(deadlineNanos - System.nanoTime()));
     }
   }
 
   /**
-   * Returns one sentence for each damaged cluster and each group that cannot append. An empty list
-   * means ready. A node that does not lead is ready if it knows the leading one, and if it has all
-   * data. Then another node may be stopped.
+   * Returns the reasons why the server is not ready, or an empty list if it is ready.
+   *
+   * <p>A controller or standalone server reports each damaged cluster and each group that cannot
+   * append. Any other node is ready once a controller is known and its own replicas are in sync, at
+   * which point it is safe to stop another node.
    */
   public List<String> reasonsNotReady() {
     Optional<Nodes> nodes = deployment.nodes();
@@ -52,18 +54,20 @@ public final class Readiness {
     }
     if (nodes.isPresent() && !nodes.get().quorum().isLeading()) {
       return nodes.get().quorum().controllerId().isPresent()
-          ? reasonsNotWhole(nodes.get())
-          : List.of("no node leads the deployment, as far as this one knows");
+          ? reasonsNotInSync(nodes.get())
+          : List.of("no controller is known to this node");
     }
-    List<String> reasons = damaged();
+    List<String> reasons = damagedClusterReasons();
     for (Cluster cluster : deployment.onlineClusters()) {
       reasons.addAll(cluster.reasonsNotReady());
-      reasonOfPorts(cluster).ifPresent(reasons::add);
+      reasonPortsNotOpen(cluster).ifPresent(reasons::add);
     }
     return reasons;
   }
 
-  /** Returns one sentence for each cluster that takes no events now, as its disks are full. */
+  /**
+   * Returns a warning for each cluster that currently rejects events because its disks are full.
+   */
   public List<String> warnings() {
     return deployment.onlineClusters().stream()
         .flatMap(cluster -> cluster.shortage().stream())
@@ -72,88 +76,94 @@ public final class Readiness {
   }
 
   /**
-   * Returns one sentence for each thing that this node lacks: its place in the deployment, a
-   * cluster, a broker that runs, or data. An empty list means that the node is fine, whether or not
-   * the deployment has a leader.
+   * Returns the reasons why this node is not ready: it is no longer a member, a cluster is missing
+   * or damaged, or a broker is stopped or catching up. An empty list means that the node is
+   * healthy, whether or not there is a controller.
    */
   public List<String> reasonsNodeNotReady() {
-    List<String> reasons = damaged();
+    List<String> reasons = damagedClusterReasons();
     if (deployment.nodes().isPresent()) {
-      reasons.addAll(reasonsNotWhole(deployment.nodes().get()));
+      reasons.addAll(reasonsNotInSync(deployment.nodes().get()));
     } else {
-      deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotWhole(cluster)));
+      deployment.onlineClusters().forEach(cluster -> reasons.addAll(reasonsNotInSync(cluster)));
     }
     return reasons;
   }
 
-  private List<String> damaged() {
+  private List<String> damagedClusterReasons() {
     List<String> reasons = new ArrayList<>();
     for (OfflineCluster cluster : deployment.offlineClusters()) {
       if (cluster.state() == OfflineCluster.OfflineState.DAMAGED) {
         reasons.add(
             "the cluster in log_directory "
                 + cluster.logDirectory()
-                + " is damaged and not served: "
+                + " is damaged and offline: "
                 + cluster.reason());
       }
     }
     return reasons;
   }
 
-  private List<String> reasonsNotWhole(Nodes nodes) {
+  private List<String> reasonsNotInSync(Nodes nodes) {
     List<String> reasons = new ArrayList<>();
     if (nodes.members().isRemoved()) {
       reasons.add(REMOVED);
     }
     if (nodes.members().isReplaced()) {
-      reasons.add("another node has taken this one's place");
+      reasons.add("this node was replaced by another node");
     }
     if (nodes.members().isStale()) {
       reasons.add(Membership.STALE_NODE_MESSAGE);
     }
     if (!nodes.quorum().isInSync()) {
-      reasons.add("this node does not know yet which clusters there are");
+      reasons.add("this node has not loaded the list of clusters yet");
     }
-    List<Cluster> here = deployment.onlineClusters();
+    List<Cluster> localClusters = deployment.onlineClusters();
     for (ClusterEntry listed : nodes.quorum().view().clusters()) {
-      if (here.stream().noneMatch(c -> c.id().equals(listed.identity().clusterId()))) {
-        reasons.add("cluster " + listed.identity().name() + " is not on this node yet");
+      if (localClusters.stream()
+          .noneMatch(cluster -> cluster.id().equals(listed.identity().clusterId()))) {
+        reasons.add("cluster " + listed.identity().name() + " is not available on this node yet");
       }
     }
-    here.forEach(cluster -> reasons.addAll(reasonsNotWhole(cluster)));
-    here.stream()
+    localClusters.forEach(cluster -> reasons.addAll(reasonsNotInSync(cluster)));
+    localClusters.stream()
         .filter(cluster -> !cluster.canResolve(view -> view.identity().isPresent()))
         .forEach(
             cluster ->
                 reasons.add(
-                    "cluster " + cluster.name() + ": this node does not know its topics yet"));
+                    "cluster "
+                        + cluster.name()
+                        + ": this node has not loaded the topic metadata yet"));
     return reasons;
   }
 
-  private static List<String> reasonsNotWhole(Cluster cluster) {
+  private static List<String> reasonsNotInSync(Cluster cluster) {
     List<String> reasons = new ArrayList<>();
     for (Broker broker : cluster.locator().expectedLocalBrokers()) {
-      List<Integer> groups = cluster.locator().laggingGroups(broker);
+      List<Integer> laggingGroups = cluster.locator().laggingGroups(broker);
       if (broker.state() != BrokerState.RUNNING) {
-        String why = broker.failure().map(failure -> ": " + failure.wireReason()).orElse("");
+        String detail = broker.failure().map(failure -> ": " + failure.wireReason()).orElse("");
         reasons.add(
-            "broker %d of cluster %s does not run%s".formatted(broker.id(), cluster.name(), why));
-      } else if (!groups.isEmpty()) {
-        Optional<String> why =
-            broker.raft().flatMap(raft -> raft.outOfSyncReason(groups.getFirst()));
+            "broker %d of cluster %s is not running%s"
+                .formatted(broker.id(), cluster.name(), detail));
+      } else if (!laggingGroups.isEmpty()) {
+        Optional<String> detail =
+            broker.raft().flatMap(raft -> raft.outOfSyncReason(laggingGroups.getFirst()));
         reasons.add(
-            "cluster %s: this node catches up: groups=%s%s"
-                .formatted(cluster.name(), groups, why.map(text -> " (" + text + ")").orElse("")));
+            "cluster %s: this node is catching up: groups=%s%s"
+                .formatted(
+                    cluster.name(),
+                    laggingGroups,
+                    detail.map(text -> " (" + text + ")").orElse("")));
       }
     }
-    reasonOfPorts(cluster).ifPresent(reasons::add);
+    reasonPortsNotOpen(cluster).ifPresent(reasons::add);
     return reasons;
   }
 
-  private static Optional<String> reasonOfPorts(Cluster cluster) {
+  private static Optional<String> reasonPortsNotOpen(Cluster cluster) {
     return cluster.locator().ports().isInitialBindPending(cluster.locator().runningLocalBrokers())
-        ? Optional.of(
-            "cluster " + cluster.name() + ": the ports for Kafka's clients are not open yet")
+        ? Optional.of("cluster " + cluster.name() + ": the Kafka ports are not open yet")
         : Optional.empty();
   }
 }

@@ -14,70 +14,73 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Gives a cluster on several nodes more brokers, by splitting each of its cells. See decision 55.
- * Stateless.
+ * Adds brokers to a multi-node cluster by splitting each of its cells. See decision 55. Stateless.
  */
 final class SplitCluster {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration READY_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   private SplitCluster() {}
 
   /**
-   * Begins the split, unless the cluster has so many brokers, and waits until they work. Once it
-   * has begun, the nodes finish it by themselves.
+   * Starts the split unless the cluster already has the target number of brokers, and waits for the
+   * cluster to become ready. Once started, the split completes even if this call times out.
    */
-  static ServiceResult<Cluster> into(int brokers, Cluster cluster, Optional<Nodes> nodes) {
-    ClusterIdentity present =
+  static ServiceResult<Cluster> split(int targetBrokers, Cluster cluster, Optional<Nodes> nodes) {
+    ClusterIdentity identity =
         nodes
-            .flatMap(all -> all.quorum().view().cluster(cluster.id()))
+            .flatMap(members -> members.quorum().view().cluster(cluster.id()))
             .map(DeploymentView.ClusterEntry::identity)
             .orElse(cluster.identity());
-    int size = present.dataGroupCount();
-    if (brokers % size != 0) {
+    int currentBrokers = identity.dataGroupCount();
+    if (targetBrokers % currentBrokers != 0) {
       return ServiceResult.rejected(
           ServiceError.invalid(
               "num_brokers",
-              "each cell splits into equal parts: num_brokers must be a multiple of " + size));
+              "each cell splits into equal parts: num_brokers must be a multiple of "
+                  + currentBrokers));
     }
-    if (brokers > size && (nodes.isEmpty() || size < ClusterLayout.CELL_BROKERS)) {
-      return cannot("only a cluster on three or more nodes can get more brokers");
+    if (targetBrokers > currentBrokers
+        && (nodes.isEmpty() || currentBrokers < ClusterLayout.CELL_BROKERS)) {
+      return notEnoughNodes(
+          "brokers can be added only to a cluster that runs on at least three nodes");
     }
     try {
-      if (brokers > size) {
+      if (targetBrokers > currentBrokers) {
         nodes
             .orElseThrow()
             .controller()
-            .split(present.split(brokers / size, cluster.clock().millis()));
+            .split(identity.split(targetBrokers / currentBrokers, cluster.clock().millis()));
       }
-      return nodes.isEmpty() ? ServiceResult.ok(cluster) : await(brokers, cluster);
+      return nodes.isEmpty() ? ServiceResult.ok(cluster) : awaitReady(targetBrokers, cluster);
     } catch (CommandRejectedException e) {
-      return cannot(e.getMessage());
+      return notEnoughNodes(e.getMessage());
     } catch (IOException e) {
       return ServiceResult.rejected(
-          ErrorCode.NOT_COMMITTED, "the split may or may not have begun: " + e.getMessage());
+          ErrorCode.NOT_COMMITTED, "the split may or may not have started: " + e.getMessage());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     }
   }
 
-  private static ServiceResult<Cluster> cannot(String reason) {
+  private static ServiceResult<Cluster> notEnoughNodes(String reason) {
     return ServiceResult.rejected(
         ServiceError.of(ErrorCode.NOT_ENOUGH_NODES, reason).inField("num_brokers"));
   }
 
-  private static ServiceResult<Cluster> await(int brokers, Cluster cluster)
+  private static ServiceResult<Cluster> awaitReady(int targetBrokers, Cluster cluster)
       throws InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
-    while (cluster.identity().dataGroupCount() < brokers || !cluster.reasonsNotReady().isEmpty()) {
+    long deadlineNanos = System.nanoTime() + READY_TIMEOUT.toNanos();
+    while (cluster.identity().dataGroupCount() < targetBrokers
+        || !cluster.reasonsNotReady().isEmpty()) {
       if (System.nanoTime() - deadlineNanos > 0) {
         return ServiceResult.rejected(
             ErrorCode.NOT_READY,
-            "cluster %s has %d brokers, but is not ready yet: GET /health/ready says what it waits for"
-                .formatted(cluster.name(), brokers));
+            "cluster %s has %d brokers, but is not ready yet: see GET /health/ready for details"
+                .formatted(cluster.name(), targetBrokers));
       }
-      Thread.sleep(PAUSE);
+      Thread.sleep(POLL_INTERVAL);
     }
     return ServiceResult.ok(cluster);
   }

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.OptionalInt;
 import java.util.UUID;
 
-/** A topic as its users see it. Immutable. */
+/** The user-facing description of a topic. Immutable. */
 public record TopicDescription(
     UUID topicId,
     String name,
@@ -18,9 +18,9 @@ public record TopicDescription(
   /**
    * A partition of the topic.
    *
-   * @param leader the id of the leader's broker; empty while there is no leader
-   * @param startOffset the first offset of the most advanced replica
-   * @param endOffset the end of the most advanced replica, exclusive
+   * @param leader the leader's broker id; empty while there is no leader
+   * @param startOffset the highest log start offset among the running replicas
+   * @param endOffset the highest log end offset (exclusive) among the running replicas
    */
   public record PartitionDescription(
       int partition,

@@ -19,36 +19,39 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Describes topics as their users see them, from the state of the running replicas. Stateless. */
+/** Builds {@link TopicDescription} instances from the state of the running replicas. Stateless. */
 final class TopicDescriptions {
   private TopicDescriptions() {}
 
-  /** Returns every topic of a cluster that the permit covers, by name. */
-  static List<TopicDescription> all(Cluster cluster, AuthorizationContext permit) {
-    Map<Integer, List<ReplicaExtent>> elsewhere = cluster.locator().remoteExtents(Optional.empty());
+  /** Describes the topics of a cluster that the principal is authorized for, sorted by name. */
+  static List<TopicDescription> describeAll(Cluster cluster, AuthorizationContext authorization) {
+    Map<Integer, List<ReplicaExtent>> extentsByNode =
+        cluster.locator().remoteExtents(Optional.empty());
     return cluster.view().topics().stream()
-        .filter(topic -> permit.allowsTopic(cluster.name(), topic.name()))
+        .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()))
         .sorted(Comparator.comparing(Topic::name))
-        .map(topic -> of(cluster, topic, extents(topic, elsewhere)))
+        .map(topic -> of(cluster, topic, remoteExtentsOf(topic, extentsByNode)))
         .toList();
   }
 
   static TopicDescription of(Cluster cluster, Topic topic) {
     return of(
-        cluster, topic, extents(topic, cluster.locator().remoteExtents(Optional.of(topic.id()))));
+        cluster,
+        topic,
+        remoteExtentsOf(topic, cluster.locator().remoteExtents(Optional.of(topic.id()))));
   }
 
-  /** A replica on another node. */
-  private record Elsewhere(int node, int partition) {}
+  /** Identifies a partition's replica on another node. */
+  private record RemoteReplica(int node, int partition) {}
 
-  private static Map<Elsewhere, Extent> extents(
-      Topic topic, Map<Integer, List<ReplicaExtent>> elsewhere) {
-    Map<Elsewhere, Extent> extents = new HashMap<>();
-    elsewhere.forEach(
-        (node, all) -> {
-          for (ReplicaExtent held : all) {
-            if (held.topicId().equals(topic.id())) {
-              extents.put(new Elsewhere(node, held.partition()), held.extent());
+  private static Map<RemoteReplica, Extent> remoteExtentsOf(
+      Topic topic, Map<Integer, List<ReplicaExtent>> extentsByNode) {
+    Map<RemoteReplica, Extent> extents = new HashMap<>();
+    extentsByNode.forEach(
+        (node, replicas) -> {
+          for (ReplicaExtent replica : replicas) {
+            if (replica.topicId().equals(topic.id())) {
+              extents.put(new RemoteReplica(node, replica.partition()), replica.extent());
             }
           }
         });
@@ -56,10 +59,10 @@ final class TopicDescriptions {
   }
 
   private static TopicDescription of(
-      Cluster cluster, Topic topic, Map<Elsewhere, Extent> elsewhere) {
+      Cluster cluster, Topic topic, Map<RemoteReplica, Extent> remoteExtents) {
     List<PartitionDescription> partitions = new ArrayList<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      partitions.add(partition(cluster, topic, partition, elsewhere));
+      partitions.add(describePartition(cluster, topic, partition, remoteExtents));
     }
     return new TopicDescription(
         topic.id(),
@@ -71,8 +74,8 @@ final class TopicDescriptions {
         List.copyOf(partitions));
   }
 
-  private static PartitionDescription partition(
-      Cluster cluster, Topic topic, int partition, Map<Elsewhere, Extent> elsewhere) {
+  private static PartitionDescription describePartition(
+      Cluster cluster, Topic topic, int partition, Map<RemoteReplica, Extent> remoteExtents) {
     ClusterDataGroup group = cluster.dataGroup(topic, partition);
     Optional<Leadership> leadership = group.leader();
     OptionalInt leader =
@@ -90,21 +93,26 @@ final class TopicDescriptions {
               .or(
                   () ->
                       Optional.ofNullable(
-                          elsewhere.get(
-                              new Elsewhere(cluster.locator().nodeOf(broker.id()), partition))));
+                          remoteExtents.get(
+                              new RemoteReplica(
+                                  cluster.locator().nodeOf(broker.id()), partition))));
       if (extent.isEmpty()) {
         continue;
       }
-      Extent held = extent.get();
+      Extent replica = extent.get();
       String directory =
           ClusterLayout.directory(cluster.identity(), broker.id())
               + "/"
-              + held.directory().toString().replace('\\', '/');
-      startOffset = Math.max(startOffset, held.startOffset());
-      endOffset = Math.max(endOffset, held.endOffset());
+              + replica.directory().toString().replace('\\', '/');
+      startOffset = Math.max(startOffset, replica.startOffset());
+      endOffset = Math.max(endOffset, replica.endOffset());
       replicas.add(
           new ReplicaDescription(
-              broker.id(), directory, held.startOffset(), held.endOffset(), held.sizeBytes()));
+              broker.id(),
+              directory,
+              replica.startOffset(),
+              replica.endOffset(),
+              replica.sizeBytes()));
     }
     return new PartitionDescription(
         partition, leader, List.copyOf(replicaIds), startOffset, endOffset, List.copyOf(replicas));

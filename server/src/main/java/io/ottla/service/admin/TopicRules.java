@@ -7,46 +7,54 @@ import io.ottla.state.metadata.TopicConfig;
 import io.ottla.storage.record.Compression;
 import java.util.Optional;
 
-/** Refuses names and settings of topics that {@code metadata} does not allow. Stateless. */
+/**
+ * Validates topic names and settings against the rules of the {@code metadata} package. Stateless.
+ */
 final class TopicRules {
   private TopicRules() {}
 
-  /** Returns a refusal if users may not create, alter or delete a topic of this name. */
-  static Optional<ServiceError> nameRefusal(String name) {
+  /** Returns an error if the name is malformed or reserved for internal topics. */
+  static Optional<ServiceError> validateName(String name) {
     if (!Names.isTopicName(name)) {
       return Optional.of(
           ServiceError.invalid(
-              "name", "a topic's name must match " + Names.TOPIC_REGEX + " and not be . or .."));
+              "name", "a topic name must match " + Names.TOPIC_REGEX + " and must not be . or .."));
     }
     if (Names.isInternal(name)) {
       return Optional.of(
           ServiceError.of(
-                  ErrorCode.INTERNAL_TOPIC, "topics whose names start with __ are Ottla's own")
+                  ErrorCode.INTERNAL_TOPIC,
+                  "topic names that start with __ are reserved for internal topics")
               .inField("name"));
     }
     return Optional.empty();
   }
 
   /**
-   * Returns a refusal if a topic cannot be given this number of partitions.
+   * Returns an error if the number of partitions is out of range.
    *
-   * @param most the largest number that this server allows
+   * @param maxPartitions this server's limit, inclusive
    */
-  static Optional<ServiceError> partitionsRefusal(int partitions, int most) {
-    return partitions >= 1 && partitions <= most
+  static Optional<ServiceError> validatePartitions(int partitions, int maxPartitions) {
+    return partitions >= 1 && partitions <= maxPartitions
         ? Optional.empty()
-        : Optional.of(ServiceError.invalid("partitions", "partitions must be 1 to " + most));
+        : Optional.of(
+            ServiceError.invalid(
+                "partitions", "partitions must be between 1 and " + maxPartitions));
   }
 
-  /** Returns the refusal of the first setting that is out of range. */
-  static Optional<ServiceError> configRefusal(TopicConfig config) {
+  /** Returns an error for the first setting that is out of range, if any. */
+  static Optional<ServiceError> validateConfig(TopicConfig config) {
     return config
         .findViolation()
-        .map(bad -> ServiceError.invalid(bad.setting(), bad.setting() + " " + bad.rule()));
+        .map(
+            violation ->
+                ServiceError.invalid(
+                    violation.setting(), violation.setting() + " " + violation.rule()));
   }
 
-  /** Returns a refusal if this server cannot load the library for this compression. */
-  static Optional<ServiceError> codecRefusal(Compression compression) {
+  /** Returns an error if this server cannot load the library for the compression codec. */
+  static Optional<ServiceError> validateCodec(Compression compression) {
     return compression.isAvailable()
         ? Optional.empty()
         : Optional.of(
@@ -54,7 +62,7 @@ final class TopicRules {
                     ErrorCode.COMPRESSION_UNAVAILABLE,
                     "this server cannot load the library for compression "
                         + compression.configName()
-                        + "; its log says why")
+                        + "; see the server log for details")
                 .inField("compression"));
   }
 }

@@ -26,87 +26,95 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Creates, changes and deletes topics. Each method answers once the partitions have followed.
- * Thread-safe.
+ * Creates, alters and deletes topics. Each operation blocks until the partitions reflect the
+ * change. Thread-safe.
  *
- * <p>All callers must share one instance, as it orders their changes and remembers their unanswered
- * creations.
+ * <p>All callers must share one instance, because it serializes the changes to each topic and
+ * tracks creations whose outcome is unknown.
  */
 public final class Topics {
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
   private final Deployment deployment;
-  private final InDoubtTopicCreations unanswered;
+  private final InDoubtTopicCreations inDoubtCreations;
   private final Duration timeout;
 
   /**
-   * The changes under way, by topic. A command has all settings of its topic, so it would undo a
-   * change that was decided after it was planned. That is why changes of a topic take turns.
+   * The in-flight change of each topic, by topic id. Changes to a topic are serialized because a
+   * command carries the entire configuration, and would otherwise overwrite a change that was
+   * committed after the command was built.
    */
-  private final Map<UUID, CompletableFuture<Done>> underWay = new ConcurrentHashMap<>();
+  private final Map<UUID, CompletableFuture<Done>> inFlightChanges = new ConcurrentHashMap<>();
 
   public Topics(Deployment deployment) {
-    this(deployment, new InDoubtTopicCreations(), TIMEOUT);
+    this(deployment, new InDoubtTopicCreations(), DEFAULT_TIMEOUT);
   }
 
   /**
-   * Creates the use case with another time-out, and with the unanswered creations of other
-   * instances.
+   * Creates a service with a custom timeout and a set of in-doubt creations that may be shared with
+   * other instances.
    */
-  public Topics(Deployment deployment, InDoubtTopicCreations unanswered, Duration timeout) {
+  public Topics(Deployment deployment, InDoubtTopicCreations inDoubtCreations, Duration timeout) {
     this.deployment = deployment;
-    this.unanswered = unanswered;
+    this.inDoubtCreations = inDoubtCreations;
     this.timeout = timeout;
   }
 
-  /** The topic that a request would make. */
-  public record CheckedTopic(int partitions, TopicConfig config) {}
+  /** The partition count and configuration with which a valid request would create a topic. */
+  public record ValidatedTopic(int partitions, TopicConfig config) {}
 
   private record PlannedCreation(
       Cluster cluster, String name, int partitions, TopicConfig config) {}
 
   /**
-   * Creates the topic, and the cluster {@code main} if there is no cluster. After {@code
-   * NOT_COMMITTED} or {@code NOT_READY}, the topic may exist; after any other refusal, this request
-   * has created no topic.
+   * Creates a topic, first creating the cluster {@code main} if no cluster exists.
+   *
+   * @return the topic, or an error. After {@code NOT_COMMITTED} or {@code NOT_READY}, the topic may
+   *     exist; after any other error, this request has not created it
    */
   public ServiceResult<TopicDescription> create(TopicRequest request) {
-    return provideCluster(request).then(_ -> planCreation(request)).then(this::create);
-  }
-
-  /** Creates the first cluster for a valid request that names no other. */
-  private ServiceResult<Done> provideCluster(TopicRequest request) {
-    boolean namesAnother =
-        !request.cluster().orElse(Clusters.FIRST_NAME).equals(Clusters.FIRST_NAME);
-    if (namesAnother || !deployment.onlineClusters().isEmpty()) {
-      return ServiceResult.ok(Done.DONE);
-    }
-    TopicConfig config = request.over(TopicConfig.defaults(Clusters.DEFAULT_RETENTION_HOURS));
-    Optional<ServiceError> bad =
-        TopicRules.nameRefusal(request.name())
-            .or(() -> creationRefusal(request.partitions().orElse(1), config));
-    return bad.isPresent()
-        ? ServiceResult.rejected(bad.get())
-        : new Clusters(deployment).createFirst();
+    return ensureDefaultCluster(request).then(_ -> planCreation(request)).then(this::create);
   }
 
   /**
-   * Returns what {@link #create} would make, or the refusal that it would give before it makes
-   * anything.
+   * Creates the default cluster if no cluster exists, provided that the request is valid and names
+   * no other cluster.
    */
-  public ServiceResult<CheckedTopic> checkCreation(TopicRequest request) {
+  private ServiceResult<Done> ensureDefaultCluster(TopicRequest request) {
+    boolean targetsOtherCluster =
+        !request
+            .cluster()
+            .orElse(Clusters.DEFAULT_CLUSTER_NAME)
+            .equals(Clusters.DEFAULT_CLUSTER_NAME);
+    if (targetsOtherCluster || !deployment.onlineClusters().isEmpty()) {
+      return ServiceResult.ok(Done.DONE);
+    }
+    TopicConfig config = request.applyTo(TopicConfig.defaults(Clusters.DEFAULT_RETENTION_HOURS));
+    Optional<ServiceError> error =
+        TopicRules.validateName(request.name())
+            .or(() -> validateSettings(request.partitions().orElse(1), config));
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : new Clusters(deployment).createDefaultCluster();
+  }
+
+  /**
+   * Validates a request for {@link #create} without creating anything, and returns the settings
+   * that the topic would have.
+   */
+  public ServiceResult<ValidatedTopic> validateCreate(TopicRequest request) {
     return planCreation(request)
         .then(
             plan ->
                 plan.cluster().view().topic(plan.name()).isPresent()
-                    ? exists(plan.cluster(), plan.name())
-                    : ServiceResult.ok(new CheckedTopic(plan.partitions(), plan.config())));
+                    ? topicExistsError(plan.cluster(), plan.name())
+                    : ServiceResult.ok(new ValidatedTopic(plan.partitions(), plan.config())));
   }
 
   private ServiceResult<PlannedCreation> planCreation(TopicRequest request) {
-    Optional<ServiceError> badName = TopicRules.nameRefusal(request.name());
-    if (badName.isPresent()) {
-      return ServiceResult.rejected(badName.get());
+    Optional<ServiceError> nameError = TopicRules.validateName(request.name());
+    if (nameError.isPresent()) {
+      return ServiceResult.rejected(nameError.get());
     }
     return deployment
         .resolveCluster(request.cluster())
@@ -115,21 +123,21 @@ public final class Topics {
 
   private ServiceResult<PlannedCreation> planCreation(Cluster cluster, TopicRequest request) {
     int partitions = request.partitions().orElse(cluster.identity().defaultPartitions());
-    TopicConfig config = request.over(TopicConfig.defaults(cluster.identity().retentionHours()));
-    Optional<ServiceError> bad = creationRefusal(partitions, config);
-    if (bad.isPresent()) {
-      return ServiceResult.rejected(bad.get());
+    TopicConfig config = request.applyTo(TopicConfig.defaults(cluster.identity().retentionHours()));
+    Optional<ServiceError> error = validateSettings(partitions, config);
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
-    Optional<String> shortage = cluster.shortage();
-    return shortage.isPresent()
-        ? ServiceResult.rejected(ServiceError.diskFull(shortage.get()))
+    Optional<String> diskShortage = cluster.shortage();
+    return diskShortage.isPresent()
+        ? ServiceResult.rejected(ServiceError.diskFull(diskShortage.get()))
         : ServiceResult.ok(new PlannedCreation(cluster, request.name(), partitions, config));
   }
 
-  private Optional<ServiceError> creationRefusal(int partitions, TopicConfig config) {
-    return TopicRules.partitionsRefusal(partitions, deployment.maxTopicPartitions())
-        .or(() -> TopicRules.configRefusal(config))
-        .or(() -> TopicRules.codecRefusal(config.compression()));
+  private Optional<ServiceError> validateSettings(int partitions, TopicConfig config) {
+    return TopicRules.validatePartitions(partitions, deployment.maxTopicPartitions())
+        .or(() -> TopicRules.validateConfig(config))
+        .or(() -> TopicRules.validateCodec(config.compression()));
   }
 
   private ServiceResult<TopicDescription> create(PlannedCreation plan) {
@@ -142,12 +150,12 @@ public final class Topics {
             plan.partitions(),
             plan.config(),
             cluster.view().firstGroupOf(plan.name()));
-    ServiceResult<TopicDescription> answer = submit(cluster, command, deadlineNanos);
-    if (answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
-        && refusal.code().retriable()) {
-      unanswered.add(command);
+    ServiceResult<TopicDescription> result = submit(cluster, command, deadlineNanos);
+    if (result instanceof ServiceResult.Rejected<?>(ServiceError error)
+        && error.code().retriable()) {
+      inDoubtCreations.add(command);
     }
-    return answer;
+    return result;
   }
 
   private ServiceResult<TopicDescription> submit(
@@ -160,32 +168,33 @@ public final class Topics {
                   case MetadataResult.TopicCreated created ->
                       awaitCreated(cluster, created.topic(), deadlineNanos);
                   case MetadataResult.TopicExists exists
-                      when unanswered.contains(exists.topic().id(), command) ->
+                      when inDoubtCreations.contains(exists.topic().id(), command) ->
                       awaitCreated(cluster, exists.topic(), deadlineNanos);
-                  case MetadataResult.TopicExists exists -> exists(cluster, exists.topic().name());
+                  case MetadataResult.TopicExists exists ->
+                      topicExistsError(cluster, exists.topic().name());
                   case MetadataResult other ->
-                      throw new IllegalStateException("create topic gave " + other);
+                      throw new IllegalStateException("unexpected result of CreateTopic: " + other);
                 });
   }
 
-  private static <T> ServiceResult<T> exists(Cluster cluster, String name) {
+  private static <T> ServiceResult<T> topicExistsError(Cluster cluster, String name) {
     return ServiceResult.rejected(
-        ErrorCode.TOPIC_EXISTS, "cluster " + cluster.name() + " has a topic " + name + " already");
+        ErrorCode.TOPIC_EXISTS, "topic " + name + " already exists in cluster " + cluster.name());
   }
 
   private ServiceResult<TopicDescription> awaitCreated(
-      Cluster cluster, Topic made, long deadlineNanos) {
-    return awaitServed(cluster, made, deadlineNanos)
+      Cluster cluster, Topic createdTopic, long deadlineNanos) {
+    return awaitWritable(cluster, createdTopic, deadlineNanos)
         .then(
             topic -> {
-              unanswered.remove(topic.id());
+              inDoubtCreations.remove(topic.id());
               return ServiceResult.ok(TopicDescriptions.of(cluster, topic));
             });
   }
 
   /**
-   * A request to create or change a topic. Absent settings stay unchanged, or get their defaults.
-   * Those for partitions and retention come from the cluster.
+   * A request to create or alter a topic. Empty settings take their defaults on creation, and
+   * otherwise stay unchanged. The defaults for partitions and retention come from the cluster.
    */
   public record TopicRequest(
       Optional<String> cluster,
@@ -199,7 +208,7 @@ public final class Topics {
       OptionalInt maxRecordBytes,
       Optional<TimestampType> timestampType) {
 
-    private TopicConfig over(TopicConfig base) {
+    private TopicConfig applyTo(TopicConfig base) {
       return new TopicConfig(
           retentionHours.orElse(base.retentionHours()),
           retentionBytes.orElse(base.retentionBytes()),
@@ -210,8 +219,9 @@ public final class Topics {
           timestampType.orElse(base.timestampType()));
     }
 
-    /** Returns a request that only gives the topic more partitions. */
-    public static TopicRequest toPartitions(Optional<String> cluster, String name, int partitions) {
+    /** Returns a request that only increases the topic's partition count to the given total. */
+    public static TopicRequest increasePartitions(
+        Optional<String> cluster, String name, int partitions) {
       return new TopicRequest(
           cluster,
           name,
@@ -226,12 +236,14 @@ public final class Topics {
     }
   }
 
-  /** The settings and partitions that the topic is to get. */
+  /** The validated new configuration and partition count of a topic. */
   private record PlannedChange(Cluster cluster, Topic topic, TopicConfig config, int partitions) {}
 
   /**
-   * Changes the topic. After {@code NOT_COMMITTED} or {@code NOT_READY}, the change may have been
-   * made; after any other refusal, nothing has changed.
+   * Alters a topic, after waiting for any other in-flight change to it.
+   *
+   * @return the topic, or an error. After {@code NOT_COMMITTED} or {@code NOT_READY}, the change
+   *     may have been applied; after any other error, nothing has changed
    */
   public ServiceResult<TopicDescription> alter(TopicRequest request) {
     while (true) {
@@ -239,54 +251,54 @@ public final class Topics {
       if (!(planned instanceof ServiceResult.Ok<PlannedChange>(PlannedChange change))) {
         return planned.then(this::submit);
       }
-      UUID topic = change.topic().id();
-      var turn = new CompletableFuture<Done>();
-      CompletableFuture<Done> other = underWay.putIfAbsent(topic, turn);
-      if (other == null) {
+      UUID topicId = change.topic().id();
+      var completion = new CompletableFuture<Done>();
+      CompletableFuture<Done> pendingChange = inFlightChanges.putIfAbsent(topicId, completion);
+      if (pendingChange == null) {
         try {
           return planChange(request).then(this::submit);
         } finally {
-          underWay.remove(topic);
-          turn.complete(Done.DONE);
+          inFlightChanges.remove(topicId);
+          completion.complete(Done.DONE);
         }
       }
-      other.join();
+      pendingChange.join();
     }
   }
 
-  /** Returns the refusal that {@link #alter} would give before it changes anything, if any. */
-  public ServiceResult<Done> checkChange(TopicRequest request) {
+  /** Validates a request for {@link #alter} without changing anything. */
+  public ServiceResult<Done> validateAlter(TopicRequest request) {
     return planChange(request).map(change -> Done.DONE);
   }
 
   private ServiceResult<PlannedChange> planChange(TopicRequest request) {
-    Optional<ServiceError> badName = TopicRules.nameRefusal(request.name());
-    if (badName.isPresent()) {
-      return ServiceResult.rejected(badName.get());
+    Optional<ServiceError> nameError = TopicRules.validateName(request.name());
+    if (nameError.isPresent()) {
+      return ServiceResult.rejected(nameError.get());
     }
     return deployment
         .resolveTopic(request.cluster(), request.name())
-        .then(found -> planChange(found.cluster(), found.topic(), request));
+        .then(resolved -> planChange(resolved.cluster(), resolved.topic(), request));
   }
 
   private ServiceResult<PlannedChange> planChange(
       Cluster cluster, Topic topic, TopicRequest request) {
-    TopicConfig config = request.over(topic.config());
+    TopicConfig config = request.applyTo(topic.config());
     int partitions = request.partitions().orElse(topic.partitions());
-    Optional<ServiceError> badPartitions =
+    Optional<ServiceError> partitionsError =
         partitions == topic.partitions()
             ? Optional.empty()
-            : TopicRules.partitionsRefusal(partitions, deployment.maxTopicPartitions());
-    Optional<ServiceError> bad =
-        badPartitions
-            .or(() -> TopicRules.configRefusal(config))
-            .or(() -> request.compression().flatMap(TopicRules::codecRefusal));
-    if (bad.isPresent()) {
-      return ServiceResult.rejected(bad.get());
+            : TopicRules.validatePartitions(partitions, deployment.maxTopicPartitions());
+    Optional<ServiceError> error =
+        partitionsError
+            .or(() -> TopicRules.validateConfig(config))
+            .or(() -> request.compression().flatMap(TopicRules::validateCodec));
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
-    Optional<String> shortage = cluster.shortage();
-    if (partitions > topic.partitions() && shortage.isPresent()) {
-      return ServiceResult.rejected(ServiceError.diskFull(shortage.get()));
+    Optional<String> diskShortage = cluster.shortage();
+    if (partitions > topic.partitions() && diskShortage.isPresent()) {
+      return ServiceResult.rejected(ServiceError.diskFull(diskShortage.get()));
     }
     return ServiceResult.ok(new PlannedChange(cluster, topic, config, partitions));
   }
@@ -311,7 +323,7 @@ public final class Topics {
     return switch (result) {
       case MetadataResult.TopicAltered altered ->
           awaitConfigured(cluster, altered.topic(), deadlineNanos)
-              .map(served -> TopicDescriptions.of(cluster, served));
+              .map(configuredTopic -> TopicDescriptions.of(cluster, configuredTopic));
       case MetadataResult.CannotReducePartitions shrink ->
           ServiceResult.rejected(
               ServiceError.of(
@@ -320,24 +332,28 @@ public final class Topics {
                           + topic.name()
                           + " has "
                           + shrink.current()
-                          + " partitions; it can only get more")
+                          + " partitions; the partition count can only be increased")
                   .inField("partitions"));
       case MetadataResult.TopicUnknown unknown ->
           ServiceResult.rejected(
-              ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
-      case MetadataResult other -> throw new IllegalStateException("alter topic gave " + other);
+              ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted concurrently");
+      case MetadataResult other ->
+          throw new IllegalStateException("unexpected result of AlterTopic: " + other);
     };
   }
 
-  /** Deletes the topic, and answers once no leader serves its partitions. */
+  /**
+   * Deletes a topic, and blocks until no leader serves its partitions. Returns {@code NOT_READY} if
+   * that wait times out.
+   */
   public ServiceResult<Done> delete(Optional<String> cluster, String name) {
-    Optional<ServiceError> badName = TopicRules.nameRefusal(name);
-    if (badName.isPresent()) {
-      return ServiceResult.rejected(badName.get());
+    Optional<ServiceError> nameError = TopicRules.validateName(name);
+    if (nameError.isPresent()) {
+      return ServiceResult.rejected(nameError.get());
     }
     return deployment
         .resolveTopic(cluster, name)
-        .then(found -> delete(found.cluster(), found.topic()));
+        .then(resolved -> delete(resolved.cluster(), resolved.topic()));
   }
 
   private ServiceResult<Done> delete(Cluster cluster, Topic topic) {
@@ -348,69 +364,78 @@ public final class Topics {
             result ->
                 switch (result) {
                   case MetadataResult.TopicDeleted deleted ->
-                      awaitGone(cluster, topic, deadlineNanos);
-                  // Another request deleted it meanwhile, or an earlier attempt of this request did
-                  // so without an answer.
+                      awaitDeleted(cluster, topic, deadlineNanos);
+                  // Already deleted, by a concurrent request or by an earlier attempt whose
+                  // response was lost.
                   case MetadataResult.TopicUnknown unknown ->
-                      awaitGone(cluster, topic, deadlineNanos);
+                      awaitDeleted(cluster, topic, deadlineNanos);
                   case MetadataResult other ->
-                      throw new IllegalStateException("delete topic gave " + other);
+                      throw new IllegalStateException("unexpected result of DeleteTopic: " + other);
                 });
   }
 
-  private static ServiceResult<Done> awaitGone(Cluster cluster, Topic topic, long deadlineNanos) {
-    return await(cluster, () -> cluster.maintenance().reconciler().isDropped(topic), deadlineNanos)
+  private static ServiceResult<Done> awaitDeleted(
+      Cluster cluster, Topic topic, long deadlineNanos) {
+    return awaitReconciled(
+            cluster, () -> cluster.maintenance().reconciler().isDropped(topic), deadlineNanos)
         ? ServiceResult.ok(Done.DONE)
         : ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "topic "
                 + topic.name()
-                + " is deleted; its files go once every partition has a leader");
+                + " was deleted; its files will be removed once every partition has a leader");
   }
 
   /**
-   * Waits until every partition of the topic can be written. Returns {@code NOT_READY} if that
-   * takes too long; the topic exists and becomes writable later.
+   * Waits until every partition of the topic is writable. Returns {@code NOT_READY} on timeout; the
+   * topic still exists and becomes writable later.
    */
-  private static ServiceResult<Topic> awaitServed(
+  private static ServiceResult<Topic> awaitWritable(
       Cluster cluster, Topic topic, long deadlineNanos) {
-    return await(cluster, () -> cluster.maintenance().reconciler().isServed(topic), deadlineNanos)
+    return awaitReconciled(
+            cluster, () -> cluster.maintenance().reconciler().isServed(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
         : ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "topic "
                 + topic.name()
-                + " is created, but not all of its partitions have a leader yet");
+                + " was created, but not all of its partitions have a leader yet");
   }
 
   /**
-   * Waits until every partition of the topic can be written and has the topic's settings. Returns
-   * {@code NOT_READY} if that takes too long.
+   * Waits until every partition of the topic is writable and has applied the topic's configuration.
+   * Returns {@code NOT_READY} on timeout.
    */
   private static ServiceResult<Topic> awaitConfigured(
       Cluster cluster, Topic topic, long deadlineNanos) {
-    return await(
+    return awaitReconciled(
             cluster, () -> cluster.maintenance().reconciler().isConfigured(topic), deadlineNanos)
         ? ServiceResult.ok(topic)
         : ServiceResult.rejected(
             ErrorCode.NOT_READY,
             "topic "
                 + topic.name()
-                + " is changed, but not all of its partitions have a leader yet");
+                + " was altered, but not all of its partitions have a leader yet");
   }
 
-  /** Asks for one pass of the reconciler. Later ones follow by themselves, after each change. */
-  private static boolean await(Cluster cluster, BooleanSupplier reached, long deadlineNanos) {
+  /**
+   * Wakes the reconciler and rechecks the condition after each pass. One wakeup is enough, because
+   * every later change triggers a pass.
+   *
+   * @return false on timeout or interruption
+   */
+  private static boolean awaitReconciled(
+      Cluster cluster, BooleanSupplier condition, long deadlineNanos) {
     try {
       cluster.maintenance().reconciler().wakeUp();
       while (System.nanoTime() < deadlineNanos) {
-        long seen = cluster.maintenance().reconciler().completedPasses();
-        if (reached.getAsBoolean()) {
+        long passCount = cluster.maintenance().reconciler().completedPasses();
+        if (condition.getAsBoolean()) {
           return true;
         }
-        cluster.maintenance().reconciler().awaitPassAfter(seen, deadlineNanos);
+        cluster.maintenance().reconciler().awaitPassAfter(passCount, deadlineNanos);
       }
-      return reached.getAsBoolean();
+      return condition.getAsBoolean();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return false;

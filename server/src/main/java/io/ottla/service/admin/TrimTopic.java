@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** Removes the oldest events of a topic, for ever and on all replicas. Thread-safe. */
+/**
+ * Permanently deletes the oldest events of a topic from all replicas, like {@code DeleteRecords} in
+ * Kafka. Thread-safe.
+ */
 public final class TrimTopic {
   private final Deployment deployment;
 
@@ -28,46 +31,48 @@ public final class TrimTopic {
   }
 
   /**
-   * A request to remove events.
+   * A request to trim a topic.
    *
-   * @param partition the partition; empty for all of them
-   * @param beforeOffset the first offset that stays; empty to remove all events that are there now
+   * @param partition the partition to trim; empty for all partitions
+   * @param beforeOffset the first offset to keep; empty to delete all events before the last stable
+   *     offset
    */
   public record TrimRequest(
       Optional<String> cluster, String name, OptionalInt partition, OptionalLong beforeOffset) {}
 
-  /** The offsets that a partition has afterwards; the end is exclusive. */
-  public record Trimmed(int partition, long startOffset, long endOffset) {}
+  /** The offset range of a partition after trimming. The end offset is exclusive. */
+  public record TrimmedPartition(int partition, long startOffset, long endOffset) {}
 
   /**
-   * Removes the events, and returns the offsets that the partitions then have. An offset below the
-   * present start changes nothing. The refusals are {@code OFFSET_BEYOND_END}, {@code
-   * TOPIC_COMPACTED} for a topic that keeps the newest event of each key for ever, and {@code
-   * BACKUP_RUNNING} while a backup still reads the partition. After {@code NOT_COMMITTED}, the
-   * events may be removed. If a topic has several partitions, some may be trimmed after any
-   * refusal.
+   * Trims the requested partitions and returns their new offset ranges. An offset below the current
+   * start offset has no effect.
+   *
+   * <p>Errors include {@code OFFSET_BEYOND_END}, {@code TOPIC_COMPACTED} for a topic that is only
+   * compacted, and {@code BACKUP_RUNNING} while a backup is reading the partition. After {@code
+   * NOT_COMMITTED}, the events may have been deleted. Partitions are trimmed one at a time, so
+   * after any error some may already be trimmed.
    */
-  public ServiceResult<List<Trimmed>> trim(TrimRequest request) {
-    Optional<ServiceError> badName = TopicRules.nameRefusal(request.name());
-    if (badName.isPresent()) {
-      return ServiceResult.rejected(badName.get());
+  public ServiceResult<List<TrimmedPartition>> trim(TrimRequest request) {
+    Optional<ServiceError> nameError = TopicRules.validateName(request.name());
+    if (nameError.isPresent()) {
+      return ServiceResult.rejected(nameError.get());
     }
     return deployment
         .resolveTopic(request.cluster(), request.name())
-        .then(found -> trim(found.cluster(), found.topic(), request));
+        .then(resolved -> trim(resolved.cluster(), resolved.topic(), request));
   }
 
-  private static ServiceResult<List<Trimmed>> trim(
+  private static ServiceResult<List<TrimmedPartition>> trim(
       Cluster cluster, Topic topic, TrimRequest request) {
-    int first = request.partition().orElse(0);
-    int end = request.partition().isPresent() ? first + 1 : topic.partitions();
-    List<Trimmed> trimmed = new ArrayList<>();
-    for (int partition = first; partition < end; partition++) {
+    int firstPartition = request.partition().orElse(0);
+    int endPartition = request.partition().isPresent() ? firstPartition + 1 : topic.partitions();
+    List<TrimmedPartition> trimmed = new ArrayList<>();
+    for (int partition = firstPartition; partition < endPartition; partition++) {
       switch (trim(cluster, topic, partition, request.beforeOffset())) {
         case ServiceResult.Ok<Range>(Range range) ->
-            trimmed.add(new Trimmed(partition, range.startOffset(), range.endOffset()));
-        case ServiceResult.Rejected<Range>(ServiceError refusal) -> {
-          return ServiceResult.rejected(refusal);
+            trimmed.add(new TrimmedPartition(partition, range.startOffset(), range.endOffset()));
+        case ServiceResult.Rejected<Range>(ServiceError error) -> {
+          return ServiceResult.rejected(error);
         }
       }
     }
@@ -83,11 +88,11 @@ public final class TrimTopic {
     if (!topic.config().retentionEnabled()) {
       return ServiceResult.rejected(
           ErrorCode.TOPIC_COMPACTED,
-          "topic %s keeps the newest event of each key; publish a tombstone to remove a key"
+          "topic %s is compacted and cannot be trimmed; publish a tombstone to remove a key"
               .formatted(topic.name()));
     }
     DataGroup group = cluster.dataGroup(topic, partition);
-    Optional<Range> range = rangeOf(group, topic, partition);
+    Optional<Range> range = stableRange(group, topic, partition);
     if (range.isEmpty()) {
       return noLeader(topic, partition);
     }
@@ -97,7 +102,7 @@ public final class TrimTopic {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.OFFSET_BEYOND_END,
-                  "partition %d of topic %s ends at %d, before %d"
+                  "partition %d of topic %s ends at offset %d, before the requested offset %d"
                       .formatted(partition, topic.name(), endOffset, newStartOffset))
               .with(new ErrorDetail.Partition(partition))
               .with(new ErrorDetail.EndOffset(endOffset)));
@@ -107,7 +112,7 @@ public final class TrimTopic {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.BACKUP_RUNNING,
-                  "a backup still reads partition %d of topic %s"
+                  "a backup is still reading partition %d of topic %s"
                       .formatted(partition, topic.name()))
               .retrySoon());
     }
@@ -122,13 +127,13 @@ public final class TrimTopic {
       Cluster cluster, DataGroup group, Topic topic, int partition, long newStartOffset) {
     var command = new DataCommand.TrimFront(topic.id(), partition, newStartOffset);
     return switch (group.accumulator().submitAndAwait(List.of(command))) {
-      case CommandResult.NotAppended refused
-          when refused.equals(CommandResult.NO_SUCH_PARTITION)
+      case CommandResult.NotAppended notAppended
+          when notAppended.equals(CommandResult.NO_SUCH_PARTITION)
               && cluster.confirmOwnership(group, topic, partition) ->
           ServiceResult.rejected(
-              ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted meanwhile");
+              ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted concurrently");
       case CommandResult.Done _ ->
-          rangeOf(group, topic, partition)
+          stableRange(group, topic, partition)
               .map(ServiceResult::ok)
               .orElseGet(() -> noLeader(topic, partition));
       case CommandResult.NotAppended _ -> noLeader(topic, partition);
@@ -138,11 +143,12 @@ public final class TrimTopic {
                       ErrorCode.NOT_COMMITTED,
                       "partition %d of topic %s: %s".formatted(partition, topic.name(), reason))
                   .retrySoon());
-      case CommandResult other -> throw new IllegalStateException("a trim gave " + other);
+      case CommandResult other ->
+          throw new IllegalStateException("unexpected result of TrimFront: " + other);
     };
   }
 
-  private static Optional<Range> rangeOf(DataGroup group, Topic topic, int partition) {
+  private static Optional<Range> stableRange(DataGroup group, Topic topic, int partition) {
     return group
         .leaderReader()
         .flatMap((PartitionReader reader) -> reader.stableRange(topic.id(), partition));
@@ -152,7 +158,8 @@ public final class TrimTopic {
     return ServiceResult.rejected(
         ServiceError.of(
                 ErrorCode.NO_LEADER,
-                "partition %d of topic %s has no leader now".formatted(partition, topic.name()))
+                "partition %d of topic %s currently has no leader"
+                    .formatted(partition, topic.name()))
             .retrySoon());
   }
 }

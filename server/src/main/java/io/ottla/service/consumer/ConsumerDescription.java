@@ -3,11 +3,11 @@ package io.ottla.service.consumer;
 import java.util.Optional;
 
 /**
- * A consumer as its users see it. Immutable.
+ * The user-facing description of a consumer. Immutable.
  *
  * @param settings the subscription; empty if the consumer never joined its group or was removed
  *     from it
- * @param active whether the consumer's session is alive
+ * @param active whether the consumer has an unexpired session
  */
 public record ConsumerDescription(
     String cluster,

@@ -7,10 +7,11 @@ import java.util.List;
 /**
  * The subscription of a consumer. Immutable.
  *
- * @param topics the names of the topics
- * @param from the start position in partitions for which the group has no commit
- * @param sessionTimeoutMs the time without a request after which other members get the partitions
- * @param autoCommit whether a poll commits the offsets of the events that earlier answers delivered
+ * @param topics the names of the subscribed topics
+ * @param from the start position in partitions for which the group has no committed offset
+ * @param sessionTimeoutMs how long the consumer may send no request before its partitions are
+ *     reassigned
+ * @param autoCommit whether a poll commits the offsets of the events that previous polls returned
  */
 public record ConsumerSettings(
     List<String> topics, StartFrom from, long sessionTimeoutMs, boolean autoCommit) {
@@ -18,11 +19,11 @@ public record ConsumerSettings(
     topics = List.copyOf(topics);
   }
 
-  Subscription toGroups() {
+  Subscription toSubscription() {
     return new Subscription(topics, from, sessionTimeoutMs, autoCommit);
   }
 
-  static ConsumerSettings ofGroups(Subscription subscription) {
+  static ConsumerSettings fromSubscription(Subscription subscription) {
     return new ConsumerSettings(
         subscription.topics(),
         subscription.from(),

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * The entry of a consumer in a list. Immutable.
+ * A summary of a consumer, for listings. Immutable.
  *
- * @param memberId the consumer's name in its group; for Ottla's own consumers the consumer id
- * @param consumerId empty if the consumer does not use Ottla's own protocol
- * @param protocol the protocol that the consumer follows, as in its group
- * @param client the program behind the consumer
- * @param active whether the consumer's session is alive
- * @param lastSeenMs the time of its last request, in milliseconds since the epoch. After a change
- *     of the coordinator, it may be late by the session timeout
- * @param topics the names of the topics that the consumer reads
- * @param partitions the number of its partitions
+ * @param memberId the member id within the group; for HTTP consumers, this is the consumer id
+ * @param consumerId the consumer id; empty unless this is an HTTP consumer
+ * @param protocol the group protocol that the consumer uses
+ * @param client the client application
+ * @param active whether the consumer has an unexpired session
+ * @param lastSeenMs the time of the consumer's last request, in milliseconds since the epoch. After
+ *     a coordinator change, it may be too late by up to the session timeout
+ * @param topics the names of the subscribed topics
+ * @param partitions the number of assigned partitions
  */
 public record ConsumerSummary(
     String memberId,

@@ -8,7 +8,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.MemberPoll;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
@@ -21,35 +21,38 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** Creates consumers, keeps their sessions alive, and deletes them. Thread-safe. */
+/** Creates and deletes consumers, and handles their heartbeats. Thread-safe. */
 public final class Consumers {
-  /** The shortest session timeout: a second, as sessions are checked four times a second. */
+  /**
+   * The minimum session timeout. It is one second because sessions are checked only every 250 ms.
+   */
   public static final long MIN_SESSION_TIMEOUT_MS = 1_000;
 
-  /** The longest session timeout: an hour. */
+  /** The maximum session timeout, one hour. */
   public static final long MAX_SESSION_TIMEOUT_MS = 3_600_000;
 
-  private static final String TOPICS = "topics";
+  private static final String TOPICS_FIELD = "topics";
   private static final int MAX_TOPICS = 100;
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
 
   public Consumers(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
   }
 
   /**
    * A request to create a consumer.
    *
-   * @param cluster the cluster; if absent, the only cluster or the only one that has the first
+   * @param cluster the cluster; if empty, the only cluster, or the only one that has the first
    *     topic
-   * @param group the group; if absent, the consumer is alone in {@code consumer-<id>}
-   * @param settings 1 to 100 topics, each named once, and a session timeout from a second to an
-   *     hour
+   * @param group the group; if empty, the consumer is the only member of the group {@code
+   *     consumer-<id>}
+   * @param settings the subscription, with 1 to 100 distinct topics and a session timeout between
+   *     one second and one hour
    */
   public record NewConsumer(
       Optional<String> cluster,
@@ -57,34 +60,36 @@ public final class Consumers {
       ConsumerSettings settings,
       MemberClient client) {}
 
-  /** Creates a consumer, which joins its group at once. If it cannot, it is deleted again. */
+  /** Creates a consumer and joins it to its group. If the join fails, the consumer is deleted. */
   public ServiceResult<ConsumerMembership> create(NewConsumer request) {
-    Optional<ServiceError> refusal =
-        badSettings(request.settings())
-            .or(() -> ConsumerRegistration.groupRefusal(request.group()));
-    return refusal.isPresent()
-        ? ServiceResult.rejected(refusal.get())
-        : cluster(request)
-            .then(cluster -> permitted(cluster, request))
+    Optional<ServiceError> error =
+        validateSettings(request.settings())
+            .or(() -> ConsumerRegistration.validateGroupName(request.group()));
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : resolveCluster(request)
+            .then(cluster -> authorize(cluster, request))
             .then(
                 cluster ->
                     ConsumerRegistration.register(
                         cluster, request.group(), directory.authorization()))
-            .then(made -> joinOrForget(made, request));
+            .then(registered -> joinOrUnregister(registered, request));
   }
 
-  private static Optional<ServiceError> badSettings(ConsumerSettings settings) {
+  private static Optional<ServiceError> validateSettings(ConsumerSettings settings) {
     List<String> topics = settings.topics();
     if (topics.isEmpty() || topics.size() > MAX_TOPICS) {
       return Optional.of(
-          ServiceError.invalid(TOPICS, "topics must name 1 to %d topics".formatted(MAX_TOPICS)));
+          ServiceError.invalid(
+              TOPICS_FIELD, "topics must list between 1 and %d topics".formatted(MAX_TOPICS)));
     }
     Set<String> seen = new HashSet<>();
     for (int i = 0; i < topics.size(); i++) {
       if (!seen.add(topics.get(i))) {
         return Optional.of(
             ServiceError.invalid(
-                    TOPICS, "topic " + ServiceError.abbreviate(topics.get(i)) + " is named twice")
+                    TOPICS_FIELD,
+                    "topic " + ServiceError.abbreviate(topics.get(i)) + " is listed more than once")
                 .atIndex(i));
       }
     }
@@ -93,76 +98,84 @@ public final class Consumers {
         ? Optional.of(
             ServiceError.invalid(
                 "session_timeout_ms",
-                "session_timeout_ms must be from %d to %d"
+                "session_timeout_ms must be between %d and %d"
                     .formatted(MIN_SESSION_TIMEOUT_MS, MAX_SESSION_TIMEOUT_MS)))
         : Optional.empty();
   }
 
-  private ServiceResult<ServingCluster> permitted(ServingCluster cluster, NewConsumer request) {
+  private ServiceResult<ServingCluster> authorize(ServingCluster cluster, NewConsumer request) {
     return request.settings().topics().stream()
-        .flatMap(topic -> refusal(cluster, topic, request.group()).stream())
+        .flatMap(topic -> authorizeTopic(cluster, topic, request.group()).stream())
         .findFirst()
         .<ServiceResult<ServingCluster>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(cluster));
   }
 
-  private Optional<ServiceError> refusal(
+  private Optional<ServiceError> authorizeTopic(
       ServingCluster cluster, String topic, Optional<String> group) {
     return directory.authorization().checkTopic(cluster.name(), topic, group);
   }
 
-  /** Returns the cluster that has all the topics. */
-  private ServiceResult<ServingCluster> cluster(NewConsumer request) {
+  /** Resolves the cluster from the first topic, and checks that it also has the other topics. */
+  private ServiceResult<ServingCluster> resolveCluster(NewConsumer request) {
     List<String> topics = request.settings().topics();
     ServiceResult<ServingCluster> cluster =
-        at(0, directory.topic(request.cluster(), topics.getFirst())).map(found -> found.cluster());
+        withTopicIndex(0, directory.topic(request.cluster(), topics.getFirst()))
+            .map(resolved -> resolved.cluster());
     for (int i = 1; i < topics.size(); i++) {
       int index = i;
-      cluster = cluster.then(found -> requireTopic(found, topics, index));
+      cluster = cluster.then(resolved -> requireTopic(resolved, topics, index));
     }
     return cluster;
   }
 
   private static ServiceResult<ServingCluster> requireTopic(
       ServingCluster cluster, List<String> topics, int index) {
-    return at(index, ConsumerLookup.topic(cluster, topics.get(index))).map(_ -> cluster);
-  }
-
-  /** Returns the same answer; the refusal of a topic also names the topic's index. */
-  private static <T> ServiceResult<T> at(int index, ServiceResult<T> topic) {
-    return topic instanceof ServiceResult.Rejected<T>(ServiceError refusal)
-            && refusal.code() == ErrorCode.TOPIC_NOT_FOUND
-        ? ServiceResult.rejected(refusal.inField(TOPICS).atIndex(index))
-        : topic;
-  }
-
-  private ServiceResult<ConsumerMembership> joinOrForget(FoundConsumer made, NewConsumer request) {
-    ConsumerSettings settings = request.settings();
-    String group = made.consumer().group();
-    var join = new GroupRequest.Join(group, made.memberId(), settings.toGroups(), request.client());
-    ServiceResult<ConsumerMembership> answer =
-        coordinators
-            .of(made.cluster(), group)
-            .decide(s -> s.coordinator().join(join, s.topics(), s.nowMs()))
-            .then(granted -> begin(made, settings, granted.value()));
-    return coordinators.forgetIfRefused(made, answer);
+    return withTopicIndex(index, ConsumerLookup.topic(cluster, topics.get(index)))
+        .map(_ -> cluster);
   }
 
   /**
-   * Finds the start offsets of a consumer that starts at the end or at a time. They are fixed at
-   * its creation and not at its first poll.
+   * Adds the topic's index in the request to a {@code TOPIC_NOT_FOUND} error. Other results are
+   * returned unchanged.
    */
-  private ServiceResult<ConsumerMembership> begin(
-      FoundConsumer made, ConsumerSettings settings, Membership joined) {
-    ConsumerMembership membership = ConsumerMembership.of(made, joined);
+  private static <T> ServiceResult<T> withTopicIndex(int index, ServiceResult<T> result) {
+    return result instanceof ServiceResult.Rejected<T>(ServiceError error)
+            && error.code() == ErrorCode.TOPIC_NOT_FOUND
+        ? ServiceResult.rejected(error.inField(TOPICS_FIELD).atIndex(index))
+        : result;
+  }
+
+  private ServiceResult<ConsumerMembership> joinOrUnregister(
+      ConsumerRef registered, NewConsumer request) {
+    ConsumerSettings settings = request.settings();
+    String group = registered.consumer().group();
+    var join =
+        new GroupRequest.Join(
+            group, registered.memberId(), settings.toSubscription(), request.client());
+    ServiceResult<ConsumerMembership> result =
+        coordinators
+            .runtimeFor(registered.cluster(), group)
+            .decide(context -> context.http().join(join, context.topics(), context.nowMs()))
+            .then(decision -> resolveStartOffsets(registered, settings, decision.value()));
+    return coordinators.deleteConsumerOnError(registered, result);
+  }
+
+  /**
+   * Resolves the start offsets of a consumer that starts at the log end or at a timestamp, so that
+   * they are fixed at creation rather than at the first poll.
+   */
+  private ServiceResult<ConsumerMembership> resolveStartOffsets(
+      ConsumerRef registered, ConsumerSettings settings, Membership joined) {
+    ConsumerMembership membership = ConsumerMembership.of(registered, joined);
     if (settings.from() instanceof StartFrom.Earliest) {
       return ServiceResult.ok(membership);
     }
-    String group = made.consumer().group();
+    String group = registered.consumer().group();
     var poll =
         new GroupRequest.Poll(
             group,
-            made.memberId(),
+            registered.memberId(),
             List.of(),
             Optional.empty(),
             Optional.of(false),
@@ -170,51 +183,55 @@ public final class Consumers {
             Optional.empty(),
             0,
             MemberClient.UNKNOWN);
-    return MemberPoll.plan(made, coordinators.of(made.cluster(), group), poll).map(_ -> membership);
+    return MemberPoll.plan(registered, coordinators.runtimeFor(registered.cluster(), group), poll)
+        .map(_ -> membership);
   }
 
   /**
-   * Renews the consumer's session. If the session had ended, the consumer gets a new assignment.
+   * Renews the consumer's session. If the session has expired, the consumer gets a new assignment.
    */
   public ServiceResult<ConsumerMembership> heartbeat(long consumerId) {
-    return consumers.find(consumerId).then(this::heartbeat);
+    return consumerLookup.find(consumerId).then(this::heartbeat);
   }
 
-  private ServiceResult<ConsumerMembership> heartbeat(FoundConsumer found) {
-    String group = found.consumer().group();
-    var heartbeat = new GroupRequest.Heartbeat(group, found.memberId());
+  private ServiceResult<ConsumerMembership> heartbeat(ConsumerRef resolved) {
+    String group = resolved.consumer().group();
+    var heartbeat = new GroupRequest.Heartbeat(group, resolved.memberId());
     return coordinators
-        .of(found.cluster(), group)
-        .decide(s -> s.coordinator().heartbeat(heartbeat, s.topics(), s.nowMs()))
-        .map(granted -> ConsumerMembership.of(found, granted.value()));
+        .runtimeFor(resolved.cluster(), group)
+        .decide(context -> context.http().heartbeat(heartbeat, context.topics(), context.nowMs()))
+        .map(decision -> ConsumerMembership.of(resolved, decision.value()));
   }
 
   /**
-   * Removes the consumer from its group and then deletes it. In this order, a deletion that failed
-   * can be repeated. By the time of the answer, its partitions belong to other members and its
-   * waiting poll ends.
+   * Removes a consumer from its group and then deletes it. This order allows a failed deletion to
+   * be retried. On success, the consumer's partitions have been reassigned and its pending poll is
+   * ended.
    */
   public ServiceResult<Done> delete(long consumerId) {
-    return consumers.find(consumerId).then(found -> leaveAndUnregister(found, consumerId));
+    return consumerLookup
+        .find(consumerId)
+        .then(resolved -> leaveAndUnregister(resolved, consumerId));
   }
 
-  private ServiceResult<Done> leaveAndUnregister(FoundConsumer found, long consumerId) {
+  private ServiceResult<Done> leaveAndUnregister(ConsumerRef found, long consumerId) {
     var member = new MemberKey(found.consumer().group(), found.memberId());
     return coordinators
         .leave(found.cluster(), member)
-        .then(_ -> ConsumerRegistration.forget(found.cluster(), consumerId))
+        .then(_ -> ConsumerRegistration.unregister(found.cluster(), consumerId))
         .then(_ -> leaveAgain(found.cluster(), member));
   }
 
   /**
-   * Removes a deleted consumer that a poll has made a member again. If another node coordinates by
-   * now, it would not find the consumer; such a member ends with its session.
+   * Removes a deleted consumer from its group again, in case a concurrent poll has rejoined it. If
+   * the coordinator has moved to another node, that node would not find the consumer, so the member
+   * is left to expire with its session.
    */
   private ServiceResult<Done> leaveAgain(ServingCluster cluster, MemberKey member) {
-    ServiceResult<Done> left = coordinators.leave(cluster, member);
-    return left instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
-            && refusal.requiresForwarding()
+    ServiceResult<Done> result = coordinators.leave(cluster, member);
+    return result instanceof ServiceResult.Rejected<Done>(ServiceError error)
+            && error.requiresForwarding()
         ? ServiceResult.ok(Done.DONE)
-        : left;
+        : result;
   }
 }

@@ -10,9 +10,7 @@ import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupRequest;
 import java.util.Optional;
 
-/**
- * Deletes a consumer group without active members, with its commits and its members. Thread-safe.
- */
+/** Deletes consumer groups, including their committed offsets and inactive members. Thread-safe. */
 public final class DeleteGroup {
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
@@ -22,30 +20,39 @@ public final class DeleteGroup {
     this.coordinators = coordinators;
   }
 
-  /** Deletes the group and the consumers that were its inactive members. */
+  /**
+   * Deletes a group and the consumers that are its inactive members. Returns {@code GROUP_ACTIVE}
+   * if the group has active members.
+   */
   public ServiceResult<Done> delete(Optional<String> cluster, String name) {
-    return directory.cluster(cluster).then(found -> delete(found, name));
+    return directory.cluster(cluster).then(resolved -> delete(resolved, name));
   }
 
-  /** Deletes a group. Whoever has waited for the end of a session need not wait for the timer. */
+  /**
+   * Deletes a group. If it appears active, expires overdue sessions and retries, so that a client
+   * that has waited out the session timeout need not also wait for the expiration timer.
+   */
   private ServiceResult<Done> delete(ServingCluster cluster, String name) {
-    ServiceResult<Done> answer = decide(cluster, name);
-    if (answer instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
-        && refusal.code() == ErrorCode.GROUP_ACTIVE) {
-      coordinators.endSessions(cluster, name);
-      return decide(cluster, name);
+    ServiceResult<Done> result = tryDelete(cluster, name);
+    if (result instanceof ServiceResult.Rejected<Done>(ServiceError error)
+        && error.code() == ErrorCode.GROUP_ACTIVE) {
+      coordinators.expireSessions(cluster, name);
+      return tryDelete(cluster, name);
     }
-    return answer;
+    return result;
   }
 
-  private ServiceResult<Done> decide(ServingCluster cluster, String name) {
-    var delete = new GroupRequest.Delete(name);
+  private ServiceResult<Done> tryDelete(ServingCluster cluster, String name) {
+    var request = new GroupRequest.Delete(name);
     return coordinators
-        .of(cluster, name)
-        .decide(s -> s.coordinator().delete(delete))
+        .runtimeFor(cluster, name)
+        .decide(context -> context.http().delete(request))
         .then(
-            granted -> {
-              granted.value().members().forEach(member -> coordinators.forget(cluster, member));
+            decision -> {
+              decision
+                  .value()
+                  .members()
+                  .forEach(member -> coordinators.deleteConsumer(cluster, member));
               return ServiceResult.ok(Done.DONE);
             });
   }

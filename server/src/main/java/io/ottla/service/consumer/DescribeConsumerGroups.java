@@ -36,7 +36,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Describes consumer groups as their coordinators have recorded them. Thread-safe. */
+/** Describes consumer groups from the state of their coordinators. Thread-safe. */
 public final class DescribeConsumerGroups {
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
@@ -46,115 +46,131 @@ public final class DescribeConsumerGroups {
     this.coordinators = coordinators;
   }
 
-  /** The groups that a list has. */
-  public enum Which {
+  /** Selects the groups to list. */
+  public enum GroupFilter {
     /** Every group. */
     ALL,
     /**
-     * All but the groups of inactive consumers that were created without a group. Every read
-     * without a group creates such a consumer.
+     * Excludes the implicit single-member groups of inactive consumers. Every read without a group
+     * creates such a consumer.
      */
-    USED;
+    IN_USE;
 
     private boolean includes(Group group) {
       return this == ALL || group.hasActiveMembers() || !group.isImplicit();
     }
   }
 
-  /** Returns the groups of the named cluster, or of all clusters, by cluster and name. */
-  public ServiceResult<List<Summary>> list(Optional<String> cluster, Which which) {
-    return list(cluster, which, one -> group -> summary(one, group));
+  /**
+   * Lists the authorized groups of the named cluster, or of all clusters if none is named. The
+   * result is ordered by cluster and group name.
+   */
+  public ServiceResult<List<Summary>> list(Optional<String> cluster, GroupFilter filter) {
+    return list(cluster, filter, servingCluster -> group -> summary(servingCluster, group));
   }
 
-  /** Returns the same groups, each described by the function for its cluster. */
+  /**
+   * Lists the authorized groups in a custom representation, ordered by cluster and group name.
+   *
+   * @param cluster the cluster name; empty for all clusters
+   * @param describerFactory returns the function that describes the groups of a given cluster
+   */
   public <T> ServiceResult<List<T>> list(
       Optional<String> cluster,
-      Which which,
-      Function<ServingCluster, Function<Group, T>> describers) {
+      GroupFilter filter,
+      Function<ServingCluster, Function<Group, T>> describerFactory) {
     if (cluster.isPresent()) {
       return directory
           .cluster(cluster)
-          .then(one -> LeaderRetry.call(one, () -> list(one, which, describers.apply(one))));
+          .then(
+              servingCluster ->
+                  LeaderRetry.call(
+                      servingCluster,
+                      () -> list(servingCluster, filter, describerFactory.apply(servingCluster))));
     }
-    List<T> listed = new ArrayList<>();
-    for (ServingCluster one : directory.clusters()) {
-      switch (LeaderRetry.call(one, () -> list(one, which, describers.apply(one)))) {
-        case ServiceResult.Ok<List<T>>(List<T> more) -> listed.addAll(more);
-        case ServiceResult.Rejected<List<T>> refused -> {
-          return refused;
+    List<T> matches = new ArrayList<>();
+    for (ServingCluster servingCluster : directory.clusters()) {
+      switch (LeaderRetry.call(
+          servingCluster,
+          () -> list(servingCluster, filter, describerFactory.apply(servingCluster)))) {
+        case ServiceResult.Ok<List<T>>(List<T> descriptions) -> matches.addAll(descriptions);
+        case ServiceResult.Rejected<List<T>> failure -> {
+          return failure;
         }
       }
     }
-    return ServiceResult.ok(listed);
+    return ServiceResult.ok(matches);
   }
 
   private <T> ServiceResult<List<T>> list(
-      ServingCluster cluster, Which which, Function<Group, T> describer) {
-    List<Group> listed = new ArrayList<>();
+      ServingCluster cluster, GroupFilter filter, Function<Group, T> describer) {
+    List<Group> matches = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupTable> groups = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
-      if (groups.isEmpty()) {
+      Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
+      if (groupTable.isEmpty()) {
         return ServiceResult.rejected(
-            CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
+            CoordinatorErrors.noLeader("a group coordinator of cluster " + cluster.name()));
       }
-      groups.get().groups().stream()
-          .filter(which::includes)
+      groupTable.get().groups().stream()
+          .filter(filter::includes)
           .filter(group -> directory.authorization().allowsGroup(cluster.name(), group.name()))
-          .forEach(listed::add);
+          .forEach(matches::add);
     }
-    listed.sort(Comparator.comparing(Group::name));
-    return ServiceResult.ok(listed.stream().map(describer).toList());
+    matches.sort(Comparator.comparing(Group::name));
+    return ServiceResult.ok(matches.stream().map(describer).toList());
   }
 
-  /** Returns one group with its members and its progress. */
-  public ServiceResult<GroupDescription> one(Optional<String> cluster, String name) {
+  /** Describes a group, including its members, offsets and lag. */
+  public ServiceResult<GroupDescription> describe(Optional<String> cluster, String name) {
     return directory
         .cluster(cluster)
-        .then(found -> LeaderRetry.call(found, () -> one(found, name)));
+        .then(
+            servingCluster ->
+                LeaderRetry.call(servingCluster, () -> describe(servingCluster, name)));
   }
 
-  private ServiceResult<GroupDescription> one(ServingCluster cluster, String name) {
-    AuthorizationContext permit = directory.authorization();
-    Optional<ServiceError> forbidden = permit.checkGroup(cluster.name(), name);
-    if (forbidden.isPresent()) {
-      return ServiceResult.rejected(forbidden.get());
+  private ServiceResult<GroupDescription> describe(ServingCluster cluster, String name) {
+    AuthorizationContext authorization = directory.authorization();
+    Optional<ServiceError> authorizationError = authorization.checkGroup(cluster.name(), name);
+    if (authorizationError.isPresent()) {
+      return ServiceResult.rejected(authorizationError.get());
     }
-    CoordinatorRuntime runner = coordinators.of(cluster, name);
-    return DescribeOffsets.read(runner, cluster, name, DescribeOffsets::known)
-        .then(positions -> describeWithProgress(cluster, runner, positions));
+    CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
+    return DescribeOffsets.readPositions(runtime, cluster, name, DescribeOffsets::partitionsOf)
+        .then(positions -> describeWithProgress(cluster, runtime, positions));
   }
 
   private ServiceResult<GroupDescription> describeWithProgress(
-      ServingCluster cluster, CoordinatorRuntime runner, GroupPositions positions) {
+      ServingCluster cluster, CoordinatorRuntime runtime, GroupPositions positions) {
     return DescribeOffsets.progress(cluster, positions, directory.authorization())
-        .then(progress -> describeWithLastSeen(cluster, runner, positions, progress.partitions()));
+        .then(progress -> describeWithLastSeen(cluster, runtime, positions, progress.partitions()));
   }
 
   private ServiceResult<GroupDescription> describeWithLastSeen(
       ServingCluster cluster,
-      CoordinatorRuntime runner,
+      CoordinatorRuntime runtime,
       GroupPositions positions,
       List<PartitionProgress> progress) {
-    return lastSeenMs(runner, positions.group())
-        .map(timesMs -> describe(cluster, positions, progress, timesMs));
+    return lastSeenMs(runtime, positions.group())
+        .map(lastSeenTimes -> toDescription(cluster, positions, progress, lastSeenTimes));
   }
 
   private static ServiceResult<Map<MemberKey, Long>> lastSeenMs(
-      CoordinatorRuntime runner, Group group) {
+      CoordinatorRuntime runtime, Group group) {
     List<MemberKey> members =
         group.members().keySet().stream().map(id -> new MemberKey(group.name(), id)).toList();
-    return runner
-        .decide(s -> s.coordinators().lastSeenMs(members, s.nowMs()))
-        .map(granted -> granted.value());
+    return runtime
+        .decide(context -> context.coordinators().lastSeenMs(members, context.nowMs()))
+        .map(decision -> decision.value());
   }
 
-  private GroupDescription describe(
+  private GroupDescription toDescription(
       ServingCluster cluster,
-      GroupPositions seen,
+      GroupPositions positions,
       List<PartitionProgress> progress,
       Map<MemberKey, Long> lastSeenMs) {
-    Group group = seen.group();
-    Map<PollResult.NamedPartition, OptionalLong> owners = owners(cluster, group);
+    Group group = positions.group();
+    Map<PollResult.NamedPartition, OptionalLong> owners = partitionOwners(cluster, group);
     List<OwnedPartition> partitions =
         progress.stream()
             .map(
@@ -169,7 +185,7 @@ public final class DescribeConsumerGroups {
         group.members().values().stream()
             .map(
                 member ->
-                    describe(
+                    describeMember(
                         directory
                             .authorization()
                             .withAuthorizedTopics(cluster.name(), group.name(), member),
@@ -181,7 +197,7 @@ public final class DescribeConsumerGroups {
         GroupCoordinators.dataGroupOf(group.name(), cluster.coordinatorCount()) - 1);
   }
 
-  /** Returns the entry of a group in a list. */
+  /** Returns the summary of a group, for listings. */
   public static Summary summary(ServingCluster cluster, Group group) {
     return new Summary(
         group.name(),
@@ -191,7 +207,7 @@ public final class DescribeConsumerGroups {
         (int) group.members().values().stream().filter(Member::active).count());
   }
 
-  private static MemberDescription describe(Member member, long lastSeenMs) {
+  private static MemberDescription describeMember(Member member, long lastSeenMs) {
     Membership membership = Membership.of(0, member);
     return new MemberDescription(
         member.id(),
@@ -199,12 +215,12 @@ public final class DescribeConsumerGroups {
         MemberClient.of(member),
         member.active(),
         lastSeenMs,
-        ConsumerSettings.ofGroups(member.subscription()),
-        PollResponses.names(membership.assigned()),
-        PollResponses.names(membership.revoking()));
+        ConsumerSettings.fromSubscription(member.subscription()),
+        PollResponses.toNamedPartitions(membership.assigned()),
+        PollResponses.toNamedPartitions(membership.revoking()));
   }
 
-  private static Map<PollResult.NamedPartition, OptionalLong> owners(
+  private static Map<PollResult.NamedPartition, OptionalLong> partitionOwners(
       ServingCluster cluster, Group group) {
     Map<PollResult.NamedPartition, OptionalLong> owners = new HashMap<>();
     for (Member member : group.members().values()) {
@@ -225,8 +241,8 @@ public final class DescribeConsumerGroups {
   }
 
   /**
-   * Returns the consumer id of a member. Members of Ottla's own protocol have it as their member
-   * id.
+   * Returns the consumer id of an HTTP consumer, which is also its member id; empty for members
+   * that use another protocol.
    */
   static OptionalLong consumerId(Member member) {
     return member.protocol().equals(GroupHeader.OTTLA)

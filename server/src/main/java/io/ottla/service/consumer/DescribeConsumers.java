@@ -9,7 +9,7 @@ import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
@@ -29,134 +29,147 @@ import java.util.TreeMap;
 
 /** Describes one consumer, or lists the members of all groups. Thread-safe. */
 public final class DescribeConsumers {
-  private static final Comparator<SeenMember> LAST_SEEN_FIRST =
-      Comparator.comparingLong(SeenMember::lastSeenMs)
+  private static final Comparator<MemberActivity> MOST_RECENT_FIRST =
+      Comparator.comparingLong(MemberActivity::lastSeenMs)
           .reversed()
-          .thenComparing(seen -> seen.name().group())
-          .thenComparing(seen -> seen.name().memberId());
+          .thenComparing(activity -> activity.name().group())
+          .thenComparing(activity -> activity.name().memberId());
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
-  private final ConsumerLookup consumers;
+  private final ConsumerLookup consumerLookup;
 
   public DescribeConsumers(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
-    this.consumers = new ConsumerLookup(directory);
+    this.consumerLookup = new ConsumerLookup(directory);
   }
-
-  /** A member of a group, before anything else about it is looked up. */
-  private record SeenMember(String cluster, MemberKey name, Member member, long lastSeenMs) {}
 
   /**
-   * Returns the consumers that were seen last, the latest first.
-   *
-   * @param cluster if empty, all clusters are searched
-   * @param group if present, only its members are returned
-   * @param most the maximum number of consumers
+   * A group member with the time of its last request, used for sorting before summaries are built.
    */
-  public ServiceResult<List<ConsumerSummary>> lastSeen(
-      Optional<String> cluster, Optional<String> group, int most) {
+  private record MemberActivity(String cluster, MemberKey name, Member member, long lastSeenMs) {}
+
+  /**
+   * Lists consumers by the time of their last request, most recent first.
+   *
+   * @param cluster the cluster name; empty for all clusters
+   * @param group the group name; empty for all groups
+   * @param limit the maximum number of consumers to return
+   */
+  public ServiceResult<List<ConsumerSummary>> listRecent(
+      Optional<String> cluster, Optional<String> group, int limit) {
     return cluster.isPresent()
-        ? directory.cluster(cluster).then(one -> lastSeen(List.of(one), group, most))
-        : lastSeen(directory.clusters(), group, most);
+        ? directory
+            .cluster(cluster)
+            .then(servingCluster -> listRecent(List.of(servingCluster), group, limit))
+        : listRecent(directory.clusters(), group, limit);
   }
 
-  private ServiceResult<List<ConsumerSummary>> lastSeen(
-      List<ServingCluster> clusters, Optional<String> group, int most) {
-    List<SeenMember> all = new ArrayList<>();
+  private ServiceResult<List<ConsumerSummary>> listRecent(
+      List<ServingCluster> clusters, Optional<String> group, int limit) {
+    List<MemberActivity> allMembers = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
-        switch (LeaderRetry.call(cluster, () -> members(cluster, dataGroup, group))) {
-          case ServiceResult.Ok<List<SeenMember>>(List<SeenMember> more) -> all.addAll(more);
-          case ServiceResult.Rejected<List<SeenMember>>(ServiceError refusal) -> {
-            return ServiceResult.rejected(refusal);
+        switch (LeaderRetry.call(cluster, () -> listMembers(cluster, dataGroup, group))) {
+          case ServiceResult.Ok<List<MemberActivity>>(List<MemberActivity> members) ->
+              allMembers.addAll(members);
+          case ServiceResult.Rejected<List<MemberActivity>>(ServiceError error) -> {
+            return ServiceResult.rejected(error);
           }
         }
       }
     }
     return ServiceResult.ok(
-        all.stream().sorted(LAST_SEEN_FIRST).limit(most).map(this::describe).toList());
+        allMembers.stream().sorted(MOST_RECENT_FIRST).limit(limit).map(this::toSummary).toList());
   }
 
-  /** Returns the members of the groups that one coordinator has. */
-  private ServiceResult<List<SeenMember>> members(
-      ServingCluster cluster, DataGroup dataGroup, Optional<String> wanted) {
-    Optional<GroupTable> groups = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
-    if (groups.isEmpty()) {
+  /** Returns the members of the authorized groups of one coordinator. */
+  private ServiceResult<List<MemberActivity>> listMembers(
+      ServingCluster cluster, DataGroup dataGroup, Optional<String> groupFilter) {
+    Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
+    if (groupTable.isEmpty()) {
       return ServiceResult.rejected(
-          CoordinatorErrors.noLeader("the coordinator of groups in cluster " + cluster.name()));
+          CoordinatorErrors.noLeader("a group coordinator of cluster " + cluster.name()));
     }
     Map<MemberKey, Member> members = new HashMap<>();
-    for (Group group : groups.get().groups()) {
-      if (wanted.orElse(group.name()).equals(group.name())
+    for (Group group : groupTable.get().groups()) {
+      if (groupFilter.orElse(group.name()).equals(group.name())
           && directory.authorization().allowsGroup(cluster.name(), group.name())) {
-        group.members().forEach((id, one) -> members.put(new MemberKey(group.name(), id), one));
+        group
+            .members()
+            .forEach((id, member) -> members.put(new MemberKey(group.name(), id), member));
       }
     }
     return coordinators
-        .anywhere()
+        .crossCoordinatorRequests()
         .lastSeenMs(cluster, dataGroup, members.keySet())
-        .then(timesMs -> ServiceResult.ok(seen(cluster.name(), members, timesMs)));
+        .then(
+            lastSeenTimes ->
+                ServiceResult.ok(toActivities(cluster.name(), members, lastSeenTimes)));
   }
 
-  private static List<SeenMember> seen(
-      String cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> timesMs) {
-    List<SeenMember> seen = new ArrayList<>();
+  private static List<MemberActivity> toActivities(
+      String cluster, Map<MemberKey, Member> members, Map<MemberKey, Long> lastSeenTimes) {
+    List<MemberActivity> activities = new ArrayList<>();
     members.forEach(
         (name, member) ->
-            seen.add(
-                new SeenMember(
-                    cluster, name, member, timesMs.getOrDefault(name, member.sinceMs()))));
-    return seen;
+            activities.add(
+                new MemberActivity(
+                    cluster, name, member, lastSeenTimes.getOrDefault(name, member.sinceMs()))));
+    return activities;
   }
 
-  private ConsumerSummary describe(SeenMember seen) {
-    Member member = seen.member();
-    AuthorizationContext permit = directory.authorization();
+  private ConsumerSummary toSummary(MemberActivity activity) {
+    Member member = activity.member();
+    AuthorizationContext authorization = directory.authorization();
     return new ConsumerSummary(
         member.id(),
         DescribeConsumerGroups.consumerId(member),
-        seen.name().group(),
-        seen.cluster(),
+        activity.name().group(),
+        activity.cluster(),
         member.protocol(),
         MemberClient.of(member),
         member.active(),
-        seen.lastSeenMs(),
+        activity.lastSeenMs(),
         member.subscription().topics().stream()
-            .filter(topic -> permit.allowsTopicInGroup(seen.cluster(), topic, seen.name().group()))
+            .filter(
+                topic ->
+                    authorization.allowsTopicInGroup(
+                        activity.cluster(), topic, activity.name().group()))
             .toList(),
         member.owned().size());
   }
 
-  /** Returns the consumer as its group's coordinator has recorded it. */
-  public ServiceResult<ConsumerDescription> one(long consumerId) {
-    return consumers
+  /** Describes a consumer from the state of its group coordinator. */
+  public ServiceResult<ConsumerDescription> describe(long consumerId) {
+    return consumerLookup
         .find(consumerId)
-        .then(found -> LeaderRetry.call(found.cluster(), () -> one(found)));
+        .then(resolved -> LeaderRetry.call(resolved.cluster(), () -> describe(resolved)));
   }
 
-  private ServiceResult<ConsumerDescription> one(FoundConsumer found) {
-    String group = found.consumer().group();
+  private ServiceResult<ConsumerDescription> describe(ConsumerRef resolved) {
+    String group = resolved.consumer().group();
     return coordinators
-        .of(found.cluster(), group)
-        .read(group, _ -> Set.of())
-        .map(seen -> ServiceResult.ok(one(found, seen.group())))
+        .runtimeFor(resolved.cluster(), group)
+        .readPositions(group, _ -> Set.of())
+        .map(positions -> ServiceResult.ok(toDescription(resolved, positions.group())))
         .orElseGet(
-            () -> ServiceResult.rejected(CoordinatorErrors.noCoordinator(found.cluster(), group)));
+            () ->
+                ServiceResult.rejected(CoordinatorErrors.noCoordinator(resolved.cluster(), group)));
   }
 
-  private static ConsumerDescription one(FoundConsumer found, Group group) {
-    Optional<Member> member = group.member(found.memberId());
+  private static ConsumerDescription toDescription(ConsumerRef resolved, Group group) {
+    Optional<Member> member = group.member(resolved.memberId());
     Membership membership =
         member
-            .map(known -> Membership.of(group.generation(), known))
+            .map(current -> Membership.of(group.generation(), current))
             .orElseGet(() -> new Membership(group.generation(), new TreeMap<>(), new TreeMap<>()));
     return new ConsumerDescription(
-        found.cluster().name(),
-        found.consumer().createdAtMs(),
-        member.map(known -> ConsumerSettings.ofGroups(known.subscription())),
+        resolved.cluster().name(),
+        resolved.consumer().createdAtMs(),
+        member.map(current -> ConsumerSettings.fromSubscription(current.subscription())),
         member.map(Member::active).orElse(false),
-        ConsumerMembership.of(found, membership));
+        ConsumerMembership.of(resolved, membership));
   }
 }

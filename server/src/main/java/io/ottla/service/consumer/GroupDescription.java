@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * A consumer group as its users see it. Immutable.
+ * The user-facing description of a consumer group. Immutable.
  *
- * @param lag the sum of the lags of its partitions
- * @param offsetsPartition the partition of {@code __consumer_offsets} that holds the group
+ * @param lag the total lag of all partitions, in offsets
+ * @param offsetsPartition the partition of {@code __consumer_offsets} that stores the group
  */
 public record GroupDescription(
     Summary summary,
@@ -20,16 +20,20 @@ public record GroupDescription(
     long lag,
     int offsetsPartition) {
 
-  /** Returns the longest lag of its partitions as a time; empty if one is not known. */
+  /**
+   * Returns the maximum time lag of all partitions in milliseconds, or empty if it is unknown for
+   * any partition.
+   */
   public OptionalLong lagMs() {
-    List<OptionalLong> all = partitions.stream().map(one -> one.progress().lagMs()).toList();
-    return all.contains(OptionalLong.empty())
+    List<OptionalLong> lags =
+        partitions.stream().map(partition -> partition.progress().lagMs()).toList();
+    return lags.contains(OptionalLong.empty())
         ? OptionalLong.empty()
-        : OptionalLong.of(all.stream().mapToLong(OptionalLong::getAsLong).max().orElse(0));
+        : OptionalLong.of(lags.stream().mapToLong(OptionalLong::getAsLong).max().orElse(0));
   }
 
   /**
-   * The entry of a group in a list of groups.
+   * A summary of a group, for listings.
    *
    * @param members the number of active members
    */
@@ -39,8 +43,8 @@ public record GroupDescription(
   /**
    * A member of the group.
    *
-   * @param consumerId empty if the member does not use Ottla's own protocol
-   * @param lastSeenMs as in {@link ConsumerSummary}
+   * @param consumerId the consumer id; empty unless the member is an HTTP consumer
+   * @param lastSeenMs the time of the member's last request; see {@link ConsumerSummary}
    */
   public record MemberDescription(
       String memberId,
@@ -53,9 +57,10 @@ public record GroupDescription(
       List<PollResult.NamedPartition> revoking) {}
 
   /**
-   * A partition of the group.
+   * The group's progress in one partition, and the partition's owner.
    *
-   * @param owner the consumer id of the member that owns the partition; empty if there is none
+   * @param owner the consumer id of the member that owns the partition; empty if no HTTP consumer
+   *     owns it
    */
   public record OwnedPartition(PartitionProgress progress, OptionalLong owner) {}
 }

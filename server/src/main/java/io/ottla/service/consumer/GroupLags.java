@@ -18,52 +18,54 @@ import java.util.TreeMap;
 import java.util.UUID;
 
 /**
- * Computes how far the consumer groups of a cluster are behind, by topic. Each partition's offsets
- * are looked up once, however many groups read it. Reads no file. One owner.
+ * Computes the per-topic lag of a cluster's consumer groups. The offset range of each partition is
+ * looked up once and cached for all groups. Does no file I/O. Not thread-safe.
  */
 public final class GroupLags {
-  /** The lag in a topic of which some partition cannot be asked now. */
+  /** Sentinel for the lag of a topic that has an unavailable partition. */
   private static final long UNKNOWN = -1;
 
   private final ClusterView view;
   private final ServingCluster cluster;
   private final Map<Integer, Optional<PartitionReader>> readers = new HashMap<>();
 
-  /** The offsets of the partitions that were looked up, by topic. */
-  private final Map<UUID, List<Optional<Range>>> ranges = new HashMap<>();
+  /** Cached offset ranges by topic id, indexed by partition. Empty for an unavailable partition. */
+  private final Map<UUID, List<Optional<Range>>> rangesByTopic = new HashMap<>();
 
-  /** Creates it for one moment of a cluster. */
+  /** Creates a short-lived instance for the current snapshot of the cluster's metadata. */
   public GroupLags(ServingCluster cluster) {
     this.view = cluster.view();
     this.cluster = cluster;
   }
 
   /**
-   * Returns the number of events that a group has not committed, by the names of its topics. These
-   * are the topics that its members read, and those in which it has a commit. The number is empty
-   * if a partition of the topic cannot be asked now.
+   * Returns a group's lag in events, by topic name. Covers the topics that its members subscribe to
+   * and those in which it has committed offsets. A lag is empty if a partition of the topic is
+   * unavailable.
    */
-  public Map<String, OptionalLong> of(Group group) {
+  public Map<String, OptionalLong> lagByTopic(Group group) {
     Map<UUID, Long> byTopic = new HashMap<>();
     group
         .offsets()
         .forEach(
             (partition, commit) ->
                 byTopic.merge(partition.topicId(), lag(partition, commit.offset()), this::sum));
-    group.header().ifPresent(header -> addUncommitted(byTopic, group, header.topics().values()));
+    group
+        .header()
+        .ifPresent(header -> addLagWithoutCommit(byTopic, group, header.topics().values()));
     Map<String, OptionalLong> byName = new TreeMap<>();
     byTopic.forEach(
-        (topicId, events) ->
+        (topicId, lag) ->
             view.topic(topicId)
                 .ifPresent(
                     topic ->
                         byName.put(
                             topic.name(),
-                            events == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(events))));
+                            lag == UNKNOWN ? OptionalLong.empty() : OptionalLong.of(lag))));
     return byName;
   }
 
-  /** Returns the sum of the lags in some topics; empty if one of them is not known. */
+  /** Returns the sum of the lags, or empty if any of them is unknown. */
   public static OptionalLong sum(Iterable<OptionalLong> lags) {
     long sum = 0;
     for (OptionalLong lag : lags) {
@@ -75,7 +77,7 @@ public final class GroupLags {
     return OptionalLong.of(sum);
   }
 
-  private void addUncommitted(
+  private void addLagWithoutCommit(
       Map<UUID, Long> byTopic, Group group, Iterable<GroupTopic> subscribed) {
     for (GroupTopic topic : subscribed) {
       for (int i = 0; i < topic.partitions(); i++) {
@@ -87,33 +89,34 @@ public final class GroupLags {
     }
   }
 
-  private long sum(long one, long other) {
-    return one == UNKNOWN || other == UNKNOWN ? UNKNOWN : one + other;
+  private long sum(long first, long second) {
+    return first == UNKNOWN || second == UNKNOWN ? UNKNOWN : first + second;
   }
 
   private long lag(TopicPartition partition, long committed) {
-    List<Optional<Range>> ofTopic =
-        ranges.computeIfAbsent(
-            partition.topicId(), id -> view.topic(id).map(this::ranges).orElse(List.of()));
-    if (partition.partition() >= ofTopic.size()) {
-      return 0; // the topic is deleted
+    List<Optional<Range>> topicRanges =
+        rangesByTopic.computeIfAbsent(
+            partition.topicId(), id -> view.topic(id).map(this::lookUpRanges).orElse(List.of()));
+    if (partition.partition() >= topicRanges.size()) {
+      return 0; // the topic was deleted
     }
-    return ofTopic
+    return topicRanges
         .get(partition.partition())
         .map(range -> Math.max(0, range.endOffset() - Math.max(committed, range.startOffset())))
         .orElse(UNKNOWN);
   }
 
-  private List<Optional<Range>> ranges(Topic topic) {
-    List<Optional<Range>> found = new ArrayList<>();
+  private List<Optional<Range>> lookUpRanges(Topic topic) {
+    List<Optional<Range>> ranges = new ArrayList<>();
     for (int i = 0; i < topic.partitions(); i++) {
       int partition = i;
-      found.add(
+      ranges.add(
           readers
               .computeIfAbsent(
-                  topic.groupOfPartition().get(i), number -> cluster.dataGroup(number).anyReader())
+                  topic.groupOfPartition().get(i),
+                  dataGroupId -> cluster.dataGroup(dataGroupId).anyReader())
               .flatMap(reader -> reader.stableRange(topic.id(), partition)));
     }
-    return found;
+    return ranges;
   }
 }

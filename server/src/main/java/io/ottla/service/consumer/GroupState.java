@@ -14,9 +14,9 @@ import java.util.Set;
 public enum GroupState {
   /** The group has no active member. */
   EMPTY,
-  /** A partition is moving to another member, or a subscribed partition has no owner yet. */
+  /** A partition is being revoked, or a subscribed partition is still unassigned. */
   BALANCING,
-  /** Every subscribed partition has its final owner. */
+  /** Every subscribed partition is assigned, and none is being revoked. */
   STABLE;
 
   static GroupState of(Group group, ClusterView view) {
@@ -34,12 +34,12 @@ public enum GroupState {
         owned.addAll(member.owned().keySet());
       }
     }
-    return subscribed.stream().allMatch(name -> isOwned(view.topic(name), owned))
+    return subscribed.stream().allMatch(name -> isFullyAssigned(view.topic(name), owned))
         ? STABLE
         : BALANCING;
   }
 
-  private static boolean isOwned(Optional<Topic> topic, Set<TopicPartition> owned) {
+  private static boolean isFullyAssigned(Optional<Topic> topic, Set<TopicPartition> owned) {
     int partitions = topic.map(Topic::partitions).orElse(0);
     for (int i = 0; i < partitions; i++) {
       if (!owned.contains(new TopicPartition(topic.get().id(), i))) {

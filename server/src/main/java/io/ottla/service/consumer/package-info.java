@@ -1,6 +1,6 @@
 /**
- * The use cases that create, describe, keep alive and delete consumers and groups. Called by {@code
- * http} on its virtual threads.
+ * Services that create, describe and delete consumers and groups, and handle consumer heartbeats.
+ * Called by {@code http} on its virtual threads.
  */
 @NullMarked
 package io.ottla.service.consumer;

@@ -12,7 +12,7 @@ import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LeaderReplica;
 import java.util.Optional;
 
-/** Finds consumers and the topics that they name. Thread-safe. */
+/** Looks up consumers and topics in the cluster metadata. Thread-safe. */
 public final class ConsumerLookup {
   private final TopicDirectory directory;
 
@@ -23,90 +23,102 @@ public final class ConsumerLookup {
   /**
    * A consumer and the cluster that it reads from.
    *
-   * @param permit the rights of the caller that uses the consumer
+   * @param authorization the permissions of the principal that is using the consumer
    */
-  public record FoundConsumer(
-      ServingCluster cluster, Consumer consumer, AuthorizationContext permit) {
+  public record ConsumerRef(
+      ServingCluster cluster, Consumer consumer, AuthorizationContext authorization) {
     public String memberId() {
       return Long.toString(consumer.id());
     }
 
-    /** Returns the topic of this name, if the caller may use it in the consumer's group. */
+    /** Looks up a topic, and checks that the principal may access it in the consumer's group. */
     public ServiceResult<Topic> topic(String name) {
       Optional<ServiceError> forbidden =
-          permit.checkTopic(cluster.name(), name, Optional.of(consumer.group()));
+          authorization.checkTopic(cluster.name(), name, Optional.of(consumer.group()));
       return forbidden.isPresent()
           ? ServiceResult.rejected(forbidden.get())
           : ConsumerLookup.topic(cluster, name);
     }
   }
 
-  /** Returns the consumer with this id, if the caller may use all its topics in its group. */
-  public ServiceResult<FoundConsumer> find(long consumerId) {
+  /**
+   * Looks up a consumer, and checks that the principal may access its group and all its subscribed
+   * topics. A miss fails with {@code NOT_READY} instead of {@code CONSUMER_NOT_FOUND} if the local
+   * metadata may be stale.
+   */
+  public ServiceResult<ConsumerRef> find(long consumerId) {
     Optional<ServingCluster> cluster = directory.clusterForClientId(consumerId);
     if (cluster.isEmpty()) {
-      boolean isCertain =
+      boolean isKnownAbsent =
           directory.confirmClusters(Optional.empty())
               && directory.clusterForClientId(consumerId).isEmpty();
       return ServiceResult.rejected(
-          isCertain
+          isKnownAbsent
               ? notFound(consumerId)
               : ServiceError.of(ErrorCode.NOT_READY, "this node is still catching up"));
     }
-    boolean certain = cluster.get().canResolve(view -> view.consumer(consumerId).isPresent());
+    boolean isViewCurrent = cluster.get().canResolve(view -> view.consumer(consumerId).isPresent());
     Optional<Consumer> consumer = cluster.get().view().consumer(consumerId);
     if (consumer.isPresent()) {
-      FoundConsumer found =
-          new FoundConsumer(cluster.get(), consumer.get(), directory.authorization());
-      return found.permit().isUnlimited()
-          ? ServiceResult.ok(found)
-          : LeaderRetry.call(found.cluster(), () -> permitted(found));
+      ConsumerRef consumerRef =
+          new ConsumerRef(cluster.get(), consumer.get(), directory.authorization());
+      return consumerRef.authorization().isUnlimited()
+          ? ServiceResult.ok(consumerRef)
+          : LeaderRetry.call(consumerRef.cluster(), () -> authorize(consumerRef));
     }
-    return ServiceResult.rejected(certain ? notFound(consumerId) : notReady(cluster.get()));
+    return ServiceResult.rejected(isViewCurrent ? notFound(consumerId) : notReady(cluster.get()));
   }
 
-  /** Only the group's coordinator knows the consumer's topics, so it has to have a leader. */
-  private static ServiceResult<FoundConsumer> permitted(FoundConsumer found) {
-    ServingCluster cluster = found.cluster();
-    String group = found.consumer().group();
-    Optional<ServiceError> forbidden = found.permit().checkGroup(cluster.name(), group);
+  /**
+   * Authorizes access to the consumer's group and topics. Requires a local leader of the group
+   * coordinator, which stores the subscription.
+   */
+  private static ServiceResult<ConsumerRef> authorize(ConsumerRef consumerRef) {
+    ServingCluster cluster = consumerRef.cluster();
+    String group = consumerRef.consumer().group();
+    Optional<ServiceError> forbidden =
+        consumerRef.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    Optional<LeaderReplica> led = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
-    if (led.isEmpty()) {
+    Optional<LeaderReplica> leader = GroupCoordinators.dataGroupOf(cluster, group).localLeader();
+    if (leader.isEmpty()) {
       return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group));
     }
-    return led.get()
+    return leader
+        .get()
         .groups()
         .group(group)
-        .flatMap(recorded -> recorded.member(found.memberId()))
+        .flatMap(groupState -> groupState.member(consumerRef.memberId()))
         .map(member -> member.subscription().topics())
-        .flatMap(topics -> found.permit().checkTopics(cluster.name(), topics, group))
-        .<ServiceResult<FoundConsumer>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(found));
+        .flatMap(topics -> consumerRef.authorization().checkTopics(cluster.name(), topics, group))
+        .<ServiceResult<ConsumerRef>>map(ServiceResult::rejected)
+        .orElseGet(() -> ServiceResult.ok(consumerRef));
   }
 
-  /** Returns the topic of this name from the cluster. */
+  /**
+   * Looks up a topic without authorization. A miss fails with {@code NOT_READY} instead of {@code
+   * TOPIC_NOT_FOUND} if the local metadata may be stale.
+   */
   public static ServiceResult<Topic> topic(ServingCluster cluster, String name) {
-    boolean certain = cluster.canResolve(view -> view.topic(name).isPresent());
+    boolean isViewCurrent = cluster.canResolve(view -> view.topic(name).isPresent());
     Optional<Topic> topic = cluster.view().topic(name);
     if (topic.isPresent()) {
       return ServiceResult.ok(topic.get());
     }
     return ServiceResult.rejected(
-        certain
+        isViewCurrent
             ? ServiceError.of(
                 ErrorCode.TOPIC_NOT_FOUND,
-                "there is no topic "
+                "topic "
                     + ServiceError.abbreviate(name)
-                    + " in cluster "
+                    + " does not exist in cluster "
                     + cluster.name())
             : notReady(cluster));
   }
 
-  /** Returns a refusal if the topic has no such partition. */
-  public static Optional<ServiceError> outOfRange(Topic topic, int partition) {
+  /** Returns an error if the topic has no such partition. */
+  public static Optional<ServiceError> validatePartition(Topic topic, int partition) {
     return topic.hasPartition(partition)
         ? Optional.empty()
         : Optional.of(
@@ -114,7 +126,8 @@ public final class ConsumerLookup {
   }
 
   private static ServiceError notFound(long consumerId) {
-    return ServiceError.of(ErrorCode.CONSUMER_NOT_FOUND, "there is no consumer " + consumerId);
+    return ServiceError.of(
+        ErrorCode.CONSUMER_NOT_FOUND, "consumer " + consumerId + " does not exist");
   }
 
   private static ServiceError notReady(ServingCluster cluster) {

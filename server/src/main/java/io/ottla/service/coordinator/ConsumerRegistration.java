@@ -7,7 +7,7 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Consumer;
 import io.ottla.state.metadata.MetadataCommand;
@@ -17,60 +17,77 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Registers consumers in the metadata and removes them. Stateless. */
+/** Registers and unregisters consumers in the cluster metadata. Stateless. */
 public final class ConsumerRegistration {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * The consumer that another node has registered for the request of this thread. A consumer
-   * without a group has its coordinator by its id. So the first node knows only afterwards where
-   * the request belongs.
+   * The id of the consumer that the forwarding node has already registered for the current request.
+   * The coordinator of a standalone consumer depends on its id, so the receiving node must register
+   * the consumer before it can determine where to forward the request.
    */
-  public static final ScopedValue<Long> REGISTERED = ScopedValue.newInstance();
+  public static final ScopedValue<Long> FORWARDED_CONSUMER_ID = ScopedValue.newInstance();
 
   private ConsumerRegistration() {}
 
-  /** Returns a refusal if no consumer may be created in this group. */
-  public static Optional<ServiceError> groupRefusal(Optional<String> group) {
+  /** Returns an error if the group name is invalid or is reserved for standalone consumers. */
+  public static Optional<ServiceError> validateGroupName(Optional<String> group) {
     if (group.isPresent() && !Names.isLabel(group.get())) {
       return Optional.of(
           ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
     }
     return group.filter(Group::isImplicit).isPresent()
         ? Optional.of(
-            ServiceError.invalid("group", "groups called consumer-<number> are of consumers alone"))
+            ServiceError.invalid(
+                "group",
+                "group names of the form consumer-<number> are reserved for standalone"
+                    + " consumers"))
         : Optional.empty();
   }
 
-  /** Returns a refusal if a queue has the name of this group. */
-  public static Optional<ServiceError> queueRefusal(ServingCluster cluster, String group) {
+  /** Returns an error if the name is used by a queue. Queues and groups have a common namespace. */
+  public static Optional<ServiceError> checkNotQueue(ServingCluster cluster, String group) {
     return cluster
         .view()
         .queue(group)
         .map(
-            _ -> ServiceError.of(ErrorCode.GROUP_PROTOCOL, group + " is a queue").inField("group"));
+            _ ->
+                ServiceError.of(
+                        ErrorCode.GROUP_PROTOCOL,
+                        group + " is a queue; a consumer group cannot have the same name")
+                    .inField("group"));
   }
 
-  /** Registers a consumer for a caller with these rights. */
-  public static ServiceResult<FoundConsumer> register(
-      ServingCluster cluster, Optional<String> group, AuthorizationContext permit) {
-    Optional<ServiceError> refusal = group.flatMap(name -> queueRefusal(cluster, name));
-    if (refusal.isPresent()) {
-      return ServiceResult.rejected(refusal.get());
+  /**
+   * Registers a consumer. If its coordinator is on another node, returns an error that identifies
+   * the node to forward the request to.
+   *
+   * @param group empty for a standalone consumer
+   * @param authorization the principal's permissions, which are attached to the result but not
+   *     checked here
+   */
+  public static ServiceResult<ConsumerRef> register(
+      ServingCluster cluster, Optional<String> group, AuthorizationContext authorization) {
+    Optional<ServiceError> error = group.flatMap(name -> checkNotQueue(cluster, name));
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
     return newConsumer(cluster, group)
         .then(
             consumer ->
                 LeaderRetry.call(
-                    cluster, () -> coordinatedHere(new FoundConsumer(cluster, consumer, permit))));
+                    cluster,
+                    () ->
+                        requireLocalCoordinator(
+                            new ConsumerRef(cluster, consumer, authorization))));
   }
 
   private static ServiceResult<Consumer> newConsumer(
       ServingCluster cluster, Optional<String> group) {
     ServiceResult<Consumer> notReady =
         ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
-    if (REGISTERED.isBound()) {
-      long id = REGISTERED.get();
+    if (FORWARDED_CONSUMER_ID.isBound()) {
+      long id = FORWARDED_CONSUMER_ID.get();
       return cluster.canResolve(view -> view.consumer(id).isPresent())
           ? cluster.view().consumer(id).map(ServiceResult::ok).orElse(notReady)
           : notReady;
@@ -88,19 +105,20 @@ public final class ConsumerRegistration {
                     : notReady);
   }
 
-  private static ServiceResult<FoundConsumer> coordinatedHere(FoundConsumer made) {
-    DataGroup coordinator = GroupCoordinators.dataGroupOf(made.cluster(), made.consumer().group());
-    return !made.cluster().isMultiNode() || coordinator.localLeader().isPresent()
-        ? ServiceResult.ok(made)
+  private static ServiceResult<ConsumerRef> requireLocalCoordinator(ConsumerRef consumerRef) {
+    DataGroup coordinator =
+        GroupCoordinators.dataGroupOf(consumerRef.cluster(), consumerRef.consumer().group());
+    return !consumerRef.cluster().isMultiNode() || coordinator.localLeader().isPresent()
+        ? ServiceResult.ok(consumerRef)
         : ServiceResult.rejected(
-            CoordinatorErrors.ofOtherNode(
-                CoordinatorErrors.noLeader("the group's coordinator"),
+            CoordinatorErrors.withForwardingTarget(
+                CoordinatorErrors.noLeader("the group coordinator"),
                 coordinator,
-                OptionalLong.of(made.consumer().id())));
+                OptionalLong.of(consumerRef.consumer().id())));
   }
 
-  /** Removes the consumer from the metadata; after the answer, it can no longer be found. */
-  public static ServiceResult<MetadataResult> forget(ServingCluster cluster, long consumerId) {
+  /** Removes a consumer from the metadata. Once this succeeds, lookups no longer find it. */
+  public static ServiceResult<MetadataResult> unregister(ServingCluster cluster, long consumerId) {
     return cluster.submit(new MetadataCommand.UnregisterConsumer(consumerId), TIMEOUT);
   }
 }

@@ -14,61 +14,73 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Records of decisions that are appended together. The round is filled and closed under the
- * runner's lock, then only read. {@link #settle} and {@link #await} are thread-safe.
+ * The records of one or more coordinator decisions, appended as a single Raft entry. A batch is
+ * filled and closed under the lock of {@link CoordinatorRuntime}, and is read-only afterwards.
+ * {@link #complete} and {@link #await} are thread-safe.
  */
 final class CoordinatorBatch {
-  private static final int FULL_BYTES = 512 * 1024;
+  private static final int TARGET_SIZE_BYTES = 512 * 1024;
 
   /**
-   * The longest wait for the outcome. Several rounds may come first, and each may take ten seconds.
+   * Maximum wait for the outcome. Several batches may be queued ahead, and each may take ten
+   * seconds.
    */
-  private static final long PATIENCE_SECONDS = 30;
+  private static final long TIMEOUT_SECONDS = 30;
 
   private final List<Event> events = new ArrayList<>();
   private final List<MemberKey> changedMembers = new ArrayList<>();
-  private final CompletableFuture<RoundFate> fate = new CompletableFuture<>();
-  private CommitTransaction promise = CommitTransaction.EMPTY;
+  private final CompletableFuture<BatchOutcome> outcome = new CompletableFuture<>();
+  private CommitTransaction outboxEntry = CommitTransaction.EMPTY;
   private int sizeBytes;
-  private long upTo;
+  private long lastSequence;
   private boolean closed;
 
-  /** The fate of a round. */
-  enum RoundFate {
-    /** The records are on the disks of a majority, and are applied. */
+  /** The outcome of appending a batch. */
+  enum BatchOutcome {
+    /** The records are durable on a majority of replicas and have been applied. */
     COMMITTED,
-    /** The records were not appended and never will be. The same can be decided again. */
-    REFUSED,
-    /** The records may have been appended, or may still be. */
+    /** The records were not appended and never will be, so the operation can be retried. */
+    REJECTED,
+    /** The records may have been appended, or may be appended later. */
     UNKNOWN
   }
 
-  /** Returns whether these records may join the round. They are never divided between rounds. */
-  boolean hasRoomFor(DecidedRecords records, CommitTransaction beside) {
+  /**
+   * Returns whether the records and outbox entry fit into this batch. They are never split across
+   * batches, and a batch carries at most one dedup token.
+   */
+  boolean hasCapacityFor(EncodedRecords records, CommitTransaction newOutboxEntry) {
     return !closed
-        && (promise.dedupToken().isEmpty() || beside.dedupToken().isEmpty())
-        && sizeBytes < FULL_BYTES
+        && (outboxEntry.dedupToken().isEmpty() || newOutboxEntry.dedupToken().isEmpty())
+        && sizeBytes < TARGET_SIZE_BYTES
         && (events.isEmpty()
-            || sizeBytes + records.sizeBytes() + beside.sizeBytes() <= DecidedRecords.MOST_BYTES);
+            || sizeBytes + records.sizeBytes() + newOutboxEntry.sizeBytes()
+                <= EncodedRecords.MAX_BYTES);
   }
 
-  void add(DecidedRecords records, CommitTransaction beside) {
-    promise = beside.equals(CommitTransaction.EMPTY) ? promise : promise.merge(beside);
-    sizeBytes += records.sizeBytes() + beside.sizeBytes();
+  void add(EncodedRecords records, CommitTransaction newOutboxEntry) {
+    outboxEntry =
+        newOutboxEntry.equals(CommitTransaction.EMPTY)
+            ? outboxEntry
+            : outboxEntry.merge(newOutboxEntry);
+    sizeBytes += records.sizeBytes() + newOutboxEntry.sizeBytes();
     events.addAll(records.events());
     changedMembers.addAll(records.changedMembers());
   }
 
-  /** Notes that all records of the decisions up to this one are in this round or an earlier one. */
-  void decidedUpTo(long sequence) {
-    upTo = sequence;
+  /**
+   * Records that all decisions up to this sequence number are contained in this batch or an earlier
+   * one.
+   */
+  void updateLastSequence(long sequence) {
+    lastSequence = sequence;
   }
 
-  long upTo() {
-    return upTo;
+  long lastSequence() {
+    return lastSequence;
   }
 
-  /** Closes the round, because it is being sent. */
+  /** Closes the batch to further records before it is sent. */
   void close() {
     closed = true;
   }
@@ -77,98 +89,106 @@ final class CoordinatorBatch {
     return closed;
   }
 
-  /** Returns what the transactions of this round promise beside their commits. */
-  CommitTransaction promise() {
-    return promise;
+  /**
+   * Returns the merged outbox entry of this batch's transactions, which is written atomically with
+   * their offset commits.
+   */
+  CommitTransaction outboxEntry() {
+    return outboxEntry;
   }
 
   List<Event> events() {
     return events;
   }
 
-  /** The members whose assignment this round changes. Their waiting polls are woken. */
+  /**
+   * Returns the members whose assignment this batch changes. Their polls are woken when it commits.
+   */
   List<MemberKey> changedMembers() {
     return changedMembers;
   }
 
   /** Sets the outcome; only the first call has an effect. */
-  void settle(RoundFate known) {
-    fate.complete(known);
+  void complete(BatchOutcome result) {
+    outcome.complete(result);
   }
 
   /**
-   * Waits for {@link #settle}, for a limited time. The fate is unknown after that time, or after an
-   * interrupt; the thread then stays interrupted.
+   * Blocks until {@link #complete} is called. Returns {@code UNKNOWN} on timeout or interruption,
+   * and preserves the interrupt status.
    */
-  RoundFate await() {
+  BatchOutcome await() {
     try {
-      return fate.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+      return outcome.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      return RoundFate.UNKNOWN;
+      return BatchOutcome.UNKNOWN;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      return RoundFate.UNKNOWN;
+      return BatchOutcome.UNKNOWN;
     } catch (ExecutionException e) {
-      throw new IllegalStateException("it is settled with a word, never with an exception", e);
+      throw new IllegalStateException("a batch must never complete exceptionally", e);
     }
   }
 
   /**
-   * Records of one decision that are appended together or not at all. Nobody changes them after
-   * {@link #of(List)} has made them.
+   * Serialized records of one decision, which are appended atomically. Not modified after encoding.
    *
-   * @param events the records as they are stored
-   * @param changedMembers the members whose assignment they change
-   * @param sizeBytes the size of all keys and values
+   * @param events the records in their stored form
+   * @param changedMembers the members whose assignment the records change
+   * @param sizeBytes the total size of all keys and values
    */
-  record DecidedRecords(List<Event> events, List<MemberKey> changedMembers, int sizeBytes) {
-    /** The largest size of records that are kept together. One entry of the journal holds them. */
-    static final int MOST_BYTES = 3 << 20;
+  record EncodedRecords(List<Event> events, List<MemberKey> changedMembers, int sizeBytes) {
+    /** Maximum size of an atomic chunk of records, chosen to fit into one journal entry. */
+    static final int MAX_BYTES = 3 << 20;
 
     /**
-     * Returns a decision's records, in one piece if they fit into one entry. Larger decisions are
-     * cut, between two groups if possible. Only decisions that any prefix leaves valid may be so
-     * large.
+     * Encodes a decision's records, as a single chunk if they fit into one entry. Larger decisions
+     * are split, at consumer group boundaries where possible. A decision may be that large only if
+     * every prefix of its records leaves the state valid.
      */
-    static List<DecidedRecords> of(List<GroupRecord> records) {
-      List<DecidedRecords> pieces = new ArrayList<>();
-      DecidedRecords piece = empty();
-      DecidedRecords ofGroup = empty();
+    static List<EncodedRecords> encodeInChunks(List<GroupRecord> records) {
+      List<EncodedRecords> chunks = new ArrayList<>();
+      EncodedRecords chunk = empty();
+      EncodedRecords groupRecords = empty();
       String group = "";
       for (GroupRecord record : records) {
-        DecidedRecords one = of(record);
-        if (!record.group().equals(group) || ofGroup.sizeBytes + one.sizeBytes > MOST_BYTES) {
-          piece = join(pieces, piece, ofGroup);
-          ofGroup = empty();
+        EncodedRecords encoded = encode(record);
+        if (!record.group().equals(group)
+            || groupRecords.sizeBytes + encoded.sizeBytes > MAX_BYTES) {
+          chunk = appendOrRoll(chunks, chunk, groupRecords);
+          groupRecords = empty();
           group = record.group();
         }
-        ofGroup = ofGroup.plus(one);
+        groupRecords = groupRecords.append(encoded);
       }
-      pieces.add(join(pieces, piece, ofGroup));
-      return pieces;
+      chunks.add(appendOrRoll(chunks, chunk, groupRecords));
+      return chunks;
     }
 
-    /** Returns the piece with more records. If they do not fit, the piece is finished first. */
-    private static DecidedRecords join(
-        List<DecidedRecords> pieces, DecidedRecords piece, DecidedRecords more) {
-      if (piece.sizeBytes + more.sizeBytes <= MOST_BYTES) {
-        return piece.plus(more);
+    /**
+     * Appends records to the current chunk and returns it. If they do not fit, adds that chunk to
+     * {@code chunks} and starts a new one.
+     */
+    private static EncodedRecords appendOrRoll(
+        List<EncodedRecords> chunks, EncodedRecords chunk, EncodedRecords additional) {
+      if (chunk.sizeBytes + additional.sizeBytes <= MAX_BYTES) {
+        return chunk.append(additional);
       }
-      pieces.add(piece);
-      return more;
+      chunks.add(chunk);
+      return additional;
     }
 
-    private static DecidedRecords empty() {
-      return new DecidedRecords(new ArrayList<>(), new ArrayList<>(), 0);
+    private static EncodedRecords empty() {
+      return new EncodedRecords(new ArrayList<>(), new ArrayList<>(), 0);
     }
 
-    private DecidedRecords plus(DecidedRecords more) {
-      events.addAll(more.events);
-      changedMembers.addAll(more.changedMembers);
-      return new DecidedRecords(events, changedMembers, sizeBytes + more.sizeBytes);
+    private EncodedRecords append(EncodedRecords additional) {
+      events.addAll(additional.events);
+      changedMembers.addAll(additional.changedMembers);
+      return new EncodedRecords(events, changedMembers, sizeBytes + additional.sizeBytes);
     }
 
-    private static DecidedRecords of(GroupRecord record) {
+    private static EncodedRecords encode(GroupRecord record) {
       ByteBuffer key = GroupRecordJson.key(record);
       ByteBuffer value = GroupRecordJson.value(record).orElse(null);
       int sizeBytes = key.remaining() + (value == null ? 0 : value.remaining());
@@ -176,8 +196,8 @@ final class CoordinatorBatch {
           switch (record) {
             case GroupRecord.MemberSet set ->
                 List.of(new MemberKey(set.group(), set.member().id()));
-            case GroupRecord.MemberRemoved gone ->
-                List.of(new MemberKey(gone.group(), gone.memberId()));
+            case GroupRecord.MemberRemoved removed ->
+                List.of(new MemberKey(removed.group(), removed.memberId()));
             case GroupRecord.GroupSet _,
                 GroupRecord.GroupRemoved _,
                 GroupRecord.OffsetSet _,
@@ -186,7 +206,7 @@ final class CoordinatorBatch {
                 List.of();
           };
       Event event = new Event(null, key, value, List.of(), Event.NO_TIMESTAMP);
-      return new DecidedRecords(List.of(event), changed, sizeBytes);
+      return new EncodedRecords(List.of(event), changed, sizeBytes);
     }
   }
 }

@@ -11,16 +11,17 @@ import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import java.util.OptionalLong;
 
-/** Translates the refusals of a coordinator into refusals of use cases. */
+/** Translates group coordinator errors into service errors. */
 public final class CoordinatorErrors {
   private CoordinatorErrors() {}
 
-  static ServiceError refusal(GroupError refusal, ClusterView view) {
-    return switch (refusal) {
+  static ServiceError toServiceError(GroupError error, ClusterView view) {
+    return switch (error) {
       case GroupError.ProtocolMismatch(String protocol) ->
           ServiceError.of(
                   ErrorCode.GROUP_PROTOCOL,
-                  "the group has active members of the protocol %s, and follows one protocol at a time"
+                  ("the group has active members that use the %s protocol; all members must use"
+                          + " the same protocol")
                       .formatted(protocol))
               .with(new ErrorDetail.Protocol(protocol));
       case GroupError.UnknownMember(String memberId) ->
@@ -29,73 +30,87 @@ public final class CoordinatorErrors {
               "consumer " + memberId + " has no subscription: poll a topic first");
       case GroupError.MemberLeft(String memberId) ->
           ServiceError.of(
-              ErrorCode.CONSUMER_NOT_FOUND,
-              "consumer " + memberId + " has left its group meanwhile");
+              ErrorCode.CONSUMER_NOT_FOUND, "consumer " + memberId + " has left its group");
       case GroupError.UnknownGroup(String group) ->
           ServiceError.of(
-              ErrorCode.GROUP_NOT_FOUND, "there is no group " + ServiceError.abbreviate(group));
+              ErrorCode.GROUP_NOT_FOUND,
+              "group " + ServiceError.abbreviate(group) + " does not exist");
       case GroupError.NotAssigned(TopicPartition partition) ->
           ServiceError.of(
                   ErrorCode.NOT_ASSIGNED,
-                  "%s is not the consumer's; nothing was changed".formatted(name(partition, view)))
+                  "%s is not assigned to this consumer; nothing was changed"
+                      .formatted(describePartition(partition, view)))
               .with(new ErrorDetail.Partition(partition.partition()));
       case GroupError.PositionLost() ->
           ServiceError.of(
               ErrorCode.POSITION_LOST,
-              "it is not known what the consumer was given: the coordinator is a new one; poll"
-                  + " again, or commit by cursor or offsets");
+              "the consumer's position was lost when the coordinator changed; poll again, or"
+                  + " commit a cursor or explicit offsets");
       case GroupError.PollSuperseded() ->
           ServiceError.of(
-              ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
+              ErrorCode.POLL_SUPERSEDED, "superseded by a newer request from the same consumer");
       case GroupError.OffsetBeyondEnd(TopicPartition partition, long offset, long endOffset) ->
           ServiceError.of(
                   ErrorCode.OFFSET_BEYOND_END,
-                  "%s ends at %d, before %d".formatted(name(partition, view), endOffset, offset))
+                  "%s ends at offset %d; offset %d is past the end"
+                      .formatted(describePartition(partition, view), endOffset, offset))
               .with(new ErrorDetail.Partition(partition.partition()))
               .with(new ErrorDetail.EndOffset(endOffset));
-      case GroupError.NoLeader(TopicPartition partition) -> noLeader(name(partition, view));
+      case GroupError.NoLeader(TopicPartition partition) ->
+          noLeader(describePartition(partition, view));
       case GroupError.ForeignCursor _ ->
-          ServiceError.invalid("cursor", "the cursor is another consumer's or another group's");
+          ServiceError.invalid("cursor", "the cursor belongs to another consumer or group");
       case GroupError.MemoryLimitExceeded() ->
           ServiceError.of(
                   ErrorCode.TOO_MANY_GROUPS,
-                  "there is no memory for what consumer groups would hold then;"
-                      + " deleting groups or consumers makes room")
+                  "the memory limit for consumer groups would be exceeded; delete unused groups"
+                      + " or consumers")
               .retryAfterSeconds(60);
       case GroupError.AssignmentTooLarge() ->
           ServiceError.of(
               ErrorCode.ASSIGNMENT_TOO_LARGE,
-              "the consumer would get more partitions than one can have; name fewer topics, or let"
-                  + " others of its group come first");
+              "the assignment would exceed the partition limit per consumer; subscribe to fewer"
+                  + " topics, or start other members of the group first");
       case GroupError.GroupActive() ->
           ServiceError.of(ErrorCode.GROUP_ACTIVE, "the group has active members");
     };
   }
 
-  public static ServiceError noLeader(String what) {
-    return ServiceError.of(ErrorCode.NO_LEADER, what + " has no leader at the moment").retrySoon();
+  /**
+   * Returns a retriable {@code NO_LEADER} error.
+   *
+   * @param resource the subject of the message, such as "partition 0 of topic orders"
+   */
+  public static ServiceError noLeader(String resource) {
+    return ServiceError.of(ErrorCode.NO_LEADER, resource + " currently has no leader").retrySoon();
   }
 
-  public static String name(TopicPartition partition, ClusterView view) {
+  /** Formats a partition for use in error messages. */
+  public static String describePartition(TopicPartition partition, ClusterView view) {
     String topic = view.topic(partition.topicId()).map(Topic::name).orElse("(deleted)");
     return "partition " + partition.partition() + " of topic " + topic;
   }
 
   /**
-   * Returns the refusal for a group that this process does not coordinate. It names the node that
-   * does.
+   * Returns the error for a group whose coordinator has no local leader. If the leader is on
+   * another node, the error identifies that node.
    */
   public static ServiceError noCoordinator(ServingCluster cluster, String group) {
-    return ofOtherNode(
+    return withForwardingTarget(
         noLeader("the coordinator of group " + group),
         GroupCoordinators.dataGroupOf(cluster, group),
         OptionalLong.empty());
   }
 
-  public static ServiceError ofOtherNode(
-      ServiceError refusal, DataGroup coordinator, OptionalLong consumer) {
+  /**
+   * Marks an error for request forwarding if the coordinator's leader is on another node.
+   *
+   * @param consumerId the id of the consumer already registered for this request, if any
+   */
+  public static ServiceError withForwardingTarget(
+      ServiceError error, DataGroup coordinator, OptionalLong consumerId) {
     return coordinator.hasRemoteLeader()
-        ? refusal.with(new ErrorDetail.ForwardToNode(coordinator::leaderNode, consumer))
-        : refusal;
+        ? error.with(new ErrorDetail.ForwardToNode(coordinator::leaderNode, consumerId))
+        : error;
   }
 }

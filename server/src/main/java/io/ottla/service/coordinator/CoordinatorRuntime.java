@@ -14,8 +14,8 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.replication.api.ReplicationGroup.ProposalOutcome;
-import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
-import io.ottla.service.coordinator.CoordinatorBatch.RoundFate;
+import io.ottla.service.coordinator.CoordinatorBatch.BatchOutcome;
+import io.ottla.service.coordinator.CoordinatorBatch.EncodedRecords;
 import io.ottla.state.group.Coordinators;
 import io.ottla.state.group.GroupReply.MemberKey;
 import io.ottla.state.group.HttpGroupCoordinator;
@@ -57,32 +57,41 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the coordinator of one data group's consumer groups. Decisions are made one at a time, and
- * their records are gathered into rounds. A decision is answered once it and all decisions that it
- * depends on are committed. Thread-safe.
+ * Runs the consumer group coordinator of one data group. Operations run one at a time, and each
+ * yields a {@link Decision}: a result and the records to replicate. The records are appended in
+ * batches. A result is returned once its decision, and all decisions that it depends on, are
+ * committed. Thread-safe.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * A coordinator works under one term of the leader. A new term has a new coordinator, which starts
- * from the applied state. One round is in flight at a time. If a round is refused, all decisions
- * that are not applied yet are dropped with it. If its outcome is unknown, no decisions are made
- * until a later entry is applied. Then the outcome is known.
+ * <ul>
+ *   <li>A coordinator instance belongs to one Raft term. A new term gets a new instance, which
+ *       starts from the applied state.
+ *   <li>At most one batch is in flight.
+ *   <li>If a batch is rejected, all decisions that have not been applied are discarded with it.
+ *   <li>If the outcome of a batch is unknown, no operation runs until a later entry has been
+ *       applied, which makes the outcome final.
+ * </ul>
  *
  * <h2>Threads</h2>
  *
- * Callers decide under the lock and wait outside it; a virtual thread sends while there are rounds.
- * The lock guards {@code coordination}, {@code settling}, {@code topics} and their contents. No
- * round is sent or awaited and no thread woken under the lock.
+ * Callers run operations under the lock and wait for the commit outside it. A virtual thread sends
+ * batches while any are pending. The lock guards {@code activeCoordinator}, {@code
+ * resolvingOutcome}, {@code topics} and their contents. It is never held while sending or awaiting
+ * a batch, or while waking polls.
  */
 public final class CoordinatorRuntime {
-  /** The most bytes of a decision's records that are certainly in one entry. */
-  public static final int MOST_RECORD_BYTES = DecidedRecords.MOST_BYTES;
+  /** Maximum size of a decision's records that is guaranteed to fit into one Raft entry. */
+  public static final int MAX_RECORD_BYTES = EncodedRecords.MAX_BYTES;
 
   private static final Logger LOG = LoggerFactory.getLogger(CoordinatorRuntime.class);
   private static final Duration SEND_TIMEOUT = Duration.ofSeconds(10);
 
-  /** The pause between attempts. A refusal does not tell when another attempt would succeed. */
-  private static final Duration SETTLE_PAUSE = Duration.ofMillis(50);
+  /**
+   * Backoff between attempts to resolve an unknown outcome. It is fixed because a rejection does
+   * not indicate when a retry would succeed.
+   */
+  private static final Duration RESOLVE_BACKOFF = Duration.ofMillis(50);
 
   private final TopicDirectory directory;
   private final ServingCluster cluster;
@@ -91,8 +100,8 @@ public final class CoordinatorRuntime {
   private final WaitingPolls polls = new WaitingPolls();
 
   private final Object lock = new Object();
-  private @Nullable Coordination coordination;
-  private boolean settling;
+  private @Nullable ActiveCoordinator activeCoordinator;
+  private boolean resolvingOutcome;
   private @Nullable TopicsSnapshot topics;
   private volatile boolean closed;
 
@@ -104,26 +113,34 @@ public final class CoordinatorRuntime {
     this.clock = clock;
   }
 
-  /** The coordinator of one term, with its rounds. Guarded by the runner's lock. */
-  static final class Coordination {
+  /**
+   * The coordinator instance of one term, with its pending batches. Guarded by the runtime's lock.
+   */
+  static final class ActiveCoordinator {
     private final long term;
     private final Coordinators coordinators;
-    private final ArrayDeque<CoordinatorBatch> rounds = new ArrayDeque<>();
+    private final ArrayDeque<CoordinatorBatch> batches = new ArrayDeque<>();
     private boolean sending;
 
     /**
-     * Positions come from earlier coordinators, or from reads here. So any later proof of a
-     * partition covers them.
+     * When this instance was created. Positions come from earlier coordinators or from reads on
+     * this node, so any later confirmation of a partition's leader is recent enough to validate
+     * them.
      */
-    private final long beganNanos = System.nanoTime();
+    private final long createdNanos = System.nanoTime();
 
-    private Coordination(long term, Coordinators coordinators) {
+    private ActiveCoordinator(long term, Coordinators coordinators) {
       this.term = term;
       this.coordinators = coordinators;
     }
   }
 
-  /** The state that a decision may use. */
+  /**
+   * The state available to an operation while it runs under the lock.
+   *
+   * @param bounds the offset ranges of partitions
+   * @param ageMs converts a stored timestamp to its age in milliseconds
+   */
   public record DecisionContext(
       Coordinators coordinators,
       TopicsSnapshot topics,
@@ -131,77 +148,94 @@ public final class CoordinatorRuntime {
       long nowMs,
       LongUnaryOperator ageMs) {
 
-    /** The coordinator of Ottla's own protocol. */
-    public HttpGroupCoordinator coordinator() {
+    /** Returns the coordinator for HTTP consumers. */
+    public HttpGroupCoordinator http() {
       return coordinators.http();
     }
 
-    /** The coordinator of Kafka's classic protocol. */
+    /** Returns the coordinator for the classic Kafka group protocol. */
     public ClassicCoordinator classic() {
       return coordinators.classic();
     }
   }
 
-  /** A granted value and the coordinator that granted it. */
-  public record GrantedValue<T>(T value, Coordination coordination) {}
+  /**
+   * The result of a successful operation, and the coordinator instance that produced it. Follow-up
+   * calls pass that instance back to detect a coordinator change.
+   */
+  public record GrantedValue<T>(T value, ActiveCoordinator coordinator) {}
 
-  /** Returns the waiting polls of the groups' members. */
+  /** Returns the registry of blocked polls for this coordinator's groups. */
   public WaitingPolls polls() {
     return polls;
   }
 
   /**
-   * Decides, and waits until the decision is committed. If there is no leader, it first waits for
-   * one. Leadership moves within a second or two, and nothing is decided in the meantime.
+   * Runs an operation and blocks until its decision is committed. If there is no leader, first
+   * waits for the election, which normally takes a second or two.
+   *
+   * @param operation runs under the lock, and may run again if its batch is rejected
    */
-  public <T> ServiceResult<GrantedValue<T>> decide(Function<DecisionContext, Decision<T>> decide) {
-    return decideWith(CommitTransaction.EMPTY, decide);
+  public <T> ServiceResult<GrantedValue<T>> decide(
+      Function<DecisionContext, Decision<T>> operation) {
+    return decideWithOutbox(CommitTransaction.EMPTY, operation);
   }
 
   /**
-   * Decides like {@link #decide}. If the decision has records, the promise is made in the same
-   * entry, which must have room for both.
+   * Like {@link #decide}, but if the decision has records, writes a transaction outbox entry
+   * atomically with them. Both must fit into one Raft entry.
    */
-  public <T> ServiceResult<GrantedValue<T>> decideWith(
-      CommitTransaction promise, Function<DecisionContext, Decision<T>> decide) {
-    directory.activity().markActive();
+  public <T> ServiceResult<GrantedValue<T>> decideWithOutbox(
+      CommitTransaction outboxEntry, Function<DecisionContext, Decision<T>> operation) {
+    directory.idleTracker().markActive();
     return LeaderRetry.call(
         cluster,
         () ->
             dataGroup.confirmLeadership()
-                ? decide(Optional.empty(), promise, decide)
+                ? decide(Optional.empty(), outboxEntry, operation)
                 : ServiceResult.rejected(
-                    CoordinatorErrors.ofOtherNode(noLeader(), dataGroup, OptionalLong.empty())));
+                    CoordinatorErrors.withForwardingTarget(
+                        noLeader(), dataGroup, OptionalLong.empty())));
   }
 
-  /** Returns the time until a session ends or a sweep is due; zero if that is now, or unknown. */
-  Duration untilDue() {
+  /**
+   * Returns the time until the next session expiry or cleanup, or zero if it is overdue or unknown.
+   */
+  Duration timeUntilDue() {
     synchronized (lock) {
       long nowMs = clock.millis();
-      long dueMs = coordination == null ? nowMs : coordination.coordinators.nextTickMs(nowMs);
+      long dueMs =
+          activeCoordinator == null ? nowMs : activeCoordinator.coordinators.nextTickMs(nowMs);
       return Duration.ofMillis(Math.max(dueMs, nowMs) - nowMs);
     }
   }
 
-  /** Decides like {@link #decide}, but does not wait for a leader. */
-  <T> ServiceResult<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> decide) {
-    return decide(Optional.empty(), CommitTransaction.EMPTY, decide);
+  /** Like {@link #decide}, but does not wait for a leader. */
+  <T> ServiceResult<GrantedValue<T>> decideNow(Function<DecisionContext, Decision<T>> operation) {
+    return decide(Optional.empty(), CommitTransaction.EMPTY, operation);
   }
 
-  /** Decides without waiting for a leader, and only if {@code expected} still coordinates. */
+  /**
+   * Runs an operation only if {@code expected} is still the active coordinator. Waits for the
+   * commit, but not for a leader.
+   */
   public <T> ServiceResult<T> decide(
-      Coordination expected, Function<DecisionContext, Decision<T>> decide) {
-    directory.activity().markActive();
-    return decide(Optional.of(expected), CommitTransaction.EMPTY, decide)
+      ActiveCoordinator expected, Function<DecisionContext, Decision<T>> operation) {
+    directory.idleTracker().markActive();
+    return decide(Optional.of(expected), CommitTransaction.EMPTY, operation)
         .then(granted -> ServiceResult.ok(granted.value()));
   }
 
-  /** Reads the coordinator's state; empty if {@code expected} no longer coordinates. */
-  public <T> Optional<T> look(Coordination expected, Function<HttpGroupCoordinator, T> look) {
-    directory.activity().markActive();
+  /**
+   * Queries the coordinator's state under the lock. Returns empty if {@code expected} is no longer
+   * active.
+   */
+  public <T> Optional<T> inspect(
+      ActiveCoordinator expected, Function<HttpGroupCoordinator, T> query) {
+    directory.idleTracker().markActive();
     synchronized (lock) {
       return isCurrent(expected) && !dataGroup.hasRemoteLeader()
-          ? Optional.of(look.apply(expected.coordinators.http()))
+          ? Optional.of(query.apply(expected.coordinators.http()))
           : Optional.empty();
     }
   }
@@ -213,19 +247,25 @@ public final class CoordinatorRuntime {
    */
   public record GroupPositions(Group group, Map<TopicPartition, OptionalLong> positions) {}
 
-  /** Reads a group without a decision; empty while there is no leader. */
-  public Optional<GroupPositions> read(String name, Function<Group, Set<TopicPartition>> wanted) {
+  /**
+   * Reads a group and its positions in the selected partitions, without writing anything. Returns
+   * empty if there is no local leader.
+   */
+  public Optional<GroupPositions> readPositions(
+      String name, Function<Group, Set<TopicPartition>> partitionSelector) {
     Optional<Group> applied = groups().map(groups -> groups.group(name).orElse(Group.empty(name)));
     return applied.map(
         group -> {
-          Map<TopicPartition, Long> known;
+          Map<TopicPartition, Long> memberPositions;
           synchronized (lock) {
-            known =
-                coordination == null ? Map.of() : coordination.coordinators.http().positions(name);
+            memberPositions =
+                activeCoordinator == null
+                    ? Map.of()
+                    : activeCoordinator.coordinators.http().positions(name);
           }
           Map<TopicPartition, OptionalLong> positions = new TreeMap<>();
-          for (TopicPartition partition : wanted.apply(group)) {
-            Long position = known.get(partition);
+          for (TopicPartition partition : partitionSelector.apply(group)) {
+            Long position = memberPositions.get(partition);
             positions.put(
                 partition, position == null ? OptionalLong.empty() : OptionalLong.of(position));
           }
@@ -233,89 +273,101 @@ public final class CoordinatorRuntime {
         });
   }
 
-  /** Returns the applied groups of the leader; empty while there is no leader. */
+  /**
+   * Confirms leadership and returns the applied state of all groups, or empty if there is no local
+   * leader.
+   */
   public Optional<GroupView> groups() {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
-    Optional<LeaderReplica> led = dataGroup.localLeader();
-    if (leadership.isEmpty() || led.isEmpty() || !dataGroup.confirmLeadership()) {
+    Optional<LeaderReplica> leader = dataGroup.localLeader();
+    if (leadership.isEmpty() || leader.isEmpty() || !dataGroup.confirmLeadership()) {
       return Optional.empty();
     }
-    if (coordinateFrom(leadership.get().term(), led.get())) {
+    if (maybeActivate(leadership.get().term(), leader.get())) {
       polls.wakeAll();
     }
-    return Optional.of(led.get().groups());
+    return Optional.of(leader.get().groups());
   }
 
   private <T> ServiceResult<GrantedValue<T>> decide(
-      Optional<Coordination> expected,
-      CommitTransaction promise,
-      Function<DecisionContext, Decision<T>> decide) {
+      Optional<ActiveCoordinator> expected,
+      CommitTransaction outboxEntry,
+      Function<DecisionContext, Decision<T>> operation) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
-    Optional<LeaderReplica> led = dataGroup.localLeader();
+    Optional<LeaderReplica> leader = dataGroup.localLeader();
     if (leadership.isEmpty()
-        || led.isEmpty()
+        || leader.isEmpty()
         || !leadership.equals(dataGroup.replication().leadership())) {
       return ServiceResult.rejected(noLeader());
     }
-    Coordination taken;
+    ActiveCoordinator coordinator;
     Decision<T> decision;
-    CoordinatorBatch awaited;
-    List<Ticket> woken;
-    if (coordinateFrom(leadership.get().term(), led.get())) {
+    CoordinatorBatch pendingBatch;
+    List<Ticket> ticketsToWake;
+    if (maybeActivate(leadership.get().term(), leader.get())) {
       polls.wakeAll();
     }
     synchronized (lock) {
-      boolean isCurrent = coordination != null && coordination.term == leadership.get().term();
-      taken = isCurrent ? coordination : null;
-      if (expected.isPresent() && !expected.get().equals(taken)) {
-        return ServiceResult.rejected(changed());
+      boolean isCurrent =
+          activeCoordinator != null && activeCoordinator.term == leadership.get().term();
+      coordinator = isCurrent ? activeCoordinator : null;
+      if (expected.isPresent() && !expected.get().equals(coordinator)) {
+        return ServiceResult.rejected(coordinatorChanged());
       }
-      if (taken == null) {
+      if (coordinator == null) {
         return ServiceResult.rejected(noLeader());
       }
       topics = TopicsSnapshot.of(cluster, topics);
       decision =
-          decide.apply(
+          operation.apply(
               new DecisionContext(
-                  taken.coordinators,
+                  coordinator.coordinators,
                   topics,
-                  LeaderOffsets.confirmedSince(cluster, taken.beganNanos),
+                  LeaderOffsets.confirmedSince(cluster, coordinator.createdNanos),
                   clock.millis(),
                   clock::ageMs));
-      awaited = enqueue(taken, decision, promise);
-      woken = taken.coordinators.classic().drainWakeups();
+      pendingBatch = enqueue(coordinator, decision, outboxEntry);
+      ticketsToWake = coordinator.coordinators.classic().drainWakeups();
     }
-    woken.forEach(one -> polls.wake(new MemberKey(one.group(), one.member().memberId())));
+    ticketsToWake.forEach(
+        ticket -> polls.wake(new MemberKey(ticket.group(), ticket.member().memberId())));
     return switch (decision.outcome()) {
-      case Decision.Denied<T>(GroupError refusal) ->
-          ServiceResult.rejected(CoordinatorErrors.refusal(refusal, cluster.view()));
+      case Decision.Denied<T>(GroupError error) ->
+          ServiceResult.rejected(CoordinatorErrors.toServiceError(error, cluster.view()));
       case Decision.Granted<T>(T value) ->
-          switch (awaited == null ? RoundFate.COMMITTED : awaited.await()) {
-            case COMMITTED -> ServiceResult.ok(new GrantedValue<>(value, taken));
-            // Nothing was changed. A caller who waits for a leader decides again.
-            case REFUSED -> ServiceResult.rejected(expected.isEmpty() ? noLeader() : changed());
-            case UNKNOWN -> ServiceResult.rejected(changed());
+          switch (pendingBatch == null ? BatchOutcome.COMMITTED : pendingBatch.await()) {
+            case COMMITTED -> ServiceResult.ok(new GrantedValue<>(value, coordinator));
+            // Nothing was written. NO_LEADER makes a caller that waits for a leader retry the
+            // operation.
+            case REJECTED ->
+                ServiceResult.rejected(expected.isEmpty() ? noLeader() : coordinatorChanged());
+            case UNKNOWN -> ServiceResult.rejected(coordinatorChanged());
           };
     };
   }
 
   /**
-   * Installs a coordinator for this term, unless one of this or a newer term exists. Returns
-   * whether it did so.
+   * Activates a coordinator for this term, unless one exists for the same or a newer term, an
+   * outcome is being resolved, or the runtime is closed.
+   *
+   * @return whether a coordinator was activated
    */
-  private boolean coordinateFrom(long term, LeaderReplica led) {
+  private boolean maybeActivate(long term, LeaderReplica leader) {
     synchronized (lock) {
-      if (closed || settling || (coordination != null && coordination.term >= term)) {
+      if (closed
+          || resolvingOutcome
+          || (activeCoordinator != null && activeCoordinator.term >= term)) {
         return false;
       }
-      if (coordination != null) {
-        replaced(coordination);
+      if (activeCoordinator != null) {
+        retire(activeCoordinator);
       }
-      coordination =
-          new Coordination(term, new Coordinators(led.groups(), cluster.groupMemoryLimit()));
+      activeCoordinator =
+          new ActiveCoordinator(
+              term, new Coordinators(leader.groups(), cluster.groupMemoryLimit()));
     }
     LOG.debug(
-        "coordinating consumer groups: cluster={} group={} term={}",
+        "group coordinator activated: cluster={} group={} term={}",
         cluster.name(),
         dataGroup.number(),
         term);
@@ -323,232 +375,249 @@ public final class CoordinatorRuntime {
   }
 
   /**
-   * Adds the decision's records to the rounds. Returns the round that the answer waits for; null if
-   * there is none.
+   * Adds the decision's records to the pending batches. The caller must hold the lock.
+   *
+   * @return the batch that must commit before the result is returned, or null if there is none
    */
   private @Nullable CoordinatorBatch enqueue(
-      Coordination taken, Decision<?> decision, CommitTransaction promise) {
+      ActiveCoordinator coordinator, Decision<?> decision, CommitTransaction outboxEntry) {
     if (!decision.records().isEmpty()) {
-      CoordinatorBatch last = taken.rounds.peekLast();
-      for (DecidedRecords records : DecidedRecords.of(decision.records())) {
-        if (last == null || !last.hasRoomFor(records, promise)) {
-          last = new CoordinatorBatch();
-          taken.rounds.addLast(last);
+      CoordinatorBatch lastBatch = coordinator.batches.peekLast();
+      for (EncodedRecords records : EncodedRecords.encodeInChunks(decision.records())) {
+        if (lastBatch == null || !lastBatch.hasCapacityFor(records, outboxEntry)) {
+          lastBatch = new CoordinatorBatch();
+          coordinator.batches.addLast(lastBatch);
         }
-        last.add(records, promise);
+        lastBatch.add(records, outboxEntry);
       }
-      last.decidedUpTo(decision.sequence());
-      if (!taken.sending) {
-        Thread.ofVirtual().name("coordinator-" + dataGroup.number()).start(() -> send(taken));
-        taken.sending = true; // sends once the lock is free
+      lastBatch.updateLastSequence(decision.sequence());
+      if (!coordinator.sending) {
+        Thread.ofVirtual()
+            .name("coordinator-" + dataGroup.number())
+            .start(() -> runSender(coordinator));
+        coordinator.sending = true; // the sender proceeds once the lock is released
       }
     }
-    for (CoordinatorBatch round : taken.rounds) {
-      if (round.upTo() >= decision.sequence() && decision.sequence() > 0) {
-        return round;
+    for (CoordinatorBatch batch : coordinator.batches) {
+      if (batch.lastSequence() >= decision.sequence() && decision.sequence() > 0) {
+        return batch;
       }
     }
     return null;
   }
 
   /**
-   * Sends the rounds. After any failure, the waiting callers are answered and a later coordinator
-   * can send.
+   * Body of the sender thread. After an unexpected failure, it completes all pending batches, so
+   * that callers are unblocked and a new coordinator can take over.
    */
-  private void send(Coordination sender) {
+  private void runSender(ActiveCoordinator coordinator) {
     try {
-      sendAll(sender);
+      sendAll(coordinator);
     } catch (RuntimeException | Error e) {
       LOG.error(
-          "consumer group decisions not sent: cluster={} group={}",
+          "failed to append group coordinator batch: cluster={} group={}",
           cluster.name(),
           dataGroup.number(),
           e);
-      settle(sender, "an internal error");
+      resolveUnknownOutcome(coordinator, "an internal error");
     }
   }
 
-  private void sendAll(Coordination sender) {
-    CoordinatorBatch round = nextRound(sender);
-    while (round != null && send(sender, round)) {
-      round = nextRound(sender);
+  private void sendAll(ActiveCoordinator coordinator) {
+    CoordinatorBatch batch = nextBatch(coordinator);
+    while (batch != null && sendBatch(coordinator, batch)) {
+      batch = nextBatch(coordinator);
     }
   }
 
-  /** Sends a round, whose fate is settled in any case. Returns whether another one may follow. */
-  private boolean send(Coordination sender, CoordinatorBatch round) {
-    Optional<String> unknown = Optional.empty();
+  /** Sends a batch and always completes it. Returns whether the next batch may be sent. */
+  private boolean sendBatch(ActiveCoordinator coordinator, CoordinatorBatch batch) {
+    Optional<String> unknownReason = Optional.empty();
     try {
-      switch (append(sender, round)) {
-        case CommandResult.Appended _, CommandResult.Done _ -> committed(sender, round);
-        case CommandResult.NotAppended refused -> {
-          refused(sender, refused.detail());
-          round.settle(RoundFate.REFUSED);
+      switch (append(coordinator, batch)) {
+        case CommandResult.Appended _, CommandResult.Done _ -> onCommitted(coordinator, batch);
+        case CommandResult.NotAppended rejected -> {
+          onRejected(coordinator, rejected.detail());
+          batch.complete(BatchOutcome.REJECTED);
         }
         case CommandResult.SequenceExists _,
             CommandResult.IdsChecked _,
             CommandResult.QueueOutcome _,
             CommandResult.TransactionOutcome _,
             CommandResult.Duplicate _ ->
-            throw new IllegalStateException("nothing was claimed");
-        case CommandResult.Unknown outcome -> unknown = Optional.of(outcome.detail());
+            throw new IllegalStateException(
+                "unexpected result type for an append without a dedup token");
+        case CommandResult.Unknown outcome -> unknownReason = Optional.of(outcome.detail());
       }
     } finally {
-      round.settle(RoundFate.UNKNOWN); // has no effect once the fate is known
+      batch.complete(BatchOutcome.UNKNOWN); // no-op if already completed
     }
-    unknown.ifPresent(reason -> settle(sender, reason));
-    return unknown.isEmpty();
+    unknownReason.ifPresent(reason -> resolveUnknownOutcome(coordinator, reason));
+    return unknownReason.isEmpty();
   }
 
-  /** Closes the first round, so that it can be sent; returns null if there is none. */
-  private @Nullable CoordinatorBatch nextRound(Coordination sender) {
+  /**
+   * Closes and returns the oldest pending batch. If there is none, marks the sender as stopped and
+   * returns null.
+   */
+  private @Nullable CoordinatorBatch nextBatch(ActiveCoordinator coordinator) {
     synchronized (lock) {
-      CoordinatorBatch round = sender.rounds.peekFirst();
-      if (round == null) {
-        sender.sending = false;
+      CoordinatorBatch batch = coordinator.batches.peekFirst();
+      if (batch == null) {
+        coordinator.sending = false;
       } else {
-        round.close();
+        batch.close();
       }
-      return round;
+      return batch;
     }
   }
 
-  private CommandResult append(Coordination sender, CoordinatorBatch round) {
-    Optional<Topic> offsets = cluster.view().topic(Names.CONSUMER_OFFSETS);
-    if (offsets.isEmpty()) {
+  private CommandResult append(ActiveCoordinator coordinator, CoordinatorBatch batch) {
+    Optional<Topic> offsetsTopic = cluster.view().topic(Names.CONSUMER_OFFSETS);
+    if (offsetsTopic.isEmpty()) {
       return new CommandResult.NotAppended(
           CommandResult.Reason.NO_SUCH_PARTITION, "the cluster is not ready");
     }
-    List<Event> events = round.events();
-    if (!round.promise().equals(CommitTransaction.EMPTY)) {
-      return promise(sender, round);
+    List<Event> events = batch.events();
+    if (!batch.outboxEntry().equals(CommitTransaction.EMPTY)) {
+      return appendWithOutbox(coordinator, batch);
     }
-    PartitionAppend share =
+    PartitionAppend append =
         new PartitionAppend(
-            offsets.get().id(),
+            offsetsTopic.get().id(),
             dataGroup.number() - 1,
             Compression.NONE,
             events,
             clock.millis(),
-            new PartitionAppend.Condition.Term(sender.term),
+            new PartitionAppend.Condition.Term(coordinator.term),
             System.nanoTime() + SEND_TIMEOUT.toNanos());
-    return dataGroup.accumulator().append(share).await();
+    return dataGroup.accumulator().append(append).await();
   }
 
-  /** Makes the round's records a part of its promise, so that both are applied or neither. */
-  private CommandResult promise(Coordination sender, CoordinatorBatch round) {
-    var records =
+  /**
+   * Appends the batch's records as a transaction part of its outbox entry, so that both are applied
+   * atomically.
+   */
+  private CommandResult appendWithOutbox(ActiveCoordinator coordinator, CoordinatorBatch batch) {
+    var offsetsPart =
         new TransactionPart(
-            dataGroup.number(), TransactionPart.ANY_GROUP_COUNT, appending(round.events()));
-    CommitTransaction whole =
-        round.promise().merge(new CommitTransaction(Optional.empty(), List.of(records)));
+            dataGroup.number(), TransactionPart.ANY_GROUP_COUNT, encodeAppend(batch.events()));
+    CommitTransaction outboxEntry =
+        batch.outboxEntry().merge(new CommitTransaction(Optional.empty(), List.of(offsetsPart)));
     return switch (dataGroup
         .accumulator()
-        .submitInTerm(sender.term, List.of(OfTransaction.of(whole)))) {
+        .submitInTerm(coordinator.term, List.of(OfTransaction.of(outboxEntry)))) {
       case ProposalOutcome.Applied applied
           when applied
               .result()
               .equals(List.of(new CommandResult.TransactionOutcome(TransactionResult.DONE))) ->
           CommandResult.DONE;
       case ProposalOutcome.Unknown(String reason) -> new CommandResult.Unknown(reason);
-      case ProposalOutcome refused ->
-          new CommandResult.NotAppended(CommandResult.Reason.DOES_NOT_APPLY, refused.toString());
+      case ProposalOutcome rejected ->
+          new CommandResult.NotAppended(CommandResult.Reason.DOES_NOT_APPLY, rejected.toString());
     };
   }
 
   /**
-   * Returns the payload of an entry that appends these records; empty if one entry cannot hold
-   * them.
+   * Encodes the payload of a Raft entry that appends these records. Returns empty if they do not
+   * fit into one entry.
    */
-  public Optional<ByteBuffer> entryOf(List<GroupRecord> records) {
-    List<DecidedRecords> pieces = DecidedRecords.of(records);
-    return pieces.size() == 1
-        ? Optional.of(appending(pieces.getFirst().events()))
+  public Optional<ByteBuffer> encodeEntry(List<GroupRecord> records) {
+    List<EncodedRecords> chunks = EncodedRecords.encodeInChunks(records);
+    return chunks.size() == 1
+        ? Optional.of(encodeAppend(chunks.getFirst().events()))
         : Optional.empty();
   }
 
-  private ByteBuffer appending(List<Event> records) {
-    UUID offsets = cluster.view().topic(Names.CONSUMER_OFFSETS).orElseThrow().id();
+  private ByteBuffer encodeAppend(List<Event> records) {
+    UUID offsetsTopicId = cluster.view().topic(Names.CONSUMER_OFFSETS).orElseThrow().id();
     ByteBuffer batch =
         dataGroup
             .accumulator()
             .buildBatch(new PartitionAppend.Events(Compression.NONE, records, clock.millis()));
     return DataEntryCodec.encode(
-        List.of(new DataCommand.Append(offsets, dataGroup.number() - 1, batch, Optional.empty())));
+        List.of(
+            new DataCommand.Append(
+                offsetsTopicId, dataGroup.number() - 1, batch, Optional.empty())));
   }
 
-  private void committed(Coordination sender, CoordinatorBatch round) {
+  private void onCommitted(ActiveCoordinator coordinator, CoordinatorBatch batch) {
     synchronized (lock) {
-      sender.coordinators.markApplied(round.upTo());
-      sender.rounds.remove(round);
+      coordinator.coordinators.markApplied(batch.lastSequence());
+      coordinator.batches.remove(batch);
     }
-    round.settle(RoundFate.COMMITTED);
-    round.changedMembers().forEach(polls::wake);
+    batch.complete(BatchOutcome.COMMITTED);
+    batch.changedMembers().forEach(polls::wake);
   }
 
-  private void refused(Coordination sender, String reason) {
+  private void onRejected(ActiveCoordinator coordinator, String reason) {
     LOG.info(
-        "consumer group decisions refused: cluster={} group={} term={}: {}",
+        "group coordinator batch rejected: cluster={} group={} term={} reason={}",
         cluster.name(),
         dataGroup.number(),
-        sender.term,
+        coordinator.term,
         reason);
     synchronized (lock) {
-      sender.coordinators.rollback();
-      endAll(sender, RoundFate.REFUSED);
+      coordinator.coordinators.rollback();
+      failPendingBatches(coordinator, BatchOutcome.REJECTED);
     }
     polls.wakeAll();
   }
 
   /**
-   * Handles an unknown outcome. The round may still be applied, so nothing is decided until its
-   * outcome is known.
+   * Deactivates the coordinator after a batch with an unknown outcome, and blocks until the outcome
+   * is final. No operation may run until then, because the batch could still be applied.
    */
-  private void settle(Coordination sender, String reason) {
+  private void resolveUnknownOutcome(ActiveCoordinator coordinator, String reason) {
     LOG.warn(
-        "consumer group decisions of unknown outcome: cluster={} group={} term={}: {}",
+        "outcome of group coordinator batch is unknown: cluster={} group={} term={} reason={}",
         cluster.name(),
         dataGroup.number(),
-        sender.term,
+        coordinator.term,
         reason);
     synchronized (lock) {
-      endAll(sender, RoundFate.UNKNOWN);
-      sender.sending = false;
-      if (!isCurrent(sender)) {
+      failPendingBatches(coordinator, BatchOutcome.UNKNOWN);
+      coordinator.sending = false;
+      if (!isCurrent(coordinator)) {
         return;
       }
-      coordination = null;
-      settling = true;
+      activeCoordinator = null;
+      resolvingOutcome = true;
     }
     polls.wakeAll();
-    while (!isSettledOrComplain(sender.term)) {
-      LockSupport.parkNanos(SETTLE_PAUSE.toNanos());
+    while (!tryResolveAndLogFailure(coordinator.term)) {
+      LockSupport.parkNanos(RESOLVE_BACKOFF.toNanos());
     }
     synchronized (lock) {
-      settling = false;
+      resolvingOutcome = false;
     }
   }
 
   /**
-   * Returns whether the outcome is known. After a failure the caller asks again, as no other
-   * coordinator may decide before.
+   * Like {@link #tryResolve}, but logs failures instead of throwing. The caller must keep retrying,
+   * because no new coordinator can be activated until the outcome is final.
    */
-  private boolean isSettledOrComplain(long term) {
+  private boolean tryResolveAndLogFailure(long term) {
     try {
-      return isSettled(term);
+      return tryResolve(term);
     } catch (RuntimeException | Error e) {
       LOG.error(
-          "not settled: cluster={} group={} term={}", cluster.name(), dataGroup.number(), term, e);
+          "failed to resolve outcome of group coordinator batch: cluster={} group={} term={}",
+          cluster.name(),
+          dataGroup.number(),
+          term,
+          e);
       return closed;
     }
   }
 
   /**
-   * Returns whether the outcome of the earlier rounds is known. This is so once a later entry is
-   * applied, or once a newer leader is ready: it has applied every surviving entry. Also returns
-   * true if the runner is closed.
+   * Returns whether the outcome of all earlier batches is final, proposing an empty entry if
+   * necessary. It is final once a later entry is applied, or once the leader of a newer term is
+   * ready, since that leader has applied every surviving entry. Also returns true if the runtime is
+   * closed.
    */
-  private boolean isSettled(long term) {
+  private boolean tryResolve(long term) {
     Optional<Leadership> leadership = dataGroup.replication().leadership();
     if (leadership.isPresent() && leadership.get().term() > term) {
       return true;
@@ -556,50 +625,53 @@ public final class CoordinatorRuntime {
     return dataGroup.accumulator().submitAndAwait(List.of()).equals(CommandResult.DONE) || closed;
   }
 
-  /** Ends the coordination because the cluster ends. Waiting polls are woken and find that out. */
+  /**
+   * Stops the coordinator when its cluster is stopped or deleted. Fails pending batches and wakes
+   * all blocked polls.
+   */
   void close() {
     synchronized (lock) {
       closed = true;
-      if (coordination != null) {
-        endAll(coordination, RoundFate.UNKNOWN);
-        coordination = null;
+      if (activeCoordinator != null) {
+        failPendingBatches(activeCoordinator, BatchOutcome.UNKNOWN);
+        activeCoordinator = null;
       }
     }
     polls.wakeAll();
   }
 
-  private boolean isCurrent(Coordination candidate) {
-    return candidate.equals(coordination);
+  private boolean isCurrent(ActiveCoordinator candidate) {
+    return candidate.equals(activeCoordinator);
   }
 
   /**
-   * Ends the coordinator of an older term. Its round that was sent still gets its fate from its
-   * sender; the others will never be sent.
+   * Retires the coordinator of an older term. Its in-flight batch is still completed by its sender
+   * thread; unsent batches are rejected.
    */
-  private static void replaced(Coordination former) {
-    former.rounds.removeIf(CoordinatorBatch::isClosed);
-    endAll(former, RoundFate.REFUSED);
+  private static void retire(ActiveCoordinator coordinator) {
+    coordinator.batches.removeIf(CoordinatorBatch::isClosed);
+    failPendingBatches(coordinator, BatchOutcome.REJECTED);
   }
 
-  private static void endAll(Coordination failed, RoundFate fate) {
-    failed.rounds.forEach(round -> round.settle(fate));
-    failed.rounds.clear();
-    failed.coordinators.shutdown();
+  private static void failPendingBatches(ActiveCoordinator coordinator, BatchOutcome outcome) {
+    coordinator.batches.forEach(batch -> batch.complete(outcome));
+    coordinator.batches.clear();
+    coordinator.coordinators.shutdown();
   }
 
-  /** Returns a refusal if the cluster was deleted. */
-  public Optional<ServiceError> deleted() {
-    return DeletionChecks.cluster(directory, cluster);
+  /** Returns an error if the cluster was deleted. */
+  public Optional<ServiceError> checkClusterDeleted() {
+    return DeletionChecks.checkCluster(directory, cluster);
   }
 
   private ServiceError noLeader() {
-    return deleted().orElseGet(() -> CoordinatorErrors.noLeader("the group's coordinator"));
+    return checkClusterDeleted()
+        .orElseGet(() -> CoordinatorErrors.noLeader("the group coordinator"));
   }
 
-  private static ServiceError changed() {
+  private static ServiceError coordinatorChanged() {
     return ServiceError.of(
-            ErrorCode.COORDINATOR_CHANGED,
-            "the group's coordinator has changed meanwhile; ask again")
+            ErrorCode.COORDINATOR_CHANGED, "the group coordinator has changed; retry the request")
         .retrySoon();
   }
 }

@@ -27,127 +27,150 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The decisions of requests that concern many groups, and so cannot be passed to one coordinator's
- * node. Thread-safe.
+ * Runs operations on a local or remote group coordinator. Used by client requests that span many
+ * groups and therefore cannot be forwarded to a single node. Thread-safe.
  */
 public final class CrossCoordinatorRequests {
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
 
-  /** A commit from a backup, with the offsets that its partition will have. */
+  /**
+   * A committed offset from a backup, with the offset range that its partition will have after the
+   * restore.
+   */
   public record RestoredCommit(
       TopicPartition partition, OffsetToCommit target, LogBounds.Bounds bounds) {}
 
   @JsonTypeName("restore_group")
-  private record RestoreGroup(String cluster, String group, List<RestoredCommit> commits)
-      implements NodeQuery<RestoredGroup> {}
+  private record RestoreGroupRequest(String cluster, String group, List<RestoredCommit> commits)
+      implements NodeQuery<RestoreGroupResponse> {}
 
-  private record RestoredGroup(Optional<ErrorCode> code, String detail) {}
+  private record RestoreGroupResponse(Optional<ErrorCode> errorCode, String detail) {}
 
   @JsonTypeName("members_last_seen")
-  private record AskLastSeen(String cluster, int dataGroup, List<MemberKey> members)
-      implements NodeQuery<LastSeenTimes> {}
+  private record LastSeenRequest(String cluster, int dataGroup, List<MemberKey> members)
+      implements NodeQuery<LastSeenResponse> {}
 
-  private record LastSeenTimes(List<MemberKey> members, List<Long> timesMs) {}
+  private record LastSeenResponse(List<MemberKey> members, List<Long> timesMs) {}
 
   CrossCoordinatorRequests(TopicDirectory directory, GroupCoordinators coordinators) {
     this.directory = directory;
     this.coordinators = coordinators;
   }
 
-  void answerOthers() {
-    directory.peerQueries().registerHandler(RestoreGroup.class, this::restoreHere);
+  void registerHandlers() {
+    directory.peerQueries().registerHandler(RestoreGroupRequest.class, this::restoreLocally);
     directory
         .peerQueries()
         .registerHandler(
-            AskLastSeen.class,
-            asked -> lastSeenHere(asked).orElseThrow(() -> new IOException("no coordinator here")));
+            LastSeenRequest.class,
+            request ->
+                localLastSeen(request)
+                    .orElseThrow(
+                        () -> new IOException("the group coordinator is not on this node")));
   }
 
-  /** Commits offsets of topics that are being restored. */
+  /**
+   * Commits a group's offsets for topics that are being restored. Retries across coordinator
+   * changes.
+   */
   public ServiceResult<Done> restore(
       ServingCluster cluster, String group, List<RestoredCommit> commits) {
-    var question = new RestoreGroup(cluster.name(), group, commits);
+    var request = new RestoreGroupRequest(cluster.name(), group, commits);
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, group);
     return LeaderRetry.callAcrossCoordinators(
         cluster,
         () -> {
-          RestoredGroup answer =
+          RestoreGroupResponse response =
               dataGroup.hasRemoteLeader()
                   ? directory
                       .peerQueries()
-                      .query(dataGroup.leaderNode().orElse(0), question)
+                      .query(dataGroup.leaderNode().orElse(0), request)
                       .orElse(
-                          new RestoredGroup(
+                          new RestoreGroupResponse(
                               Optional.of(ErrorCode.NO_LEADER),
-                              "the coordinator of group " + group + " does not answer"))
-                  : restoreHere(question);
-          return answer.code().isEmpty()
+                              "the coordinator of group " + group + " is not responding"))
+                  : restoreLocally(request);
+          return response.errorCode().isEmpty()
               ? ServiceResult.ok(Done.DONE)
-              : ServiceResult.rejected(answer.code().get(), answer.detail());
+              : ServiceResult.rejected(response.errorCode().get(), response.detail());
         },
         () -> true);
   }
 
-  /** The coordinator must know the topics first. Otherwise it would take them for deleted ones. */
-  private RestoredGroup restoreHere(RestoreGroup asked) {
+  /**
+   * Restores offsets on the local coordinator. Waits for current metadata first, since the
+   * coordinator would otherwise treat the new topics as deleted.
+   */
+  private RestoreGroupResponse restoreLocally(RestoreGroupRequest request) {
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     Map<TopicPartition, LogBounds.Bounds> bounds = new HashMap<>();
-    for (RestoredCommit commit : asked.commits()) {
+    for (RestoredCommit commit : request.commits()) {
       targets.put(commit.partition(), commit.target());
       bounds.put(commit.partition(), commit.bounds());
     }
-    var reset = new GroupRequest.Reset(asked.group(), targets, true);
-    LogBounds known = partition -> Optional.ofNullable(bounds.get(partition));
-    ServiceResult<?> answer =
+    var reset = new GroupRequest.Reset(request.group(), targets, true);
+    LogBounds restoredBounds = partition -> Optional.ofNullable(bounds.get(partition));
+    ServiceResult<?> result =
         directory
-            .cluster(Optional.of(asked.cluster()))
+            .cluster(Optional.of(request.cluster()))
             .then(
                 cluster ->
                     cluster.awaitCurrentView()
                         ? coordinators
-                            .of(cluster, asked.group())
-                            .decide(s -> s.coordinator().reset(reset, known, s.nowMs()))
-                        : ServiceResult.rejected(CoordinatorErrors.noLeader("the metadata")));
-    return answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)
-        ? new RestoredGroup(Optional.of(refusal.code()), refusal.detail())
-        : new RestoredGroup(Optional.empty(), "");
+                            .runtimeFor(cluster, request.group())
+                            .decide(
+                                context ->
+                                    context.http().reset(reset, restoredBounds, context.nowMs()))
+                        : ServiceResult.rejected(CoordinatorErrors.noLeader("the metadata group")));
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
+        ? new RestoreGroupResponse(Optional.of(error.code()), error.detail())
+        : new RestoreGroupResponse(Optional.empty(), "");
   }
 
-  /** Returns when the coordinator has last heard these members, as far as it has. */
+  /**
+   * Returns the time of each member's last contact with the coordinator. Members without a recorded
+   * contact are omitted.
+   */
   public ServiceResult<Map<MemberKey, Long>> lastSeenMs(
       ServingCluster cluster, DataGroup dataGroup, Collection<MemberKey> members) {
-    var question = new AskLastSeen(cluster.name(), dataGroup.number(), List.copyOf(members));
-    Optional<LastSeenTimes> answer =
+    var request = new LastSeenRequest(cluster.name(), dataGroup.number(), List.copyOf(members));
+    Optional<LastSeenResponse> response =
         dataGroup.hasRemoteLeader()
-            ? directory.peerQueries().query(dataGroup.leaderNode().orElse(0), question)
-            : lastSeenHere(question);
-    return answer
+            ? directory.peerQueries().query(dataGroup.leaderNode().orElse(0), request)
+            : localLastSeen(request);
+    return response
         .map(
-            seen ->
+            lastSeen ->
                 ServiceResult.ok(
-                    IntStream.range(0, seen.members().size())
+                    IntStream.range(0, lastSeen.members().size())
                         .boxed()
-                        .collect(Collectors.toMap(seen.members()::get, seen.timesMs()::get))))
+                        .collect(
+                            Collectors.toMap(lastSeen.members()::get, lastSeen.timesMs()::get))))
         .orElseGet(
             () ->
                 ServiceResult.rejected(
                     CoordinatorErrors.noLeader(
-                        "the coordinator of groups in cluster " + cluster.name())));
+                        "a group coordinator in cluster " + cluster.name())));
   }
 
-  private Optional<LastSeenTimes> lastSeenHere(AskLastSeen asked) {
-    ServiceResult<Map<MemberKey, Long>> answer =
+  private Optional<LastSeenResponse> localLastSeen(LastSeenRequest request) {
+    ServiceResult<Map<MemberKey, Long>> result =
         directory
-            .cluster(Optional.of(asked.cluster()))
+            .cluster(Optional.of(request.cluster()))
             .then(
                 cluster ->
                     coordinators
-                        .of(cluster, cluster.dataGroup(asked.dataGroup()))
-                        .decide(s -> s.coordinators().lastSeenMs(asked.members(), s.nowMs())))
+                        .runtimeFor(cluster, cluster.dataGroup(request.dataGroup()))
+                        .decide(
+                            context ->
+                                context
+                                    .coordinators()
+                                    .lastSeenMs(request.members(), context.nowMs())))
             .then(granted -> ServiceResult.ok(granted.value()));
-    return answer instanceof ServiceResult.Ok<Map<MemberKey, Long>>(var seen)
-        ? Optional.of(new LastSeenTimes(List.copyOf(seen.keySet()), List.copyOf(seen.values())))
+    return result instanceof ServiceResult.Ok<Map<MemberKey, Long>>(var lastSeen)
+        ? Optional.of(
+            new LastSeenResponse(List.copyOf(lastSeen.keySet()), List.copyOf(lastSeen.values())))
         : Optional.empty();
   }
 }

@@ -10,14 +10,15 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Tells readers that their topic or cluster was deleted. A topic that is created again under the
- * same name is a different topic. Stateless.
+ * Detects that a topic or cluster was deleted during a read. A topic that is recreated with the
+ * same name counts as a different topic. Stateless.
  */
 public final class DeletionChecks {
   private DeletionChecks() {}
 
-  /** Returns a refusal if the cluster was deleted. */
-  public static Optional<ServiceError> cluster(TopicDirectory directory, ServingCluster cluster) {
+  /** Returns an error if the cluster was deleted. */
+  public static Optional<ServiceError> checkCluster(
+      TopicDirectory directory, ServingCluster cluster) {
     return directory.serves(cluster)
         ? Optional.empty()
         : Optional.of(
@@ -26,33 +27,41 @@ public final class DeletionChecks {
                 .inField("cluster"));
   }
 
-  /** Returns a refusal if the topic with this id was certainly deleted. */
-  public static Optional<ServiceError> topic(ServingCluster cluster, UUID id, String name) {
+  /**
+   * Returns an error if the topic with this id was deleted. Returns empty if the metadata may be
+   * stale.
+   */
+  public static Optional<ServiceError> checkTopic(ServingCluster cluster, UUID id, String name) {
     if (cluster.view().topic(id).isPresent()) {
       return Optional.empty();
     }
-    boolean certain = cluster.isViewCurrent();
-    return certain && cluster.view().topic(id).isEmpty()
-        ? Optional.of(refusal(cluster, name))
+    boolean isViewCurrent = cluster.isViewCurrent();
+    return isViewCurrent && cluster.view().topic(id).isEmpty()
+        ? Optional.of(topicDeleted(cluster, name))
         : Optional.empty();
   }
 
-  /** Returns a refusal if certainly none of these topics exists. */
-  public static Optional<ServiceError> allOf(ServingCluster cluster, Collection<String> names) {
-    boolean certain = cluster.isViewCurrent();
-    List<String> gone =
+  /**
+   * Returns an error if all of these topics were deleted. Returns empty if {@code names} is empty
+   * or the metadata may be stale.
+   */
+  public static Optional<ServiceError> checkAnyTopicExists(
+      ServingCluster cluster, Collection<String> names) {
+    boolean isViewCurrent = cluster.isViewCurrent();
+    List<String> missing =
         names.stream().filter(name -> cluster.view().topic(name).isEmpty()).toList();
-    return certain && !gone.isEmpty() && gone.size() == names.size()
-        ? Optional.of(refusal(cluster, gone.getFirst()))
+    return isViewCurrent && !missing.isEmpty() && missing.size() == names.size()
+        ? Optional.of(topicDeleted(cluster, missing.getFirst()))
         : Optional.empty();
   }
 
-  private static ServiceError refusal(ServingCluster cluster, String name) {
-    boolean isMadeAgain = cluster.view().topic(name).isPresent();
+  private static ServiceError topicDeleted(ServingCluster cluster, String name) {
+    boolean isRecreated = cluster.view().topic(name).isPresent();
     return ServiceError.of(
             ErrorCode.TOPIC_NOT_FOUND,
-            isMadeAgain
-                ? "topic %s was deleted and made again: a new request reads the new one"
+            isRecreated
+                ? ("topic %s was deleted and recreated: send a new request to read the new"
+                        + " topic")
                     .formatted(name)
                 : "topic %s was deleted".formatted(name))
         .inField("topic");

@@ -12,7 +12,7 @@ import io.ottla.platform.result.ErrorDetail;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.platform.time.GuardedClock;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.produce.Partitioner;
 import io.ottla.state.group.GroupReply.MemberKey;
@@ -33,22 +33,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The coordinators of this process's consumer groups, one per data group, and the timer that ends
- * their sessions. Thread-safe.
+ * Owns this process's group coordinators, one per data group, and the timer that expires member
+ * sessions. Thread-safe.
  */
 public final class GroupCoordinators implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GroupCoordinators.class);
-  private static final Duration TICK = Duration.ofMillis(250);
-  private static final Duration LOOK_FOR_STRAYS = Duration.ofMinutes(10);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
+  private static final Duration ORPHAN_CLEANUP_INTERVAL = Duration.ofMinutes(10);
 
   private final TopicDirectory directory;
   private final Function<ServingCluster, GuardedClock> clocks;
-  private final Map<RunnerKey, CoordinatorRuntime> runners = new ConcurrentHashMap<>();
-  private final RecurringTask strays =
-      new RecurringTask("stray-consumers", LOOK_FOR_STRAYS, this::forgetStrays);
+  private final Map<RuntimeKey, CoordinatorRuntime> runtimes = new ConcurrentHashMap<>();
+  private final RecurringTask orphanCleanup =
+      new RecurringTask("stray-consumers", ORPHAN_CLEANUP_INTERVAL, this::deleteOrphanConsumers);
   private volatile boolean closed;
 
-  private record RunnerKey(UUID clusterId, int dataGroup) {}
+  private record RuntimeKey(UUID clusterId, int dataGroup) {}
 
   private GroupCoordinators(
       TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
@@ -57,61 +57,68 @@ public final class GroupCoordinators implements AutoCloseable {
   }
 
   /**
-   * Starts the coordinators and their timer, which runs until they are closed. Session times follow
-   * each cluster's own clock, so changes of the wall clock have no effect. The same clock decides
-   * when long-silent members are forgotten, as the times in the log come from it.
+   * Starts the coordinators and their timer, which runs until {@link #close}. Session timeouts use
+   * each cluster's own clock, so wall clock adjustments do not affect them. Long-inactive members
+   * are expired by the same clock, since it also produces the timestamps in the log.
    */
   public static GroupCoordinators start(TopicDirectory directory) {
     return start(directory, ServingCluster::clock);
   }
 
-  /** Starts the coordinators with other clocks than those of the clusters. */
+  /** Starts the coordinators with custom clocks instead of the cluster clocks. */
   static GroupCoordinators start(
       TopicDirectory directory, Function<ServingCluster, GuardedClock> clocks) {
     GroupCoordinators coordinators = new GroupCoordinators(directory, clocks);
-    Loop.create(Thread.ofVirtual(), "group-sessions", coordinators::turn).start();
-    coordinators.strays.start(Thread.ofVirtual());
-    coordinators.anywhere().answerOthers();
+    Loop.create(Thread.ofVirtual(), "group-sessions", coordinators::runOnce).start();
+    coordinators.orphanCleanup.start(Thread.ofVirtual());
+    coordinators.crossCoordinatorRequests().registerHandlers();
     return coordinators;
   }
 
   /**
-   * Returns the data group of a consumer group. Its number also gives the partition of {@code
-   * __consumer_offsets}.
+   * Returns the number of the data group that coordinates a consumer group, from 1 to {@code
+   * dataGroupCount}. The group's partition of {@code __consumer_offsets} is that number minus one.
    */
-  public static int dataGroupOf(String group, int dataGroups) {
+  public static int dataGroupOf(String group, int dataGroupCount) {
     ByteBuffer name = ByteBuffer.wrap(group.getBytes(StandardCharsets.UTF_8));
-    return 1 + Partitioner.ofKey(name, dataGroups);
+    return 1 + Partitioner.partitionForKey(name, dataGroupCount);
   }
 
   public static DataGroup dataGroupOf(ServingCluster cluster, String group) {
     return cluster.dataGroup(dataGroupOf(group, cluster.coordinatorCount()));
   }
 
-  /** Returns the calls to coordinators that may be on other nodes. */
-  public CrossCoordinatorRequests anywhere() {
+  /** Returns the operations that work on both local and remote coordinators. */
+  public CrossCoordinatorRequests crossCoordinatorRequests() {
     return new CrossCoordinatorRequests(directory, this);
   }
 
-  public CoordinatorRuntime of(ServingCluster cluster, String group) {
-    return of(cluster, dataGroupOf(cluster, group));
+  /**
+   * Returns the coordinator runtime for a consumer group, creating it on first use. Its leader may
+   * be on another node.
+   */
+  public CoordinatorRuntime runtimeFor(ServingCluster cluster, String group) {
+    return runtimeFor(cluster, dataGroupOf(cluster, group));
   }
 
-  public CoordinatorRuntime of(ServingCluster cluster, DataGroup dataGroup) {
-    return runners.computeIfAbsent(
-        new RunnerKey(cluster.id(), dataGroup.number()),
+  public CoordinatorRuntime runtimeFor(ServingCluster cluster, DataGroup dataGroup) {
+    return runtimes.computeIfAbsent(
+        new RuntimeKey(cluster.id(), dataGroup.number()),
         _ -> new CoordinatorRuntime(directory, cluster, dataGroup, clocks.apply(cluster)));
   }
 
   /**
-   * Ticks after a pause, which is longer while the deployment is idle. Every sleep ends in a tick:
-   * a timer that was held up finds the deployment idle again, although a topic may have changed.
+   * Sleeps and then ticks. The sleep is longer while the deployment is idle. The tick is never
+   * skipped, because a delayed timer may find the deployment idle again even though a topic has
+   * changed.
+   *
+   * @return false once closed
    */
-  private boolean turn() throws InterruptedException {
-    Thread.sleep(TICK);
-    IdleTracker activity = directory.activity();
-    if (!closed && activity.isIdle()) {
-      activity.sleepWhileIdle(untilDue());
+  private boolean runOnce() throws InterruptedException {
+    Thread.sleep(TICK_INTERVAL);
+    IdleTracker idleTracker = directory.idleTracker();
+    if (!closed && idleTracker.isIdle()) {
+      idleTracker.sleepWhileIdle(timeUntilDue());
     }
     if (!closed) {
       tick();
@@ -119,22 +126,25 @@ public final class GroupCoordinators implements AutoCloseable {
     return !closed;
   }
 
-  private Duration untilDue() {
-    return runners.values().stream()
-        .map(CoordinatorRuntime::untilDue)
+  private Duration timeUntilDue() {
+    return runtimes.values().stream()
+        .map(CoordinatorRuntime::timeUntilDue)
         .min(Duration::compareTo)
         .orElse(IdleTracker.MAX_SLEEP);
   }
 
-  /** Starts a timer step in every coordinator whose data group has a leader. */
+  /**
+   * Starts an asynchronous tick on every coordinator with a local leader, and wakes the polls of
+   * coordinators whose leader is on another node.
+   */
   void tick() {
     for (ServingCluster cluster : directory.clusters()) {
       for (DataGroup dataGroup : cluster.dataGroups()) {
         if (dataGroup.hasRemoteLeader()) {
-          of(cluster, dataGroup).polls().wakeAll();
+          runtimeFor(cluster, dataGroup).polls().wakeAll();
         } else if (dataGroup.replication().leadership().isPresent()) {
-          CoordinatorRuntime runner = of(cluster, dataGroup);
-          Thread.ofVirtual().start(() -> tick(cluster, runner));
+          CoordinatorRuntime runtime = runtimeFor(cluster, dataGroup);
+          Thread.ofVirtual().start(() -> tick(cluster, runtime));
         }
       }
     }
@@ -146,100 +156,110 @@ public final class GroupCoordinators implements AutoCloseable {
    * so that the coordinator of a new cluster is never closed by mistake.
    */
   private void closeDeleted() {
-    List<RunnerKey> places = List.copyOf(runners.keySet());
-    Set<UUID> serving =
+    List<RuntimeKey> keys = List.copyOf(runtimes.keySet());
+    Set<UUID> liveClusterIds =
         directory.clusters().stream().map(ServingCluster::id).collect(Collectors.toSet());
-    for (RunnerKey place : places) {
-      CoordinatorRuntime gone = serving.contains(place.clusterId()) ? null : runners.remove(place);
-      if (gone != null) {
-        gone.close();
+    for (RuntimeKey key : keys) {
+      CoordinatorRuntime removed =
+          liveClusterIds.contains(key.clusterId()) ? null : runtimes.remove(key);
+      if (removed != null) {
+        removed.close();
       }
     }
   }
 
-  /** Forgets old consumers that are in no group. */
-  void forgetStrays() {
+  /** Deletes old consumers that are not a member of any group. */
+  void deleteOrphanConsumers() {
     for (ServingCluster cluster : directory.clusters()) {
-      OrphanConsumerCleaner.forget(cluster, clocks.apply(cluster)::ageMs);
+      OrphanConsumerCleaner.deleteOrphans(cluster, clocks.apply(cluster)::ageMs);
     }
   }
 
-  /** Ends the sessions that are over at a group's coordinator, without waiting for the timer. */
-  public void endSessions(ServingCluster cluster, String group) {
-    tick(cluster, of(cluster, group));
+  /**
+   * Expires timed-out sessions on a group's coordinator immediately, without waiting for the timer.
+   */
+  public void expireSessions(ServingCluster cluster, String group) {
+    tick(cluster, runtimeFor(cluster, group));
   }
 
-  private void tick(ServingCluster cluster, CoordinatorRuntime runner) {
+  private void tick(ServingCluster cluster, CoordinatorRuntime runtime) {
     try {
-      ServiceResult<GrantedValue<RemovedMembers>> answer =
-          runner.decideNow(
-              scene ->
-                  scene
-                      .coordinator()
+      ServiceResult<GrantedValue<RemovedMembers>> result =
+          runtime.decideNow(
+              context ->
+                  context
+                      .http()
                       .tick(
-                          scene.topics(),
-                          scene.nowMs(),
+                          context.topics(),
+                          context.nowMs(),
                           cluster.groupMemoryLimit().isUnderPressure(),
-                          scene.ageMs()));
-      if (answer
+                          context.ageMs()));
+      if (result
           instanceof
           ServiceResult.Ok<GrantedValue<RemovedMembers>>(GrantedValue<RemovedMembers> granted)) {
-        granted.value().members().forEach(member -> forget(cluster, member));
+        granted.value().members().forEach(member -> deleteConsumer(cluster, member));
       }
-      runner.decideNow(s -> s.coordinators().tick(s.topics(), s.nowMs(), s.ageMs()));
+      runtime.decideNow(
+          context ->
+              context.coordinators().tick(context.topics(), context.nowMs(), context.ageMs()));
     } catch (RuntimeException | Error e) {
-      LOG.error("consumer sessions were not looked at: cluster={}", cluster.name(), e);
+      LOG.error("failed to expire consumer sessions: cluster={}", cluster.name(), e);
     }
   }
 
   /** Deletes the consumer of a member that was removed from its group. */
-  public void forget(ServingCluster cluster, MemberKey member) {
-    LOG.info("consumer forgotten: group={} consumer={}", member.group(), member.memberId());
-    ConsumerRegistration.forget(cluster, Long.parseLong(member.memberId()));
-    // An earlier poll may have made it a member again; from now on, no poll can.
+  public void deleteConsumer(ServingCluster cluster, MemberKey member) {
+    LOG.info("deleting consumer: group={} consumer={}", member.group(), member.memberId());
+    ConsumerRegistration.unregister(cluster, Long.parseLong(member.memberId()));
+    // A concurrent poll may have rejoined the group. Now that the consumer is unregistered, no new
+    // poll can.
     leave(cluster, member);
   }
 
   /**
-   * Returns the answer to the request that has made a consumer. After a refusal nobody knows the
-   * consumer, so it is forgotten soon. If another node must answer, that one gets it.
+   * Returns the result of a request that created a consumer, and deletes the consumer
+   * asynchronously if the request failed, since the client never receives its id. If the request
+   * must be forwarded to another node, the consumer is kept and its id is attached to the error.
    */
-  public <T> ServiceResult<T> forgetIfRefused(FoundConsumer made, ServiceResult<T> answer) {
-    if (answer instanceof ServiceResult.Rejected<T>(ServiceError refusal)) {
-      String group = made.consumer().group();
-      if (refusal.requiresForwarding()) {
+  public <T> ServiceResult<T> deleteConsumerOnError(
+      ConsumerRef newConsumer, ServiceResult<T> result) {
+    if (result instanceof ServiceResult.Rejected<T>(ServiceError error)) {
+      String group = newConsumer.consumer().group();
+      if (error.requiresForwarding()) {
         return ServiceResult.rejected(
-            refusal.with(
+            error.with(
                 new ErrorDetail.ForwardToNode(
-                    dataGroupOf(made.cluster(), group)::leaderNode,
-                    OptionalLong.of(made.consumer().id()))));
+                    dataGroupOf(newConsumer.cluster(), group)::leaderNode,
+                    OptionalLong.of(newConsumer.consumer().id()))));
       }
       Thread.ofVirtual()
           .name("forget-consumer")
-          .start(() -> forget(made.cluster(), new MemberKey(group, made.memberId())));
+          .start(
+              () ->
+                  deleteConsumer(
+                      newConsumer.cluster(), new MemberKey(group, newConsumer.memberId())));
     }
-    return answer;
+    return result;
   }
 
-  /** Removes the member from its group. Succeeds also if it never joined or has already left. */
+  /** Removes a member from its group. Also succeeds if it never joined or has already left. */
   public ServiceResult<Done> leave(ServingCluster cluster, MemberKey member) {
     var leave = new GroupRequest.Leave(member.group(), member.memberId());
-    ServiceResult<Done> left =
-        of(cluster, member.group())
-            .decide(s -> s.coordinator().leave(leave, s.topics()))
+    ServiceResult<Done> result =
+        runtimeFor(cluster, member.group())
+            .decide(context -> context.http().leave(leave, context.topics()))
             .then(_ -> ServiceResult.ok(Done.DONE));
-    return left instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
-            && (refusal.code() == ErrorCode.NOT_ASSIGNED
-                || refusal.code() == ErrorCode.GROUP_PROTOCOL)
+    return result instanceof ServiceResult.Rejected<Done>(ServiceError error)
+            && (error.code() == ErrorCode.NOT_ASSIGNED || error.code() == ErrorCode.GROUP_PROTOCOL)
         ? ServiceResult.ok(Done.DONE)
-        : left;
+        : result;
   }
 
   @Override
   public void close() {
     closed = true;
-    strays.close();
-    directory.activity().markActive();
-    runners.values().forEach(CoordinatorRuntime::close);
+    orphanCleanup.close();
+    directory.idleTracker().markActive();
+    runtimes.values().forEach(CoordinatorRuntime::close);
   }
 }

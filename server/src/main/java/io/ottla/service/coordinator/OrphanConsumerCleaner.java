@@ -12,46 +12,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes consumers that are registered but in no group. Either the client never received the
- * consumer's id, or the consumer left its group while the metadata group could not be reached.
- * Stateless.
+ * Deletes consumers that are registered but are not a member of any group. This happens if the
+ * client never received the consumer id, or if the consumer left its group while the metadata group
+ * was unavailable. Stateless.
  */
 final class OrphanConsumerCleaner {
-  /** The least age of a consumer that is deleted; a younger one may be about to join its group. */
-  static final Duration AGE = Duration.ofHours(1);
+  /** Minimum age for deletion. A newer consumer may be about to join its group. */
+  static final Duration MIN_AGE = Duration.ofHours(1);
 
   private static final Logger LOG = LoggerFactory.getLogger(OrphanConsumerCleaner.class);
-  private static final int MOST_AT_ONCE = 1_000;
+  private static final int MAX_DELETIONS_PER_RUN = 1_000;
 
   private OrphanConsumerCleaner() {}
 
-  /** Checks a cluster's consumers once. Only those count whose coordinator is in this process. */
-  static void forget(ServingCluster cluster, LongUnaryOperator ageMs) {
+  /** Runs one cleanup pass over the cluster's consumers whose coordinator has a local leader. */
+  static void deleteOrphans(ServingCluster cluster, LongUnaryOperator ageMs) {
     if (!cluster.isViewCurrent()) {
       return;
     }
-    List<Long> strays = new ArrayList<>();
+    List<Long> orphanIds = new ArrayList<>();
     for (Consumer consumer : cluster.view().consumers()) {
-      boolean isOld = ageMs.applyAsLong(consumer.createdAtMs()) > AGE.toMillis();
-      if (isOld && strays.size() < MOST_AT_ONCE && isStray(cluster, consumer)) {
-        strays.add(consumer.id());
+      boolean isOld = ageMs.applyAsLong(consumer.createdAtMs()) > MIN_AGE.toMillis();
+      if (isOld && orphanIds.size() < MAX_DELETIONS_PER_RUN && isOrphan(cluster, consumer)) {
+        orphanIds.add(consumer.id());
       }
     }
-    for (long id : strays) {
-      if (ConsumerRegistration.forget(cluster, id) instanceof ServiceResult.Rejected<?>) {
+    for (long id : orphanIds) {
+      if (ConsumerRegistration.unregister(cluster, id) instanceof ServiceResult.Rejected<?>) {
         return;
       }
-      LOG.info("consumer in no group forgotten: cluster={} consumer={}", cluster.name(), id);
+      LOG.info("deleted orphan consumer: cluster={} consumer={}", cluster.name(), id);
     }
   }
 
-  private static boolean isStray(ServingCluster cluster, Consumer consumer) {
+  private static boolean isOrphan(ServingCluster cluster, Consumer consumer) {
     DataGroup dataGroup = GroupCoordinators.dataGroupOf(cluster, consumer.group());
     return dataGroup
             .localLeader()
             .filter(
-                led ->
-                    led.groups()
+                leader ->
+                    leader
+                        .groups()
                         .group(consumer.group())
                         .flatMap(group -> group.member(Long.toString(consumer.id())))
                         .isEmpty())

@@ -5,36 +5,42 @@ import io.ottla.state.group.GroupReply.MemberKey;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The polls that wait for events: the newest one of each member. Thread-safe. */
+/**
+ * Registry of the polls that are waiting for events. Holds the latest poll of each member.
+ * Thread-safe.
+ */
 public final class WaitingPolls {
-  private final Map<MemberKey, Waiter> waiting = new ConcurrentHashMap<>();
+  private final Map<MemberKey, Waiter> waiters = new ConcurrentHashMap<>();
 
-  /** Adds the member's newest poll. An older poll is woken and finds that it is superseded. */
+  /**
+   * Registers a member's latest poll. Any previous poll is woken, so that it detects that it was
+   * superseded.
+   */
   public void add(MemberKey member, Waiter waiter) {
-    Waiter older = waiting.put(member, waiter);
-    if (older != null) {
-      older.wake();
+    Waiter previous = waiters.put(member, waiter);
+    if (previous != null) {
+      previous.wake();
     }
   }
 
   public void remove(MemberKey member, Waiter waiter) {
-    waiting.remove(member, waiter);
+    waiters.remove(member, waiter);
   }
 
-  /** Wakes the member's poll, because its partitions have changed or a newer poll has begun. */
+  /** Wakes the member's poll, if any. Called when its assignment changes or a newer poll starts. */
   public void wake(MemberKey member) {
-    Waiter waiter = waiting.get(member);
+    Waiter waiter = waiters.get(member);
     if (waiter != null) {
       waiter.wake();
     }
   }
 
-  /** Returns whether a poll of this member waits, in any group. */
+  /** Returns whether a member with this id has a waiting poll in any group. */
   boolean isWaiting(String memberId) {
-    return waiting.keySet().stream().anyMatch(member -> member.memberId().equals(memberId));
+    return waiters.keySet().stream().anyMatch(member -> member.memberId().equals(memberId));
   }
 
   void wakeAll() {
-    waiting.values().forEach(Waiter::wake);
+    waiters.values().forEach(Waiter::wake);
   }
 }

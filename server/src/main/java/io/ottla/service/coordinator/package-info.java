@@ -1,7 +1,7 @@
 /**
- * The coordinators of consumer groups. They decide about the state of groups, append their
- * decisions, and end sessions. Consumers are also registered and found here. Called by the packages
- * that serve consumers, on the threads of the requests; one timer thread handles time-outs.
+ * The runtime of the consumer group coordinators. It runs operations on the group state, replicates
+ * the resulting records and expires sessions. This package also registers and looks up consumers.
+ * Called by the consumer services on request threads; one timer thread drives timeouts.
  */
 @NullMarked
 package io.ottla.service.coordinator;

@@ -3,9 +3,9 @@ package io.ottla.service.fetch;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.fetch.FetchBatches.FetchLimits;
 import io.ottla.service.fetch.FetchBatches.FetchedPartition;
-import io.ottla.service.fetch.FetchBatches.WantedBatches;
-import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
-import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
+import io.ottla.service.fetch.FetchBatches.PartitionFetch;
+import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
+import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionRead;
 import io.ottla.state.partition.PartitionReader;
@@ -21,164 +21,178 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads the batches for one answer and keeps to its limits. The first batch is taken whatever its
- * size, so that a client always gets on. Has one owner and is used once.
+ * Collects the batches of one fetch response within its size limits. The first batch is included
+ * regardless of its size, so that the client can always make progress (KIP-74). Single-use and not
+ * thread-safe.
  */
 final class BatchCollector {
-  private static final ByteBuffer NOTHING = ByteBuffer.allocate(0).asReadOnlyBuffer();
+  private static final ByteBuffer EMPTY_BUFFER = ByteBuffer.allocate(0).asReadOnlyBuffer();
 
-  /** The most bytes of an answer for which there was no buffer. */
-  private static final int SCARCE_BYTES = 48 * 1024;
+  /** Maximum response size when no pooled buffer is available. */
+  private static final int LOW_MEMORY_MAX_BYTES = 48 * 1024;
 
-  /** The longest wait for a buffer. */
-  private static final long PATIENCE_NANOS = Duration.ofSeconds(1).toNanos();
+  /** Maximum time spent waiting for buffers and skipping empty batches. */
+  private static final long BUFFER_TIMEOUT_NANOS = Duration.ofSeconds(1).toNanos();
 
-  private final ReadBuffers.BufferLease lease;
+  private final ReadBufferPool.BufferLease lease;
   private final TopicTraffic traffic;
-  private final long deadlineNanos = System.nanoTime() + PATIENCE_NANOS;
-  private long leftBytes;
+  private final long deadlineNanos = System.nanoTime() + BUFFER_TIMEOUT_NANOS;
+  private long remainingBytes;
   private boolean empty = true;
-  private boolean scarce;
+  private boolean lowMemory;
 
-  BatchCollector(FetchLimits limits, ReadBuffers.BufferLease lease, TopicTraffic traffic) {
+  BatchCollector(FetchLimits limits, ReadBufferPool.BufferLease lease, TopicTraffic traffic) {
     this.lease = lease;
     this.traffic = traffic;
-    this.leftBytes = Math.clamp(limits.maxBytes(), 1, FetchBatches.MOST_BYTES);
+    this.remainingBytes = Math.clamp(limits.maxBytes(), 1, FetchBatches.MAX_BYTES);
   }
 
-  List<FetchedPartition> collect(List<PartitionLead> places, List<WantedBatches> wanted)
+  List<FetchedPartition> collect(List<PartitionLocation> locations, List<PartitionFetch> requests)
       throws InterruptedException {
-    List<FetchedPartition> found = new ArrayList<>(places.size());
-    for (int i = 0; i < places.size(); i++) {
-      found.add(
-          switch (places.get(i)) {
-            case PartitionLead.Elsewhere(PartitionUnavailable absence) ->
-                new FetchedPartition.Absent(absence);
-            case PartitionLead.Here here -> read(here, wanted.get(i));
+    List<FetchedPartition> results = new ArrayList<>(locations.size());
+    for (int i = 0; i < locations.size(); i++) {
+      results.add(
+          switch (locations.get(i)) {
+            case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
+                new FetchedPartition.Unavailable(unavailable);
+            case PartitionLocation.Local local -> read(local, requests.get(i));
           });
     }
-    return found;
+    return results;
   }
 
-  private FetchedPartition read(PartitionLead.Here here, WantedBatches wanted)
+  private FetchedPartition read(PartitionLocation.Local local, PartitionFetch request)
       throws InterruptedException {
     try {
-      long offset = wanted.offset();
+      long offset = request.offset();
       while (true) {
-        PartitionRead read = readOnce(here, offset, wanted.maxBytes());
+        PartitionRead read = readOnce(local, offset, request.maxBytes());
         switch (read) {
           case PartitionRead.NoSuchPartition() -> {
-            return notNow();
+            return notLeader();
           }
           case PartitionRead.OutOfRange(long startOffset, long endOffset) -> {
             return new FetchedPartition.OutOfRange(startOffset, endOffset);
           }
           case PartitionRead.Batches batches -> {
-            CollectedBatches part = CollectedBatches.of(batches.bytes(), offset);
-            if (part.events > 0
-                || part.nextOffset >= batches.endOffset()
-                || part.isEmpty()
+            CollectedBatches collected = CollectedBatches.of(batches.bytes(), offset);
+            if (collected.recordCount > 0
+                || collected.nextOffset >= batches.endOffset()
+                || collected.isEmpty()
                 || System.nanoTime() - deadlineNanos > 0) {
-              return take(here, part, batches);
+              return addToResponse(local, collected, batches);
             }
-            offset = part.nextOffset; // compacted or aborted: only batches without records
+            offset = collected.nextOffset; // skip batches emptied by compaction or aborts
           }
         }
       }
     } catch (CorruptBatchException e) {
-      return new FetchedPartition.Damaged(e.getMessage());
+      return new FetchedPartition.Corrupt(e.getMessage());
     } catch (IOException e) {
-      return notNow();
+      return notLeader();
     }
   }
 
-  private static FetchedPartition notNow() {
-    return new FetchedPartition.Absent(PartitionUnavailable.of(AbsenceReason.NOT_LEADER));
+  private static FetchedPartition notLeader() {
+    return new FetchedPartition.Unavailable(PartitionUnavailable.of(UnavailableReason.NOT_LEADER));
   }
 
-  /** Reads once. Reads nothing if the answer is full, or if there is no memory for more. */
-  private PartitionRead readOnce(PartitionLead.Here here, long offset, int maxBytes)
+  /**
+   * Performs one read. Returns no batches if the response is full or no more memory is available.
+   */
+  private PartitionRead readOnce(PartitionLocation.Local local, long offset, int maxBytes)
       throws IOException, InterruptedException {
-    PartitionId id = here.id();
-    int mostBytes = Math.clamp(maxBytes, 1, FetchBatches.MOST_PARTITION_BYTES);
-    while (leftBytes > 0) {
+    PartitionId id = local.id();
+    int partitionLimitBytes = Math.clamp(maxBytes, 1, FetchBatches.MAX_PARTITION_BYTES);
+    while (remainingBytes > 0) {
       try {
-        int most = (int) Math.min(leftBytes, mostBytes);
-        return here.reader().read(id.topicId(), id.partition(), offset, most, lease);
+        int limitBytes = (int) Math.min(remainingBytes, partitionLimitBytes);
+        return local.reader().read(id.topicId(), id.partition(), offset, limitBytes, lease);
       } catch (ReadTarget.TargetFullException e) {
-        makeRoom(e.requiredBytes());
+        acquireMemory(e.requiredBytes());
       }
     }
-    return here.reader()
+    return local
+        .reader()
         .range(id.topicId(), id.partition())
         .<PartitionRead>map(
             range ->
                 offset < range.startOffset() || offset > range.endOffset()
                     ? new PartitionRead.OutOfRange(range.startOffset(), range.endOffset())
-                    : new PartitionRead.Batches(NOTHING, range.startOffset(), range.endOffset()))
+                    : new PartitionRead.Batches(
+                        EMPTY_BUFFER, range.startOffset(), range.endOffset()))
         .orElseGet(PartitionRead.NoSuchPartition::new);
   }
 
-  /** Takes memory for a read. If no buffer gets free, the answer is small. */
-  private void makeRoom(int bytes) throws InterruptedException {
-    if (scarce) {
-      leftBytes = lease.growFromReserve(bytes) ? leftBytes : 0;
+  /**
+   * Acquires memory for a read. Falls back to a small response if no pooled buffer becomes
+   * available in time.
+   */
+  private void acquireMemory(int bytes) throws InterruptedException {
+    if (lowMemory) {
+      remainingBytes = lease.growFromReserve(bytes) ? remainingBytes : 0;
     } else if (!lease.grow(bytes, Math.max(0, deadlineNanos - System.nanoTime()))) {
-      scarce = true;
-      leftBytes = empty ? Math.min(leftBytes, SCARCE_BYTES) : 0;
+      lowMemory = true;
+      remainingBytes = empty ? Math.min(remainingBytes, LOW_MEMORY_MAX_BYTES) : 0;
     }
   }
 
-  private FetchedPartition take(
-      PartitionLead.Here here, CollectedBatches part, PartitionRead.Batches read) {
-    PartitionId id = here.id();
+  private FetchedPartition addToResponse(
+      PartitionLocation.Local local, CollectedBatches collected, PartitionRead.Batches read) {
+    PartitionId id = local.id();
     long stableOffset =
-        here.reader()
+        local
+            .reader()
             .stableRange(id.topicId(), id.partition())
             .map(PartitionReader.Range::endOffset)
             .orElse(read.endOffset());
     long endOffset =
-        here.reader()
+        local
+            .reader()
             .range(id.topicId(), id.partition())
             .map(PartitionReader.Range::endOffset)
             .orElse(stableOffset);
-    int bytes = part.bytes.remaining();
-    if (bytes > leftBytes && !empty) {
-      leftBytes = 0;
+    int bytes = collected.bytes.remaining();
+    if (bytes > remainingBytes && !empty) {
+      remainingBytes = 0;
       return new FetchedPartition.Batches(
-          NOTHING, read.startOffset(), stableOffset, endOffset, false);
+          EMPTY_BUFFER, read.startOffset(), stableOffset, endOffset, false);
     }
     if (bytes > 0) {
-      lease.keep();
-      leftBytes = Math.max(0, leftBytes - bytes);
+      lease.retain();
+      remainingBytes = Math.max(0, remainingBytes - bytes);
       empty = false;
-      traffic.add(id.topicId(), part.events, bytes);
+      traffic.add(id.topicId(), collected.recordCount, bytes);
     }
     return new FetchedPartition.Batches(
-        part.bytes, read.startOffset(), stableOffset, endOffset, part.hasZstd);
+        collected.bytes, read.startOffset(), stableOffset, endOffset, collected.hasZstd);
   }
 
   /**
-   * The part of one read that goes into the answer. Batches without records are left out in front
-   * of others, since some clients go on from the last record and not from the last batch.
+   * The batches of one read that go into the response. Leading empty batches are dropped if records
+   * follow, because some clients advance from the last record instead of the last batch.
    *
-   * @param events the number of records from the wanted offset on
-   * @param nextOffset the offset behind the last batch
+   * @param recordCount the number of records at or after the fetch offset
+   * @param nextOffset the offset after the last batch
    */
-  private record CollectedBatches(ByteBuffer bytes, long events, long nextOffset, boolean hasZstd) {
-    static CollectedBatches of(ByteBuffer read, long offset) {
-      long events = 0;
+  private record CollectedBatches(
+      ByteBuffer bytes, long recordCount, long nextOffset, boolean hasZstd) {
+    static CollectedBatches of(ByteBuffer buffer, long offset) {
+      long recordCount = 0;
       long nextOffset = offset;
-      int emptyBytes = 0;
+      int leadingEmptyBytes = 0;
       boolean hasZstd = false;
-      for (RecordBatch batch : RecordBatches.iterate(read)) {
-        events += Math.min(batch.recordCount(), batch.nextOffset() - offset);
-        emptyBytes += events == 0 ? batch.sizeBytes() : 0;
+      for (RecordBatch batch : RecordBatches.iterate(buffer)) {
+        recordCount += Math.min(batch.recordCount(), batch.nextOffset() - offset);
+        leadingEmptyBytes += recordCount == 0 ? batch.sizeBytes() : 0;
         nextOffset = batch.nextOffset();
         hasZstd |= batch.compression() == Compression.ZSTD;
       }
-      ByteBuffer bytes = events == 0 ? read : read.slice(emptyBytes, read.limit() - emptyBytes);
-      return new CollectedBatches(bytes, events, nextOffset, hasZstd);
+      ByteBuffer bytes =
+          recordCount == 0
+              ? buffer
+              : buffer.slice(leadingEmptyBytes, buffer.limit() - leadingEmptyBytes);
+      return new CollectedBatches(bytes, recordCount, nextOffset, hasZstd);
     }
 
     boolean isEmpty() {

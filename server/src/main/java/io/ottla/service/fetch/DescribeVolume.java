@@ -22,73 +22,79 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * Counts the events of a topic by their time. It reads time indexes and headers of batches, but no
- * events, so the counts are not quite exact. Thread-safe.
+ * Builds a histogram of a topic's events over time. The counts are approximate, because only time
+ * indexes and batch headers are read. Thread-safe.
  */
 public final class DescribeVolume {
-  /** The number of look-ups in files for one answer, beside those of each partition's ends. */
-  private static final int MOST_LOOK_UPS = 4_000;
+  /**
+   * Maximum number of offset lookups per request, excluding the first and last boundary of each
+   * partition.
+   */
+  private static final int MAX_LOOKUPS = 4_000;
 
-  /** The length of the time that is shown if a topic has no events before its end. */
-  private static final long EMPTY_MS = Duration.ofHours(1).toMillis();
+  /**
+   * Length of the time range that is used if the topic has no events before the requested end time.
+   */
+  private static final long DEFAULT_RANGE_MS = Duration.ofHours(1).toMillis();
 
   private final TopicDirectory directory;
   private final InstantSource clock;
 
-  /** Creates the use case for a caller who sees what this directory covers. */
+  /** Creates the service for one principal, whose permissions are enforced by the directory. */
   public DescribeVolume(TopicDirectory directory, InstantSource clock) {
     this.directory = directory;
     this.clock = clock;
   }
 
-  /** Returns the counts. Waits a few seconds for a partition that no replica can answer for now. */
+  /** Returns the histogram. Retries for a few seconds if a partition has no available replica. */
   public ServiceResult<Volume> describe(VolumeRequest request) {
     return directory
         .topic(request.cluster(), request.topic())
         .then(
-            found -> {
-              Optional<ServiceError> refusal =
+            topicRef -> {
+              Optional<ServiceError> error =
                   request.partition().isPresent()
-                      ? ConsumerLookup.outOfRange(found.topic(), request.partition().getAsInt())
+                      ? ConsumerLookup.validatePartition(
+                          topicRef.topic(), request.partition().getAsInt())
                       : Optional.empty();
-              return refusal.isPresent()
-                  ? ServiceResult.rejected(refusal.get())
-                  : LeaderRetry.call(found.cluster(), () -> describe(found, request));
+              return error.isPresent()
+                  ? ServiceResult.rejected(error.get())
+                  : LeaderRetry.call(topicRef.cluster(), () -> describe(topicRef, request));
             });
   }
 
-  /** A partition, and a replica that answers for it. */
-  private record CountedPartition(int partition, PartitionReader reader) {}
+  /** A partition and the replica to read it from. */
+  private record PartitionSource(int partition, PartitionReader reader) {}
 
-  private ServiceResult<Volume> describe(TopicRef found, VolumeRequest request) {
-    Topic topic = found.topic();
-    List<CountedPartition> sources = new ArrayList<>();
-    int[] wanted =
+  private ServiceResult<Volume> describe(TopicRef topicRef, VolumeRequest request) {
+    Topic topic = topicRef.topic();
+    List<PartitionSource> sources = new ArrayList<>();
+    int[] partitions =
         request.partition().isPresent()
             ? new int[] {request.partition().getAsInt()}
             : IntStream.range(0, topic.partitions()).toArray();
-    for (int partition : wanted) {
+    for (int partition : partitions) {
       int group = topic.groupOfPartition().get(partition);
-      Optional<PartitionReader> reader = found.cluster().dataGroup(group).anyReader();
+      Optional<PartitionReader> reader = topicRef.cluster().dataGroup(group).anyReader();
       if (reader.isEmpty()) {
         return noLeader(topic, partition);
       }
-      sources.add(new CountedPartition(partition, reader.get()));
+      sources.add(new PartitionSource(partition, reader.get()));
     }
-    long untilMs = timeOf(request.until(), topic, sources).orElse(clock.millis() + 1);
-    long sinceMs = timeOf(request.since(), topic, sources).orElse(untilMs - EMPTY_MS);
+    long untilMs = resolveTimestamp(request.until(), topic, sources).orElse(clock.millis() + 1);
+    long sinceMs =
+        resolveTimestamp(request.since(), topic, sources).orElse(untilMs - DEFAULT_RANGE_MS);
     if (sinceMs >= untilMs && request.since() instanceof StartFrom.Earliest) {
-      sinceMs = untilMs - EMPTY_MS; // all events are younger
+      sinceMs = untilMs - DEFAULT_RANGE_MS; // all events are after the end time
     }
     if (sinceMs >= untilMs) {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.INVALID_REQUEST,
-                  "\"since\" must be before \"until\": they are %d and %d"
-                      .formatted(sinceMs, untilMs))
+                  "\"since\" must be before \"until\": got %d and %d".formatted(sinceMs, untilMs))
               .inField("since"));
     }
-    return count(topic, sources, new Buckets(sinceMs, untilMs, request.buckets()));
+    return countEvents(topic, sources, new Buckets(sinceMs, untilMs, request.buckets()));
   }
 
   private static <T> ServiceResult<T> noLeader(Topic topic, int partition) {
@@ -96,8 +102,12 @@ public final class DescribeVolume {
         CoordinatorErrors.noLeader("partition " + partition + " of topic " + topic.name()));
   }
 
-  /** Returns the time that is meant; empty if it depends on events and there are none. */
-  private OptionalLong timeOf(StartFrom from, Topic topic, List<CountedPartition> sources) {
+  /**
+   * Resolves a range bound to epoch milliseconds. Returns empty for {@code Earliest} if there are
+   * no events.
+   */
+  private OptionalLong resolveTimestamp(
+      StartFrom from, Topic topic, List<PartitionSource> sources) {
     return switch (from) {
       case StartFrom.At(long timestampMs) -> OptionalLong.of(timestampMs);
       case StartFrom.Latest() -> OptionalLong.of(clock.millis() + 1);
@@ -109,41 +119,45 @@ public final class DescribeVolume {
     };
   }
 
-  private static OptionalLong firstTimestampMs(CountedPartition source, Topic topic) {
+  private static OptionalLong firstTimestampMs(PartitionSource source, Topic topic) {
     try {
       return source.reader.firstTimestampMs(topic.id(), source.partition, 0);
     } catch (IOException e) {
-      return OptionalLong.empty(); // the replica stops: counting will fail and be tried again
+      // The replica is shutting down, so counting will fail and be retried.
+      return OptionalLong.empty();
     }
   }
 
-  /** The borders of buckets. */
+  /** The time range {@code [sinceMs, untilMs)}, divided into buckets. */
   private record Buckets(long sinceMs, long untilMs, long bucketMs) {
-    /** Divides a time into at most this number of buckets, of whole milliseconds. */
-    Buckets(long sinceMs, long untilMs, int most) {
-      this(sinceMs, untilMs, Math.ceilDiv(untilMs - sinceMs, (long) most));
+    /**
+     * Divides a range into at most {@code maxBuckets} buckets, rounding the bucket width up to a
+     * millisecond.
+     */
+    Buckets(long sinceMs, long untilMs, int maxBuckets) {
+      this(sinceMs, untilMs, Math.ceilDiv(untilMs - sinceMs, (long) maxBuckets));
     }
 
-    long[] borders() {
+    long[] boundaries() {
       int count = Math.toIntExact(Math.ceilDiv(untilMs - sinceMs, bucketMs));
-      long[] borders = new long[count + 1];
-      Arrays.setAll(borders, i -> Math.min(untilMs, sinceMs + i * bucketMs));
-      return borders;
+      long[] boundaries = new long[count + 1];
+      Arrays.setAll(boundaries, i -> Math.min(untilMs, sinceMs + i * bucketMs));
+      return boundaries;
     }
   }
 
-  private static ServiceResult<Volume> count(
-      Topic topic, List<CountedPartition> sources, Buckets buckets) {
-    long[] borders = buckets.borders();
-    long[] counts = new long[borders.length - 1];
-    for (CountedPartition source : sources) {
+  private static ServiceResult<Volume> countEvents(
+      Topic topic, List<PartitionSource> sources, Buckets buckets) {
+    long[] boundaries = buckets.boundaries();
+    long[] counts = new long[boundaries.length - 1];
+    for (PartitionSource source : sources) {
       Optional<long[]> offsets;
       try {
         offsets =
-            new OffsetCurve(
+            new OffsetInterpolator(
                     timeMs -> source.reader.approximateOffset(topic.id(), source.partition, timeMs),
-                    borders)
-                .offsets(MOST_LOOK_UPS / sources.size());
+                    boundaries)
+                .computeOffsets(MAX_LOOKUPS / sources.size());
       } catch (IOException e) {
         offsets = Optional.empty();
       }

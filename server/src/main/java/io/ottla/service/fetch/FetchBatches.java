@@ -4,7 +4,7 @@ import io.ottla.cluster.api.PartitionWaiters.Waiter;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.metrics.TopicTraffic;
-import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
+import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
 import io.ottla.state.partition.PartitionId;
 import io.ottla.state.partition.PartitionReader;
 import io.ottla.state.partition.PartitionReader.Range;
@@ -17,27 +17,27 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads record batches as they are stored, from several partitions at once. One broker is asked,
- * and answers only for the partitions that it leads. Thread-safe.
+ * Fetches record batches in their stored format from multiple partitions. A fetch is addressed to
+ * one broker, which serves only the partitions for which it is the leader. Thread-safe.
  */
 public final class FetchBatches {
-  /** The most bytes of one answer, except for a single larger batch. */
-  public static final int MOST_BYTES = 4 << 20;
+  /** Maximum size of a response. A single batch may exceed it. */
+  public static final int MAX_BYTES = 4 << 20;
 
-  /** The most bytes of one partition in an answer, except for a single larger batch. */
-  public static final int MOST_PARTITION_BYTES = 1 << 20;
+  /** Maximum size per partition in a response. A single batch may exceed it. */
+  public static final int MAX_PARTITION_BYTES = 1 << 20;
 
-  /** The longest wait for records. */
-  public static final Duration LONGEST_WAIT = Duration.ofSeconds(60);
+  /** Maximum time that a fetch waits for records. */
+  public static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
   private final TopicDirectory directory;
   private final TopicTraffic traffic;
 
   /**
-   * Creates the use case.
+   * Creates the service for one principal.
    *
-   * @param directory knows what the caller may consume
-   * @param traffic counts the events that are read
+   * @param directory the directory, restricted to what the principal may consume
+   * @param traffic counts the fetched events
    */
   public FetchBatches(TopicDirectory directory, TopicTraffic traffic) {
     this.directory = directory;
@@ -45,165 +45,188 @@ public final class FetchBatches {
   }
 
   /**
-   * A place to read from.
+   * A partition and the offset to fetch from.
    *
-   * @param maxBytes the most bytes for this partition; a single batch may be larger
+   * @param maxBytes the size limit for this partition; a single batch may exceed it
    */
-  public record WantedBatches(RequestedPartition partition, long offset, int maxBytes) {}
+  public record PartitionFetch(RequestedPartition partition, long offset, int maxBytes) {}
 
   /**
-   * The limits of one answer.
+   * The limits of one fetch.
    *
-   * @param minBytes the answer comes as soon as there are so many bytes; 0 for an answer at once
-   * @param maxBytes the most bytes of the answer; a single batch may be larger
-   * @param maxWait the longest wait for {@code minBytes}, cut to {@link #LONGEST_WAIT}
+   * @param minBytes the fetch completes as soon as this many bytes are available; 0 completes it
+   *     immediately
+   * @param maxBytes the size limit of the response; a single batch may exceed it
+   * @param maxWait the maximum time to wait for {@code minBytes}, capped at {@link #MAX_WAIT}
    */
   public record FetchLimits(int minBytes, int maxBytes, Duration maxWait) {}
 
-  /** The find in one partition. */
+  /** The fetch result for one partition. */
   public sealed interface FetchedPartition {
     /**
-     * Whole batches with right checksums.
+     * Complete batches with verified checksums.
      *
-     * @param bytes may be empty; valid until the lease is closed
-     * @param startOffset the partition's first offset
-     * @param endOffset the partition's next offset
-     * @param hasZstd whether a batch is compressed with zstd
+     * @param bytes may be empty; valid until the buffer lease is closed
+     * @param startOffset the log start offset
+     * @param stableOffset the last stable offset
+     * @param endOffset the log end offset (exclusive)
+     * @param hasZstd whether any batch is compressed with zstd
      */
     record Batches(
         ByteBuffer bytes, long startOffset, long stableOffset, long endOffset, boolean hasZstd)
         implements FetchedPartition {}
 
-    /** The offset is below the first one or above the next one. */
+    /** The fetch offset is below the log start offset or above the log end offset. */
     record OutOfRange(long startOffset, long endOffset) implements FetchedPartition {}
 
-    /** The broker does not answer for the partition. */
-    record Absent(PartitionUnavailable absence) implements FetchedPartition {}
+    /** The broker cannot serve the partition. */
+    record Unavailable(PartitionUnavailable cause) implements FetchedPartition {}
 
-    /** The batch is damaged on all replicas that can be asked. */
-    record Damaged(String detail) implements FetchedPartition {}
+    /** The batch is corrupt on all reachable replicas. */
+    record Corrupt(String detail) implements FetchedPartition {}
   }
 
   /**
-   * Begins a fetch. It holds nothing until {@link Fetching#read} is called.
+   * Creates a fetch, which holds no resources until {@link PendingFetch#read} is called.
    *
-   * @param brokerId the broker that is asked
+   * @param brokerId the broker that received the request
    */
-  public Fetching begin(
-      ServingCluster cluster, int brokerId, List<WantedBatches> wanted, FetchLimits limits) {
-    return new Fetching(
-        new LeaderPartitions(cluster, brokerId, directory.authorization()), wanted, limits);
+  public PendingFetch begin(
+      ServingCluster cluster, int brokerId, List<PartitionFetch> requests, FetchLimits limits) {
+    return new PendingFetch(
+        new LeaderPartitions(cluster, brokerId, directory.authorization()), requests, limits);
   }
 
-  /** One fetch. One thread reads it once, and any thread may end its wait. */
-  public final class Fetching {
-    private final LeaderPartitions led;
-    private final List<WantedBatches> wanted;
+  /**
+   * A fetch that may have to wait for data. One thread calls {@link #read}, once; any thread may
+   * call {@link #cancelWait}.
+   */
+  public final class PendingFetch {
+    private final LeaderPartitions leaderPartitions;
+    private final List<PartitionFetch> requests;
     private final FetchLimits limits;
     private final long deadlineNanos;
-    private final List<PartitionLead> firstPlaces;
-    private final boolean waits;
+    private final List<PartitionLocation> initialLocations;
+    private final boolean needsWait;
 
-    // Each thread writes one of these two and then reads the other. So no end is missed.
-    private volatile boolean isWaitEnded;
+    // The reading thread and the cancelling thread each write one of these two fields and then read
+    // the other, so a cancellation is never missed.
+    private volatile boolean waitCancelled;
     private volatile @Nullable Waiter waiter;
 
-    private Fetching(LeaderPartitions led, List<WantedBatches> wanted, FetchLimits limits) {
-      this.led = led;
-      this.wanted = wanted;
+    private PendingFetch(
+        LeaderPartitions leaderPartitions, List<PartitionFetch> requests, FetchLimits limits) {
+      this.leaderPartitions = leaderPartitions;
+      this.requests = requests;
       this.limits = limits;
-      long waitNanos = Math.min(limits.maxWait().toNanos(), LONGEST_WAIT.toNanos());
+      long waitNanos = Math.min(limits.maxWait().toNanos(), MAX_WAIT.toNanos());
       this.deadlineNanos = System.nanoTime() + waitNanos;
-      this.firstPlaces = find();
-      this.waits = waitNanos > 0 && !wanted.isEmpty() && !isEnough(firstPlaces, wanted, limits);
+      this.initialLocations = locatePartitions();
+      this.needsWait =
+          waitNanos > 0 && !requests.isEmpty() && !canComplete(initialLocations, requests, limits);
     }
 
     /** Returns whether {@link #read} may have to wait for records. */
-    public boolean waits() {
-      return waits;
+    public boolean needsWait() {
+      return needsWait;
     }
 
-    /** Lets {@link #read} answer with what is there, whether its wait has begun or not. */
-    public void endWait() {
-      isWaitEnded = true;
-      Waiter waiting = waiter;
-      if (waiting != null) {
-        waiting.wake();
+    /**
+     * Makes {@link #read} return the available data immediately, whether or not it has started
+     * waiting.
+     */
+    public void cancelWait() {
+      waitCancelled = true;
+      Waiter currentWaiter = waiter;
+      if (currentWaiter != null) {
+        currentWaiter.wake();
       }
     }
 
     /**
-     * Reads batches. The answer comes at once if a partition has an error. Else it waits for {@code
-     * minBytes} or the end of the wait.
+     * Reads the batches. Blocks until {@code minBytes} are available, a partition has an error, or
+     * the wait times out or is cancelled.
      *
-     * @param lease the memory for the batches, which the caller closes when it needs them no longer
-     * @return what was found in each partition, in the order in which they were wanted
-     * @throws InterruptedException if the server stops meanwhile
+     * @param lease provides memory for the batches; the caller closes it when they are no longer
+     *     needed
+     * @return the result for each partition, in request order
+     * @throws InterruptedException if the server is shutting down
      */
-    public List<FetchedPartition> read(ReadBuffers.BufferLease lease) throws InterruptedException {
-      List<PartitionLead> places = waits ? await() : firstPlaces;
-      return new BatchCollector(limits, lease, traffic).collect(places, wanted);
+    public List<FetchedPartition> read(ReadBufferPool.BufferLease lease)
+        throws InterruptedException {
+      List<PartitionLocation> locations = needsWait ? awaitData() : initialLocations;
+      return new BatchCollector(limits, lease, traffic).collect(locations, requests);
     }
 
-    private List<PartitionLead> find() {
-      return wanted.stream().map(each -> led.find(each.partition())).toList();
+    private List<PartitionLocation> locatePartitions() {
+      return requests.stream()
+          .map(request -> leaderPartitions.locate(request.partition()))
+          .toList();
     }
 
-    /** Waits until there are enough bytes, or until a partition has an error. */
-    private List<PartitionLead> await() throws InterruptedException {
-      try (Waiter registered = led.cluster().waiters().register(ids(firstPlaces))) {
-        waiter = registered;
+    /**
+     * Blocks until the fetch can complete, times out or is cancelled. Returns the latest partition
+     * locations.
+     */
+    private List<PartitionLocation> awaitData() throws InterruptedException {
+      try (Waiter newWaiter =
+          leaderPartitions.cluster().waiters().register(localPartitionIds(initialLocations))) {
+        waiter = newWaiter;
         while (true) {
-          List<PartitionLead> places = find();
-          long leftNanos = deadlineNanos - System.nanoTime();
-          if (isWaitEnded || leftNanos <= 0 || isEnough(places, wanted, limits)) {
-            return places;
+          List<PartitionLocation> locations = locatePartitions();
+          long remainingNanos = deadlineNanos - System.nanoTime();
+          if (waitCancelled || remainingNanos <= 0 || canComplete(locations, requests, limits)) {
+            return locations;
           }
-          registered.await(leftNanos);
+          newWaiter.await(remainingNanos);
         }
       }
     }
   }
 
-  private static List<PartitionId> ids(List<PartitionLead> places) {
+  private static List<PartitionId> localPartitionIds(List<PartitionLocation> locations) {
     List<PartitionId> ids = new ArrayList<>();
-    for (PartitionLead place : places) {
-      if (place instanceof PartitionLead.Here here) {
-        ids.add(here.id());
+    for (PartitionLocation location : locations) {
+      if (location instanceof PartitionLocation.Local local) {
+        ids.add(local.id());
       }
     }
     return ids;
   }
 
-  /** Returns whether the answer need not wait, since it has enough bytes or an error. */
-  private static boolean isEnough(
-      List<PartitionLead> places, List<WantedBatches> wanted, FetchLimits limits) {
+  /** Returns whether enough bytes are available or any partition has an error. */
+  private static boolean canComplete(
+      List<PartitionLocation> locations, List<PartitionFetch> requests, FetchLimits limits) {
     long bytes = 0;
-    for (int i = 0; i < places.size(); i++) {
-      if (!(places.get(i) instanceof PartitionLead.Here here)) {
+    for (int i = 0; i < locations.size(); i++) {
+      if (!(locations.get(i) instanceof PartitionLocation.Local local)) {
         return true;
       }
-      long more = bytesFrom(here, wanted.get(i), limits.minBytes());
-      if (more < 0) {
+      long partitionBytes = availableBytes(local, requests.get(i), limits.minBytes());
+      if (partitionBytes < 0) {
         return true;
       }
-      bytes += more;
+      bytes += partitionBytes;
     }
     return bytes >= limits.minBytes();
   }
 
-  /** Returns the number of bytes from the wanted offset on; -1 if the answer is an error. */
-  private static long bytesFrom(PartitionLead.Here here, WantedBatches wanted, int minBytes) {
-    PartitionReader reader = here.reader();
-    Optional<Range> range = reader.range(here.id().topicId(), here.id().partition());
+  /**
+   * Returns the bytes available from the fetch offset, or -1 if the partition has an error. If
+   * {@code minBytes} is at most 1, skips the size lookup and reports any data as 1 byte.
+   */
+  private static long availableBytes(
+      PartitionLocation.Local local, PartitionFetch request, int minBytes) {
+    PartitionReader reader = local.reader();
+    Optional<Range> range = reader.range(local.id().topicId(), local.id().partition());
     if (range.isEmpty()
-        || wanted.offset() < range.get().startOffset()
-        || wanted.offset() > range.get().endOffset()) {
+        || request.offset() < range.get().startOffset()
+        || request.offset() > range.get().endOffset()) {
       return -1;
     }
-    if (wanted.offset()
+    if (request.offset()
         >= reader
-            .stableRange(here.id().topicId(), here.id().partition())
+            .stableRange(local.id().topicId(), local.id().partition())
             .orElse(range.get())
             .endOffset()) {
       return 0;
@@ -213,10 +236,10 @@ public final class FetchBatches {
     }
     try {
       long bytes =
-          reader.sizeBytesFrom(here.id().topicId(), here.id().partition(), wanted.offset());
-      return Math.min(bytes, Math.max(1, wanted.maxBytes()));
+          reader.sizeBytesFrom(local.id().topicId(), local.id().partition(), request.offset());
+      return Math.min(bytes, Math.max(1, request.maxBytes()));
     } catch (IOException e) {
-      return -1; // the read that follows says what is wrong
+      return -1; // the subsequent read reports the error
     }
   }
 }

@@ -8,32 +8,35 @@ import io.ottla.service.fetch.reader.BatchReader;
 import java.time.Duration;
 
 /**
- * Reads a partition without a consumer. A read keeps no state and can be repeated any number of
- * times. Thread-safe.
+ * Fetches events from a partition without a consumer. Fetches are stateless and safe to repeat.
+ * Thread-safe.
  */
 public final class FetchEvents {
   private final TopicDirectory directory;
-  private final BatchReader batches;
+  private final BatchReader batchReader;
 
-  public FetchEvents(TopicDirectory directory, BatchReader batches) {
+  public FetchEvents(TopicDirectory directory, BatchReader batchReader) {
     this.directory = directory;
-    this.batches = batches;
+    this.batchReader = batchReader;
   }
 
-  /** Returns the counts of all events that were read for clients, also by polls and streams. */
+  /** Returns the counters of all events read by clients, including polls and streams. */
   public TopicTraffic traffic() {
-    return batches.traffic();
+    return batchReader.traffic();
   }
 
-  /** Reads records. With a {@code maxWait}, the answer comes as soon as there is one event. */
+  /**
+   * Fetches records, blocking until at least one is available or the request's {@code maxWait}
+   * expires.
+   */
   public ServiceResult<FetchResult> fetch(FetchRequest request) {
-    return PartitionTail.open(directory, request, batches)
-        .then(tail -> readOnce(tail, request.limits().maxWait()));
+    return PartitionTailer.open(directory, request, batchReader)
+        .then(tailer -> readOnce(tailer, request.limits().maxWait()));
   }
 
-  private static ServiceResult<FetchResult> readOnce(PartitionTail opened, Duration maxWait) {
-    try (PartitionTail tail = opened) {
-      return tail.next(maxWait);
+  private static ServiceResult<FetchResult> readOnce(PartitionTailer openTailer, Duration maxWait) {
+    try (PartitionTailer tailer = openTailer) {
+      return tailer.next(maxWait);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");

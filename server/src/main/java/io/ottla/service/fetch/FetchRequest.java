@@ -6,12 +6,12 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A request to read without a consumer. The read keeps no state and can be repeated any number of
- * times. Exactly one of {@code offset} and {@code from} is present.
+ * A stateless request to read one partition without a consumer. Exactly one of {@code offset} and
+ * {@code from} is present.
  *
- * @param topicId the id of the topic that is meant; if absent, the topic that has the name now
- * @param until the exclusive end of the read. It is looked up once, and is at most the partition's
- *     end at that time
+ * @param topicId the expected topic id; if empty, the topic that currently has this name is read
+ * @param until the exclusive end of the read; empty for none. It is resolved once, and is capped at
+ *     the partition's end offset at that time
  */
 public record FetchRequest(
     Optional<String> cluster,
@@ -22,7 +22,7 @@ public record FetchRequest(
     Optional<StartFrom> from,
     Optional<StartFrom> until,
     ReadLimits limits) {
-  /** Creates a request without an end, for the topic that has the name now. */
+  /** Creates an unbounded request without an expected topic id. */
   public FetchRequest(
       Optional<String> cluster,
       String topic,

@@ -6,13 +6,15 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Records of one partition.
+ * The records fetched from one partition.
  *
- * @param topicId the id of the topic; a later topic of the same name has another id
- * @param startOffset the offset at which the read began
- * @param nextOffset the offset at which the next read continues. Do not compute it as offset + 1,
- *     as a partition may have gaps
- * @param fromLeader false if no leader was ready and the most advanced sure replica answered
+ * @param topicId the topic id, which changes if the topic is recreated
+ * @param startOffset the offset at which the read started
+ * @param nextOffset the offset for the next fetch. Do not derive it from the last record, since
+ *     offsets may have gaps
+ * @param endOffset the last stable offset of the partition (exclusive)
+ * @param fromLeader false if no leader was ready, and the read was served by the most up-to-date
+ *     replica with a trusted state
  */
 public record FetchResult(
     String topic,
@@ -24,8 +26,8 @@ public record FetchResult(
     long endOffset,
     boolean fromLeader) {
   /**
-   * Returns whether the read was to begin beyond the partition's end, where nothing has ever been.
-   * The offset then belongs to another topic or to a state that is lost.
+   * Returns whether the requested offset is past the leader's end offset. Such an offset comes from
+   * another topic or from data that has been lost.
    */
   public boolean isBeyondEnd() {
     return fromLeader && startOffset > endOffset;

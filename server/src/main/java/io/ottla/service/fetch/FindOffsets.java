@@ -2,8 +2,8 @@ package io.ottla.service.fetch;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
-import io.ottla.service.fetch.LeaderPartitions.PartitionLead;
-import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
+import io.ottla.service.fetch.LeaderPartitions.PartitionLocation;
+import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.OffsetLookup;
 import io.ottla.state.partition.PartitionId;
@@ -20,153 +20,178 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Finds offsets by time, the beginnings of open transactions, and the ends of leaders' epochs. One
- * broker is asked, and answers only for the partitions that it leads. Thread-safe.
+ * Serves the Kafka ListOffsets, OffsetForLeaderEpoch and DescribeProducers lookups. A lookup is
+ * addressed to one broker, which serves only the partitions for which it is the leader.
+ * Thread-safe.
  */
 public final class FindOffsets {
   private final TopicDirectory directory;
 
-  /** Creates the use case; the directory knows what the caller may consume. */
+  /** Creates the service with a directory that is restricted to what the principal may consume. */
   public FindOffsets(TopicDirectory directory) {
     this.directory = directory;
   }
 
-  /** A place in a partition that a client describes. */
-  public sealed interface WantedOffset {
-    /** The first offset. */
-    record Earliest() implements WantedOffset {}
+  /** Specifies the offset to look up. */
+  public sealed interface OffsetSpec {
+    /** The log start offset. */
+    record Earliest() implements OffsetSpec {}
 
-    /** The offset that the next record gets. */
-    record Latest() implements WantedOffset {}
+    /** The log end offset, or the last stable offset with {@code read_committed} isolation. */
+    record Latest() implements OffsetSpec {}
 
-    /** The first of the records with the largest time. */
-    record LargestTime() implements WantedOffset {}
+    /** The first record with the largest timestamp (KIP-734). */
+    record MaxTimestamp() implements OffsetSpec {}
 
-    /** The first record with this time or a later one, in milliseconds since the epoch. */
-    record Since(long timestampMs) implements WantedOffset {}
+    /** The first record whose timestamp is at or after this one, in epoch milliseconds. */
+    record ForTimestamp(long timestampMs) implements OffsetSpec {}
   }
 
-  /** The find in a partition. */
-  public sealed interface FoundOffset {
+  /** The result of an offset lookup in one partition. */
+  public sealed interface OffsetResult {
     /**
-     * An offset.
+     * The offset that was found.
      *
-     * @param timestampMs the time of the record there; -1 if no record was looked for
-     * @param leaderEpoch the epoch of the leader that appended the offset, or the latest one
+     * @param timestampMs the timestamp of the record, or -1 if the lookup was not by timestamp
+     * @param leaderEpoch the leader epoch in which the offset was appended, or the current epoch
      */
-    record At(long offset, long timestampMs, int leaderEpoch) implements FoundOffset {}
+    record Found(long offset, long timestampMs, int leaderEpoch) implements OffsetResult {}
 
-    /** The partition has no such record. */
-    record Nothing() implements FoundOffset {}
+    /** The partition has no matching record or epoch. */
+    record NotFound() implements OffsetResult {}
 
-    /** The broker does not answer for the partition. */
-    record Absent(PartitionUnavailable absence) implements FoundOffset {}
+    /** The broker cannot serve the partition. */
+    record Unavailable(PartitionUnavailable cause) implements OffsetResult {}
 
-    /** A batch on the way is damaged on all replicas that can be asked. */
-    record Damaged(String detail) implements FoundOffset {}
+    /** A batch needed for the lookup is corrupt on all reachable replicas. */
+    record Corrupt(String detail) implements OffsetResult {}
   }
 
-  /** Finds an offset in a partition that the broker leads. */
-  public FoundOffset find(
-      ServingCluster cluster, int brokerId, RequestedPartition asked, WantedOffset wanted) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization()).find(asked)) {
-      case PartitionLead.Elsewhere(PartitionUnavailable absence) -> new FoundOffset.Absent(absence);
-      case PartitionLead.Here here -> find(here, wanted);
+  /** Looks up an offset. The broker must be the partition's leader. */
+  public OffsetResult find(
+      ServingCluster cluster, int brokerId, RequestedPartition requested, OffsetSpec spec) {
+    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization())
+        .locate(requested)) {
+      case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
+          new OffsetResult.Unavailable(unavailable);
+      case PartitionLocation.Local local -> find(local, spec);
     };
   }
 
-  private static FoundOffset find(PartitionLead.Here here, WantedOffset wanted) {
-    PartitionReader reader = here.reader();
-    UUID topicId = here.id().topicId();
-    int partition = here.id().partition();
+  private static OffsetResult find(PartitionLocation.Local local, OffsetSpec spec) {
+    PartitionReader reader = local.reader();
+    UUID topicId = local.id().topicId();
+    int partition = local.id().partition();
     Optional<Range> range = reader.stableRange(topicId, partition);
     if (range.isEmpty()) {
-      return notNow();
+      return notLeader();
     }
     try {
-      return switch (wanted) {
-        case WantedOffset.Earliest() ->
-            new FoundOffset.At(range.get().startOffset(), -1, here.epoch());
-        case WantedOffset.Latest() -> new FoundOffset.At(range.get().endOffset(), -1, here.epoch());
-        case WantedOffset.LargestTime() ->
-            found(reader.offsetOfMaxTimestamp(topicId, partition), range.get());
-        case WantedOffset.Since(long timestampMs) ->
-            found(reader.offsetForTimestamp(topicId, partition, timestampMs), range.get());
+      return switch (spec) {
+        case OffsetSpec.Earliest() ->
+            new OffsetResult.Found(range.get().startOffset(), -1, local.epoch());
+        case OffsetSpec.Latest() ->
+            new OffsetResult.Found(range.get().endOffset(), -1, local.epoch());
+        case OffsetSpec.MaxTimestamp() ->
+            toResult(reader.offsetOfMaxTimestamp(topicId, partition), range.get());
+        case OffsetSpec.ForTimestamp(long timestampMs) ->
+            toResult(reader.offsetForTimestamp(topicId, partition, timestampMs), range.get());
       };
     } catch (CorruptBatchException e) {
-      return new FoundOffset.Damaged(e.getMessage());
+      return new OffsetResult.Corrupt(e.getMessage());
     } catch (IOException e) {
-      return notNow();
+      return notLeader();
     }
   }
 
-  /** A Kafka producer of a partition, and the first offset of its open transaction there. */
-  public record ActiveProducer(LastWrite last, OptionalLong openOffset) {}
+  /**
+   * A Kafka producer's state in a partition.
+   *
+   * @param transactionStartOffset the first offset of its open transaction in the partition; empty
+   *     if there is none
+   */
+  public record ActiveProducer(LastWrite lastWrite, OptionalLong transactionStartOffset) {}
 
-  /** The producers of a partition; none if the broker does not answer for it. */
-  public record FoundProducers(
-      Optional<PartitionUnavailable> absence, List<ActiveProducer> producers) {}
+  /**
+   * The producers of a partition.
+   *
+   * @param unavailable present if the broker cannot serve the partition, in which case the list is
+   *     empty
+   */
+  public record ProducersResult(
+      Optional<PartitionUnavailable> unavailable, List<ActiveProducer> producers) {}
 
-  /** Finds where Kafka's producers stand in a partition that the broker leads. */
-  public FoundProducers producers(ServingCluster cluster, int brokerId, RequestedPartition asked) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization()).find(asked)) {
-      case PartitionLead.Elsewhere(PartitionUnavailable absence) ->
-          new FoundProducers(Optional.of(absence), List.of());
-      case PartitionLead.Here(PartitionId id, LeaderReplica led, _, _) ->
-          new FoundProducers(
+  /** Describes the active Kafka producers of a partition. The broker must be its leader. */
+  public ProducersResult describeProducers(
+      ServingCluster cluster, int brokerId, RequestedPartition requested) {
+    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization())
+        .locate(requested)) {
+      case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
+          new ProducersResult(Optional.of(unavailable), List.of());
+      case PartitionLocation.Local(PartitionId id, LeaderReplica leader, _, _) ->
+          new ProducersResult(
               Optional.empty(),
-              led.partition(id.topicId(), id.partition()).stream()
+              leader.partition(id.topicId(), id.partition()).stream()
                   .flatMap(replica -> replica.lastWrites().stream())
-                  .map(last -> new ActiveProducer(last, openOffset(led, id, last.producerId())))
+                  .map(
+                      lastWrite ->
+                          new ActiveProducer(
+                              lastWrite,
+                              transactionStartOffset(leader, id, lastWrite.producerId())))
                   .toList());
     };
   }
 
-  private static OptionalLong openOffset(LeaderReplica led, PartitionId id, long producerId) {
-    return led.transactions().openTransactions().find(producerId).stream()
-        .flatMap(open -> open.writes().stream())
+  private static OptionalLong transactionStartOffset(
+      LeaderReplica leader, PartitionId id, long producerId) {
+    return leader.transactions().openTransactions().find(producerId).stream()
+        .flatMap(transaction -> transaction.writes().stream())
         .filter(write -> id.equals(new PartitionId(write.topicId(), write.partition())))
         .mapToLong(FirstWrite::offset)
         .min();
   }
 
-  private static FoundOffset found(OffsetLookup lookup, Range readable) {
+  private static OffsetResult toResult(OffsetLookup lookup, Range readableRange) {
     return switch (lookup) {
-      case OffsetLookup.Found found when found.offset() >= readable.endOffset() ->
-          new FoundOffset.Nothing();
+      case OffsetLookup.Found found when found.offset() >= readableRange.endOffset() ->
+          new OffsetResult.NotFound();
       case OffsetLookup.Found(long offset, long timestampMs, int epoch) ->
-          new FoundOffset.At(offset, timestampMs, epoch);
-      case OffsetLookup.NotFound(_) -> new FoundOffset.Nothing();
-      case OffsetLookup.NoSuchPartition() -> notNow();
+          new OffsetResult.Found(offset, timestampMs, epoch);
+      case OffsetLookup.NotFound(_) -> new OffsetResult.NotFound();
+      case OffsetLookup.NoSuchPartition() -> notLeader();
     };
   }
 
-  private static FoundOffset notNow() {
-    return new FoundOffset.Absent(PartitionUnavailable.of(AbsenceReason.NOT_LEADER));
+  private static OffsetResult notLeader() {
+    return new OffsetResult.Unavailable(PartitionUnavailable.of(UnavailableReason.NOT_LEADER));
   }
 
   /**
-   * Finds the end of a leader's epoch: the largest epoch up to {@code epoch} with records, and the
-   * offset behind them. The present leader's epoch ends at the partition's end. An epoch above it
-   * has no end.
+   * Looks up the end offset of a leader epoch (KIP-101). Finds the largest epoch up to {@code
+   * epoch} that has records, and the offset after its last record. The current epoch ends at the
+   * log end offset.
    *
-   * @return {@link FoundOffset.At} without a time, or another answer
+   * @return on success, {@link OffsetResult.Found} without a timestamp; {@link
+   *     OffsetResult.NotFound} if the epoch is negative or newer than the current one
    */
-  public FoundOffset endOfEpoch(
-      ServingCluster cluster, int brokerId, RequestedPartition asked, int epoch) {
-    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization()).find(asked)) {
-      case PartitionLead.Elsewhere(PartitionUnavailable absence) -> new FoundOffset.Absent(absence);
-      case PartitionLead.Here here when epoch < 0 || epoch > here.epoch() ->
-          new FoundOffset.Nothing();
-      case PartitionLead.Here here ->
-          here.reader()
-              .endOfEpoch(here.id().topicId(), here.id().partition(), epoch)
-              .map(end -> at(end, epoch == here.epoch() ? epoch : end.epoch()))
-              .orElseGet(FindOffsets::notNow);
+  public OffsetResult endOfEpoch(
+      ServingCluster cluster, int brokerId, RequestedPartition requested, int epoch) {
+    return switch (new LeaderPartitions(cluster, brokerId, directory.authorization())
+        .locate(requested)) {
+      case PartitionLocation.Unavailable(PartitionUnavailable unavailable) ->
+          new OffsetResult.Unavailable(unavailable);
+      case PartitionLocation.Local local when epoch < 0 || epoch > local.epoch() ->
+          new OffsetResult.NotFound();
+      case PartitionLocation.Local local ->
+          local
+              .reader()
+              .endOfEpoch(local.id().topicId(), local.id().partition(), epoch)
+              .map(end -> epochEndResult(end, epoch == local.epoch() ? epoch : end.epoch()))
+              .orElseGet(FindOffsets::notLeader);
     };
   }
 
-  private static FoundOffset at(LeaderEpochCache.EpochEndOffset end, int epoch) {
-    return new FoundOffset.At(end.endOffset(), -1, epoch);
+  private static OffsetResult epochEndResult(LeaderEpochCache.EpochEndOffset end, int epoch) {
+    return new OffsetResult.Found(end.endOffset(), -1, epoch);
   }
 }

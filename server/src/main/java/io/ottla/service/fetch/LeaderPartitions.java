@@ -4,7 +4,7 @@ import io.ottla.cluster.api.AuthorizationContext;
 import io.ottla.cluster.api.DataGroup;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
-import io.ottla.service.fetch.PartitionUnavailable.AbsenceReason;
+import io.ottla.service.fetch.PartitionUnavailable.UnavailableReason;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.LeaderReplica;
 import io.ottla.state.partition.PartitionId;
@@ -12,90 +12,100 @@ import io.ottla.state.partition.PartitionReader;
 import java.util.Optional;
 
 /**
- * Finds partitions for clients that ask one broker, and answers only for what that broker leads.
- * Immutable.
+ * Resolves requested partitions to the leader replicas on one broker, checking permissions and
+ * leader epochs. Immutable.
  *
- * @param brokerId the number of the broker that was asked
- * @param permit what the caller may do
+ * @param brokerId the broker that received the request
+ * @param authorization the principal's permissions
  */
-record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationContext permit) {
-  /** The place where a partition is served. */
-  sealed interface PartitionLead {
+record LeaderPartitions(ServingCluster cluster, int brokerId, AuthorizationContext authorization) {
+  /** The result of looking up a partition on the broker. */
+  sealed interface PartitionLocation {
     /**
-     * The broker leads the partition.
+     * The broker is the partition's leader.
      *
-     * @param epoch the leader's epoch
+     * @param reader reads at the requested isolation level
+     * @param epoch the current leader epoch
      */
-    record Here(PartitionId id, LeaderReplica led, PartitionReader reader, int epoch)
-        implements PartitionLead {}
+    record Local(PartitionId id, LeaderReplica replica, PartitionReader reader, int epoch)
+        implements PartitionLocation {}
 
-    /** The broker does not answer for the partition. */
-    record Elsewhere(PartitionUnavailable absence) implements PartitionLead {}
+    /** The broker cannot serve the partition. */
+    record Unavailable(PartitionUnavailable cause) implements PartitionLocation {}
   }
 
-  /** Finds a partition as things are now. */
-  PartitionLead find(RequestedPartition asked) {
-    if (asked.topic().isPresent() && !permit.allowsTopic(cluster.name(), asked.topic().get())) {
-      return elsewhere(AbsenceReason.FORBIDDEN);
+  /** Looks up a partition using the current metadata and leadership. */
+  PartitionLocation locate(RequestedPartition requested) {
+    if (requested.topic().isPresent()
+        && !authorization.allowsTopic(cluster.name(), requested.topic().get())) {
+      return unavailable(UnavailableReason.FORBIDDEN);
     }
-    Optional<Topic> found = topic(asked);
-    if (found.isEmpty()) {
-      return missing(asked);
+    Optional<Topic> maybeTopic = findTopic(requested);
+    if (maybeTopic.isEmpty()) {
+      return recheckMissing(requested);
     }
-    Topic topic = found.get();
-    if (!permit.allowsTopic(cluster.name(), topic.name())) {
-      return elsewhere(AbsenceReason.FORBIDDEN);
+    Topic topic = maybeTopic.get();
+    if (!authorization.allowsTopic(cluster.name(), topic.name())) {
+      return unavailable(UnavailableReason.FORBIDDEN);
     }
-    return topic.hasPartition(asked.partition()) ? find(asked, topic) : missing(asked);
+    return topic.hasPartition(requested.partition())
+        ? locate(requested, topic)
+        : recheckMissing(requested);
   }
 
-  private Optional<Topic> topic(RequestedPartition asked) {
-    return asked.topicId().isPresent()
-        ? cluster.view().topic(asked.topicId().get())
-        : asked.topic().flatMap(name -> cluster.view().topic(name));
+  private Optional<Topic> findTopic(RequestedPartition requested) {
+    return requested.topicId().isPresent()
+        ? cluster.view().topic(requested.topicId().get())
+        : requested.topic().flatMap(name -> cluster.view().topic(name));
   }
 
-  /** Answers for a partition that was not in the view, which may have got it in the meantime. */
-  private PartitionLead missing(RequestedPartition asked) {
+  /**
+   * Determines the error for a partition that is missing from the cached metadata. Checks again
+   * after a read barrier, since the partition may have just been created.
+   */
+  private PartitionLocation recheckMissing(RequestedPartition requested) {
     if (!cluster.awaitCurrentView()) {
-      return elsewhere(AbsenceReason.NOT_LEADER);
+      return unavailable(UnavailableReason.NOT_LEADER);
     }
-    Optional<Topic> found = topic(asked);
-    if (found.isPresent()) {
-      return elsewhere(
-          found.get().hasPartition(asked.partition())
-              ? AbsenceReason.NOT_LEADER
-              : AbsenceReason.NO_SUCH_TOPIC);
+    Optional<Topic> maybeTopic = findTopic(requested);
+    if (maybeTopic.isPresent()) {
+      return unavailable(
+          maybeTopic.get().hasPartition(requested.partition())
+              ? UnavailableReason.NOT_LEADER
+              : UnavailableReason.NO_SUCH_TOPIC);
     }
-    return elsewhere(
-        asked.topicId().isPresent() ? AbsenceReason.NO_SUCH_TOPIC_ID : AbsenceReason.NO_SUCH_TOPIC);
+    return unavailable(
+        requested.topicId().isPresent()
+            ? UnavailableReason.NO_SUCH_TOPIC_ID
+            : UnavailableReason.NO_SUCH_TOPIC);
   }
 
-  private PartitionLead find(RequestedPartition asked, Topic topic) {
-    DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(asked.partition()));
+  private PartitionLocation locate(RequestedPartition requested, Topic topic) {
+    DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(requested.partition()));
     Optional<Leadership> leader = cluster.advertisedLeader(group.number());
     if (leader.isEmpty()) {
-      return elsewhere(AbsenceReason.NOT_LEADER);
+      return unavailable(UnavailableReason.NOT_LEADER);
     }
     int epoch = (int) leader.get().term();
-    int knownEpoch = asked.leaderEpoch().orElse(epoch);
-    if (knownEpoch != epoch) {
-      AbsenceReason reason =
-          knownEpoch < epoch ? AbsenceReason.OLD_EPOCH : AbsenceReason.UNKNOWN_EPOCH;
-      return new PartitionLead.Elsewhere(new PartitionUnavailable(reason, leader));
+    int clientEpoch = requested.leaderEpoch().orElse(epoch);
+    if (clientEpoch != epoch) {
+      UnavailableReason reason =
+          clientEpoch < epoch ? UnavailableReason.FENCED_EPOCH : UnavailableReason.UNKNOWN_EPOCH;
+      return new PartitionLocation.Unavailable(new PartitionUnavailable(reason, leader));
     }
-    LeaderReplica led =
+    LeaderReplica replica =
         leader.get().brokerId() == brokerId ? group.localLeader().orElse(null) : null;
-    return led != null
-        ? new PartitionLead.Here(
-            new PartitionId(topic.id(), asked.partition()),
-            led,
-            asked.readsCommitted() ? led.reader() : led.uncommittedReader(),
+    return replica != null
+        ? new PartitionLocation.Local(
+            new PartitionId(topic.id(), requested.partition()),
+            replica,
+            requested.readCommitted() ? replica.reader() : replica.uncommittedReader(),
             epoch)
-        : new PartitionLead.Elsewhere(new PartitionUnavailable(AbsenceReason.NOT_LEADER, leader));
+        : new PartitionLocation.Unavailable(
+            new PartitionUnavailable(UnavailableReason.NOT_LEADER, leader));
   }
 
-  private static PartitionLead elsewhere(AbsenceReason reason) {
-    return new PartitionLead.Elsewhere(PartitionUnavailable.of(reason));
+  private static PartitionLocation unavailable(UnavailableReason reason) {
+    return new PartitionLocation.Unavailable(PartitionUnavailable.of(reason));
   }
 }

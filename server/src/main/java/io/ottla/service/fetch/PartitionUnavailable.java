@@ -4,28 +4,28 @@ import io.ottla.replication.api.ReplicationGroup.Leadership;
 import java.util.Optional;
 
 /**
- * The reason why a broker does not answer for a partition. Immutable.
+ * The reason why a broker cannot serve a partition. Immutable.
  *
- * @param leader the partition's leader, if it is known and the client may look for it
+ * @param leader the current leader, if it is known and the client may be redirected to it
  */
-public record PartitionUnavailable(AbsenceReason reason, Optional<Leadership> leader) {
-  /** The kinds of reasons. */
-  public enum AbsenceReason {
-    /** The caller has no right to consume the topic, whether or not it exists. */
+public record PartitionUnavailable(UnavailableReason reason, Optional<Leadership> leader) {
+  /** The possible causes, each of which maps to a Kafka error code. */
+  public enum UnavailableReason {
+    /** The principal is not authorized to consume the topic, whether or not it exists. */
     FORBIDDEN,
-    /** There is certainly no topic with this name, or no such partition. */
+    /** The topic name or partition does not exist in up-to-date metadata. */
     NO_SUCH_TOPIC,
-    /** There is certainly no topic with this id. */
+    /** The topic id does not exist in up-to-date metadata. */
     NO_SUCH_TOPIC_ID,
-    /** Another broker leads the partition, or none does at the moment. */
+    /** Another broker is the partition's leader, or there is currently no leader. */
     NOT_LEADER,
-    /** The client knows an older leader. */
-    OLD_EPOCH,
-    /** The client knows a leader that this broker has not heard of. */
+    /** The client's leader epoch is older than the broker's. */
+    FENCED_EPOCH,
+    /** The client's leader epoch is newer than the broker's. */
     UNKNOWN_EPOCH
   }
 
-  static PartitionUnavailable of(AbsenceReason reason) {
+  static PartitionUnavailable of(UnavailableReason reason) {
     return new PartitionUnavailable(reason, Optional.empty());
   }
 }

@@ -5,35 +5,35 @@ import java.util.OptionalInt;
 import java.util.UUID;
 
 /**
- * A partition as a client names it to the broker that it takes for the leader. Immutable. Exactly
- * one of {@code topic} and {@code topicId} is present.
+ * A partition as identified in a client's request to the presumed leader. Exactly one of {@code
+ * topic} and {@code topicId} is present. Immutable.
  *
- * @param topic the topic's name
- * @param topicId the topic's id
- * @param leaderEpoch the leader's epoch as the client knows it; empty if any leader will do
+ * @param leaderEpoch the client's current leader epoch; empty to skip the epoch check
+ * @param readCommitted whether the isolation level is {@code read_committed}
  */
 public record RequestedPartition(
     Optional<String> topic,
     Optional<UUID> topicId,
     int partition,
     OptionalInt leaderEpoch,
-    boolean readsCommitted) {
-  /** Returns a partition of the topic that has this name now. */
+    boolean readCommitted) {
+  /** Identifies a partition by topic name, with {@code read_uncommitted} isolation. */
   public static RequestedPartition of(String topic, int partition, OptionalInt leaderEpoch) {
     return new RequestedPartition(
         Optional.of(topic), Optional.empty(), partition, leaderEpoch, false);
   }
 
-  /** Returns a partition of the topic with this id. */
+  /** Identifies a partition by topic id, with {@code read_uncommitted} isolation. */
   public static RequestedPartition of(UUID topicId, int partition, OptionalInt leaderEpoch) {
     return new RequestedPartition(
         Optional.empty(), Optional.of(topicId), partition, leaderEpoch, false);
   }
 
   /**
-   * Returns the same partition for Kafka's isolation level, of which 1 is {@code read_committed}.
+   * Returns a copy with a Kafka isolation level: 0 for {@code read_uncommitted}, 1 for {@code
+   * read_committed}.
    */
-  public RequestedPartition atIsolation(byte level) {
+  public RequestedPartition withIsolationLevel(byte level) {
     return new RequestedPartition(topic, topicId, partition, leaderEpoch, level == 1);
   }
 }

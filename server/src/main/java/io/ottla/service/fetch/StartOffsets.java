@@ -15,12 +15,15 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/** Finds the offsets in a partition that "earliest", "latest" or a time stand for. */
+/** Resolves a start position (earliest, latest or a timestamp) to a partition offset. */
 public final class StartOffsets {
   private StartOffsets() {}
 
-  /** Returns the offset; empty if the reader does not have the partition or cannot answer now. */
-  public static OptionalLong find(
+  /**
+   * Resolves a start position. Returns empty if the replica is unavailable or does not have the
+   * partition.
+   */
+  public static OptionalLong resolve(
       PartitionReader reader, UUID topicId, int partition, StartFrom from) {
     Optional<PartitionReader.Range> range = reader.stableRange(topicId, partition);
     if (range.isEmpty()) {
@@ -29,16 +32,17 @@ public final class StartOffsets {
     return switch (from) {
       case StartFrom.Earliest() -> OptionalLong.of(range.get().startOffset());
       case StartFrom.Latest() -> OptionalLong.of(range.get().endOffset());
-      case StartFrom.At(long timestampMs) -> lookUp(reader, topicId, partition, timestampMs);
+      case StartFrom.At(long timestampMs) ->
+          offsetForTimestamp(reader, topicId, partition, timestampMs);
     };
   }
 
   /**
-   * Returns the first offsets of partitions. A partition that starts at its earliest event can wait
-   * for its leader and is left out meanwhile. Any other start would have moved by then, so the
-   * whole answer is a refusal.
+   * Resolves the start positions of several partitions on their leaders. An unavailable partition
+   * that starts at the earliest offset is omitted, since it can safely be resolved later. Any other
+   * position could have moved by then, so the entire call fails with {@code NO_LEADER}.
    */
-  public static ServiceResult<Map<TopicPartition, Long>> find(
+  public static ServiceResult<Map<TopicPartition, Long>> resolve(
       ServingCluster cluster, Map<TopicPartition, StartFrom> starts) {
     Map<TopicPartition, Long> offsets = new HashMap<>();
     LeaderOffsets leaders = LeaderOffsets.now(cluster);
@@ -48,18 +52,19 @@ public final class StartOffsets {
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
-              : find(leader.get(), partition.topicId(), partition.partition(), start.getValue());
+              : resolve(leader.get(), partition.topicId(), partition.partition(), start.getValue());
       if (offset.isPresent()) {
         offsets.put(partition, offset.getAsLong());
       } else if (!start.getValue().equals(StartFrom.EARLIEST)) {
         return ServiceResult.rejected(
-            CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, cluster.view())));
+            CoordinatorErrors.noLeader(
+                CoordinatorErrors.describePartition(partition, cluster.view())));
       }
     }
     return ServiceResult.ok(offsets);
   }
 
-  private static OptionalLong lookUp(
+  private static OptionalLong offsetForTimestamp(
       PartitionReader reader, UUID topicId, int partition, long timestampMs) {
     try {
       return switch (reader.offsetForTimestamp(topicId, partition, timestampMs)) {
@@ -68,7 +73,7 @@ public final class StartOffsets {
         case OffsetLookup.NoSuchPartition() -> OptionalLong.empty();
       };
     } catch (IOException e) {
-      return OptionalLong.empty(); // the reader's broker is stopping: another one will answer
+      return OptionalLong.empty(); // The broker is shutting down; a retry uses another one.
     }
   }
 }

@@ -5,12 +5,12 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A request for the number of a topic's events by their time. Immutable.
+ * A request for a histogram of a topic's events over time. Immutable.
  *
- * @param partition the only partition that counts; empty for all
- * @param since the beginning; {@code Earliest} is the time of the topic's first event
- * @param until the end, exclusive; {@code Latest} is now
- * @param buckets the largest number of buckets
+ * @param partition the partition to count; empty for all partitions
+ * @param since the inclusive start; {@code Earliest} means the timestamp of the topic's first event
+ * @param until the exclusive end; {@code Latest} means now
+ * @param buckets the maximum number of buckets
  */
 public record VolumeRequest(
     Optional<String> cluster,

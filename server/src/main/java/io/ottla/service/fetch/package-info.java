@@ -1,6 +1,6 @@
 /**
- * Reads one partition without a consumer, from an offset, a time or an end of the partition. Such
- * reads keep no state. Called by {@code http} on its virtual threads.
+ * Stateless partition reads without a consumer, starting from an offset, a timestamp or either end
+ * of the log. Called by {@code http} and {@code kafka} on request threads.
  */
 @NullMarked
 package io.ottla.service.fetch;

@@ -7,10 +7,10 @@ import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.concurrent.Loop;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
-import io.ottla.service.monitoring.history.Flow;
 import io.ottla.service.monitoring.history.Interval;
-import io.ottla.service.monitoring.history.LastHour;
+import io.ottla.service.monitoring.history.TrafficSample;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Topic;
 import java.time.InstantSource;
@@ -27,204 +27,225 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the traffic of topics and the lags of consumer groups, every ten seconds. The intervals
- * follow the monotonic clock, so a change of the wall clock has no effect on them.
+ * Samples topic traffic and consumer group lag every ten seconds. Intervals are measured on the
+ * monotonic clock, so wall clock adjustments do not affect them.
  *
- * <p>Only the leading node of a deployment records. It asks the others for their counts. Nothing is
- * recorded either if this thread comes too late by a whole interval.
+ * <p>Only the controller records samples, querying the other nodes for their counters. If sampling
+ * is late by a full interval or more, the affected intervals are left empty.
  *
  * <h2>Threads</h2>
  *
- * A thread of its own looks at the counts. It reads no file, and waits for no lock that a request
- * or an apply may hold. Any thread may read the {@link #lastHour}.
+ * A dedicated thread takes the samples. It does no file I/O, and takes no lock that may be held
+ * during a request or a state machine apply. Any thread may read the {@link #history}.
  */
 public final class ActivityRecorder implements AutoCloseable {
-  private static final long INTERVAL_NANOS = LastHour.INTERVAL.toNanos();
-  private static final int HERE = 0;
+  private static final long INTERVAL_NANOS = ActivityHistory.INTERVAL.toNanos();
+  private static final int LOCAL_NODE = 0;
 
   private final TopicDirectory directory;
-  private final BooleanSupplier isLeading;
-  private final TopicTraffic published;
-  private final TopicTraffic read;
+  private final BooleanSupplier isController;
+  private final TopicTraffic publishedTraffic;
+  private final TopicTraffic readTraffic;
   private final Clocks clocks;
   private final long startNanos;
-  private final LastHour lastHour = new LastHour();
+  private final ActivityHistory history = new ActivityHistory();
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** The number of intervals that had ended at the last look. Used only by the thread. */
-  private long ended;
+  /** Number of intervals that had elapsed at the last sample. Confined to the sampling thread. */
+  private long completedIntervals;
 
   /**
-   * The counts of each node at the end of the last interval; null if they do not count. As above.
+   * The counters of each node at the end of the last interval, or null if there is no valid
+   * baseline. Confined to the sampling thread.
    */
-  private @Nullable Map<Integer, Counted> before;
+  private @Nullable Map<Integer, CounterSnapshot> previousSnapshots;
 
   /**
-   * The clocks.
+   * The recorder's time sources.
    *
-   * @param nanos the monotonic clock
-   * @param wall the clock that answers use
+   * @param nanos the monotonic clock, which measures intervals
+   * @param wall the wall clock, which provides the timestamps in responses
    */
   public record Clocks(LongSupplier nanos, InstantSource wall) {}
 
   /**
-   * All counts since the start of the process, at one moment.
+   * A snapshot of a node's traffic counters, cumulative since process start.
    *
-   * @param topics the counts of the topics that have their own
-   * @param others the counts of all other topics together
+   * @param topics the counters of individually tracked topics
+   * @param otherTopics the combined counters of all other topics
    */
-  private record Counted(long atNanos, Map<UUID, Flow> topics, Flow others) {
-    Flow ofTopic(UUID topic) {
-      return topics.getOrDefault(topic, Flow.NONE);
+  private record CounterSnapshot(
+      long atNanos, Map<UUID, TrafficSample> topics, TrafficSample otherTopics) {
+    TrafficSample ofTopic(UUID topic) {
+      return topics.getOrDefault(topic, TrafficSample.ZERO);
     }
   }
 
   @JsonTypeName("traffic_counters")
-  private record CountTraffic() implements NodeQuery<Counted> {}
+  private record TrafficQuery() implements NodeQuery<CounterSnapshot> {}
 
   /**
-   * Creates a recorder; the caller starts it.
+   * Creates a recorder, which is inactive until {@link #start} is called.
    *
-   * @param isLeading whether this node records now
-   * @param published the counts of published events
-   * @param read the counts of read events
+   * @param isController whether this node is currently the controller and should record
+   * @param publishedTraffic the counters of published events
+   * @param readTraffic the counters of events read by clients
    */
   public ActivityRecorder(
       TopicDirectory directory,
-      BooleanSupplier isLeading,
-      TopicTraffic published,
-      TopicTraffic read,
+      BooleanSupplier isController,
+      TopicTraffic publishedTraffic,
+      TopicTraffic readTraffic,
       Clocks clocks) {
     this.directory = directory;
-    this.isLeading = isLeading;
-    this.published = published;
-    this.read = read;
+    this.isController = isController;
+    this.publishedTraffic = publishedTraffic;
+    this.readTraffic = readTraffic;
     this.clocks = clocks;
     this.startNanos = clocks.nanos().getAsLong();
   }
 
-  /** Starts the thread, which runs until the recorder is closed. */
+  /**
+   * Registers the handler for peer queries and starts the sampling thread, which runs until {@link
+   * #close}.
+   */
   public void start() {
-    directory.peerQueries().registerHandler(CountTraffic.class, _ -> count());
-    Loop.create(Thread.ofPlatform().daemon(), "activity", this::turn).start();
+    directory.peerQueries().registerHandler(TrafficQuery.class, _ -> snapshotLocal());
+    Loop.create(Thread.ofPlatform().daemon(), "activity", this::runOnce).start();
   }
 
-  /** Returns what was recorded. */
-  public LastHour lastHour() {
-    return lastHour;
+  /** Returns the recorded history. */
+  public ActivityHistory history() {
+    return history;
   }
 
-  private boolean turn() throws InterruptedException {
-    look();
-    long nextNanos = startNanos + (ended + 1) * INTERVAL_NANOS;
+  private boolean runOnce() throws InterruptedException {
+    sample();
+    long nextNanos = startNanos + (completedIntervals + 1) * INTERVAL_NANOS;
     return !closed.await(nextNanos - clocks.nanos().getAsLong(), TimeUnit.NANOSECONDS);
   }
 
   /**
-   * Records the interval that has just ended. Does nothing if none has ended since the last look.
+   * Records the interval that has just ended. If none has ended since the last sample, only
+   * establishes a missing baseline.
    */
-  void look() {
-    long endedNow = (clocks.nanos().getAsLong() - startNanos) / INTERVAL_NANOS;
-    long missed = endedNow - ended - 1;
-    if (missed < 0 && before != null) {
+  void sample() {
+    long elapsedIntervals = (clocks.nanos().getAsLong() - startNanos) / INTERVAL_NANOS;
+    long missedIntervals = elapsedIntervals - completedIntervals - 1;
+    if (missedIntervals < 0 && previousSnapshots != null) {
       return;
     }
-    Map<Integer, Counted> last = before;
-    before = null; // if anything fails below, the next look begins anew
-    Optional<Map<Integer, Counted>> now =
-        isLeading.getAsBoolean() ? Optional.of(countAll()) : Optional.empty();
+    Map<Integer, CounterSnapshot> previous = previousSnapshots;
+    previousSnapshots =
+        null; // If anything below fails, the next sample starts from a new baseline.
+    Optional<Map<Integer, CounterSnapshot>> current =
+        isController.getAsBoolean() ? Optional.of(snapshotAllNodes()) : Optional.empty();
     Optional<Interval> interval =
-        last == null || missed > 0 ? Optional.empty() : now.map(counted -> since(last, counted));
-    for (long i = 0; i < Math.min(missed, LastHour.INTERVALS); i++) {
-      lastHour.add(Optional.empty(), clocks.wall().millis());
+        previous == null || missedIntervals > 0
+            ? Optional.empty()
+            : current.map(snapshot -> buildInterval(previous, snapshot));
+    for (long i = 0; i < Math.min(missedIntervals, ActivityHistory.INTERVAL_COUNT); i++) {
+      history.add(Optional.empty(), clocks.wall().millis());
     }
-    if (missed >= 0) {
-      lastHour.add(interval, clocks.wall().millis());
+    if (missedIntervals >= 0) {
+      history.add(interval, clocks.wall().millis());
     }
-    ended = endedNow;
-    before = now.orElse(null);
+    completedIntervals = elapsedIntervals;
+    previousSnapshots = current.orElse(null);
   }
 
-  private Map<Integer, Counted> countAll() {
-    Counted here = count();
-    Map<Integer, Counted> all = new HashMap<>(directory.peerQueries().queryAll(new CountTraffic()));
-    all.put(HERE, here);
-    return all;
+  private Map<Integer, CounterSnapshot> snapshotAllNodes() {
+    CounterSnapshot local = snapshotLocal();
+    Map<Integer, CounterSnapshot> snapshots =
+        new HashMap<>(directory.peerQueries().queryAll(new TrafficQuery()));
+    snapshots.put(LOCAL_NODE, local);
+    return snapshots;
   }
 
-  /** Sums what has grown on the nodes that answered both times. */
-  private static Flow grown(
-      Map<Integer, Counted> earlier, Map<Integer, Counted> now, Function<Counted, Flow> part) {
-    return now.keySet().stream()
+  /** Sums the counter increases of the nodes that are present in both samples. */
+  private static TrafficSample sumDeltas(
+      Map<Integer, CounterSnapshot> earlier,
+      Map<Integer, CounterSnapshot> current,
+      Function<CounterSnapshot, TrafficSample> selector) {
+    return current.keySet().stream()
         .filter(earlier::containsKey)
-        .map(node -> part.apply(now.get(node)).since(part.apply(earlier.get(node))))
-        .reduce(Flow.NONE, Flow::plus);
+        .map(node -> selector.apply(current.get(node)).minus(selector.apply(earlier.get(node))))
+        .reduce(TrafficSample.ZERO, TrafficSample::plus);
   }
 
-  /** Counts everything, and forgets the counts of deleted topics. */
-  private Counted count() {
-    published.retainTopics(this::exists);
-    read.retainTopics(this::exists);
-    Map<UUID, Flow> topics = new HashMap<>();
-    published.topics().forEach((id, counts) -> topics.put(id, ofPublished(counts)));
-    read.topics().forEach((id, counts) -> topics.merge(id, ofRead(counts), Flow::plus));
-    return new Counted(
+  /**
+   * Drops the counters of deleted topics, and takes a snapshot of this node's remaining counters.
+   */
+  private CounterSnapshot snapshotLocal() {
+    publishedTraffic.retainTopics(this::topicExists);
+    readTraffic.retainTopics(this::topicExists);
+    Map<UUID, TrafficSample> topics = new HashMap<>();
+    publishedTraffic.topics().forEach((id, counts) -> topics.put(id, ofPublished(counts)));
+    readTraffic
+        .topics()
+        .forEach((id, counts) -> topics.merge(id, ofRead(counts), TrafficSample::plus));
+    return new CounterSnapshot(
         clocks.nanos().getAsLong(),
         topics,
-        ofPublished(published.others()).plus(ofRead(read.others())));
+        ofPublished(publishedTraffic.others()).plus(ofRead(readTraffic.others())));
   }
 
-  private boolean exists(UUID topic) {
-    return directory.clusters().stream().anyMatch(one -> one.view().topic(topic).isPresent());
+  private boolean topicExists(UUID topic) {
+    return directory.clusters().stream()
+        .anyMatch(cluster -> cluster.view().topic(topic).isPresent());
   }
 
-  private static Flow ofPublished(TopicTraffic.TrafficCounts counts) {
-    return new Flow(counts.events(), counts.bytes(), 0, 0);
+  private static TrafficSample ofPublished(TopicTraffic.TrafficCounts counts) {
+    return new TrafficSample(counts.events(), counts.bytes(), 0, 0);
   }
 
-  private static Flow ofRead(TopicTraffic.TrafficCounts counts) {
-    return new Flow(0, 0, counts.events(), counts.bytes());
+  private static TrafficSample ofRead(TopicTraffic.TrafficCounts counts) {
+    return new TrafficSample(0, 0, counts.events(), counts.bytes());
   }
 
-  private Interval since(Map<Integer, Counted> earlier, Map<Integer, Counted> now) {
-    Flow others = grown(earlier, now, Counted::others);
+  private Interval buildInterval(
+      Map<Integer, CounterSnapshot> earlier, Map<Integer, CounterSnapshot> current) {
+    TrafficSample otherTopics = sumDeltas(earlier, current, CounterSnapshot::otherTopics);
     List<ServingCluster> clusters = directory.clusters();
-    boolean isWhole = others.equals(Flow.NONE);
-    Optional<Interval> previous = lastHour.measured().last();
+    boolean isComplete = otherTopics.equals(TrafficSample.ZERO);
+    Optional<Interval> previous = history.snapshot().last();
     Map<UUID, ClusterActivity> activities = new HashMap<>();
     for (ServingCluster cluster : clusters) {
-      Map<UUID, Flow> topics = new HashMap<>();
-      Flow total = others;
+      Map<UUID, TrafficSample> topics = new HashMap<>();
+      TrafficSample total = otherTopics;
       for (Topic topic : cluster.view().topics()) {
-        Flow flow = grown(earlier, now, counted -> counted.ofTopic(topic.id()));
-        if (!flow.equals(Flow.NONE)) {
-          topics.put(topic.id(), flow);
-          total = total.plus(flow);
+        TrafficSample traffic =
+            sumDeltas(earlier, current, snapshot -> snapshot.ofTopic(topic.id()));
+        if (!traffic.equals(TrafficSample.ZERO)) {
+          topics.put(topic.id(), traffic);
+          total = total.plus(traffic);
         }
       }
-      boolean isKnown = isWhole || clusters.size() == 1;
+      boolean isTotalKnown = isComplete || clusters.size() == 1;
       activities.put(
           cluster.id(),
           ClusterActivity.of(
-              isKnown ? Optional.of(total) : Optional.empty(),
-              isWhole,
+              isTotalKnown ? Optional.of(total) : Optional.empty(),
+              isComplete,
               topics,
               lags(cluster),
-              previous.flatMap(one -> one.of(cluster.id()))));
+              previous.flatMap(interval -> interval.activityOf(cluster.id()))));
     }
-    return new Interval((now.get(HERE).atNanos - earlier.get(HERE).atNanos) / 1e9, activities);
+    return new Interval(
+        (current.get(LOCAL_NODE).atNanos - earlier.get(LOCAL_NODE).atNanos) / 1e9, activities);
   }
 
   private static Map<String, Long> lags(ServingCluster cluster) {
-    GroupLags known = new GroupLags(cluster);
+    GroupLags groupLags = new GroupLags(cluster);
     Map<String, Long> lags = new HashMap<>();
-    for (Group group : NamedGroups.of(cluster)) {
-      GroupLags.sum(known.of(group).values()).ifPresent(lag -> lags.put(group.name(), lag));
+    for (Group group : NamedGroups.listAll(cluster)) {
+      GroupLags.sum(groupLags.lagByTopic(group).values())
+          .ifPresent(lag -> lags.put(group.name(), lag));
     }
     return lags;
   }
 
-  /** Ends the thread; a look that is under way continues. */
+  /** Stops the sampling thread without interrupting a sample in progress. */
   @Override
   public void close() {
     closed.countDown();

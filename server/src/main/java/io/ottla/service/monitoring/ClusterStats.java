@@ -12,43 +12,44 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * The numbers of one cluster. Each is right for some moment during the reading. Immutable, except
- * for the histograms, which go on.
+ * Statistics of one cluster. This is not an atomic snapshot: each value was accurate at some point
+ * during collection. Immutable, except for the histograms, which are live.
  *
- * @param topics all topics, the oldest first
- * @param lags the progress of all named consumer groups whose coordinator has a leader
+ * @param topics all topics, oldest first
+ * @param lags the lag of each named consumer group whose coordinator has a local leader
  */
 public record ClusterStats(
     String cluster,
-    List<OfGroup> groups,
-    List<OfReplica> replicas,
-    List<OfBroker> brokers,
-    List<OfTopic> topics,
+    List<GroupStats> groups,
+    List<ReplicaStats> replicas,
+    List<BrokerStats> brokers,
+    List<TopicStats> topics,
     List<Lag> lags,
-    MaintenanceStats upkeep) {
+    MaintenanceStats maintenance) {
 
   /**
-   * A replicated group: the metadata group, which has number 0, or a data group.
+   * Statistics of a Raft group: the metadata group (number 0) or a data group.
    *
-   * @param hasLeader whether a leader accepts entries now, as far as this node knows
-   * @param rounds the rounds of a data group; empty for the metadata group
+   * @param hasLeader whether, in this node's view, a leader is accepting entries
+   * @param proposals the proposal histograms of a data group; empty for the metadata group
    */
-  public record OfGroup(int group, boolean hasLeader, Optional<ProposalHistograms> rounds) {}
+  public record GroupStats(int group, boolean hasLeader, Optional<ProposalHistograms> proposals) {}
 
   /**
-   * A replica of a group on a broker.
+   * Statistics of one replica of a Raft group.
    *
-   * @param running whether the replica takes part; all numbers below count only then
-   * @param leads whether the replica leads and accepts entries
+   * @param running whether the replica is running; the remaining values are meaningful only if it
+   *     is
+   * @param isLeader whether the replica is the leader and is accepting entries
    * @param lag the number of committed entries that the replica has not applied
-   * @param stalled whether a part of the replica makes no progress
-   * @param checkpointAge the age of its newest checkpoint; zero if nothing was applied since
+   * @param stalled whether a component of the replica has stopped making progress
+   * @param checkpointAge the age of the latest checkpoint; zero if nothing has been applied since
    */
-  public record OfReplica(
+  public record ReplicaStats(
       int group,
       int broker,
       boolean running,
-      boolean leads,
+      boolean isLeader,
       long term,
       long committedIndex,
       long appliedIndex,
@@ -57,14 +58,14 @@ public record ClusterStats(
       Duration checkpointAge) {}
 
   /**
-   * A broker.
+   * Statistics of a broker.
    *
-   * @param dataDirectory the data directory that has the broker's directory
-   * @param space the free space there; empty before the disk was first checked
-   * @param rebuilds the rebuilds of replicas that have begun since the broker's start
-   * @param rebuilding the replicas that are being rebuilt now
+   * @param dataDirectory the data directory that contains the broker directory
+   * @param space the free disk space; empty before the first measurement
+   * @param rebuilds the number of replica rebuilds begun since the broker started
+   * @param rebuilding the number of replica rebuilds in progress
    */
-  public record OfBroker(
+  public record BrokerStats(
       int broker,
       BrokerState state,
       Path dataDirectory,
@@ -73,17 +74,18 @@ public record ClusterStats(
       int rebuilding) {}
 
   /**
-   * A topic.
+   * Statistics of a topic.
    *
-   * @param diskBytes the size of all segments of all replicas that are in this process
+   * @param diskBytes the total segment size of all replicas in this process
    */
-  public record OfTopic(UUID id, String name, int partitions, long diskBytes) {}
+  public record TopicStats(UUID id, String name, int partitions, long diskBytes) {}
 
   /**
-   * The events of a topic that a consumer group has not committed.
+   * The lag of a consumer group in one topic.
    *
-   * @param ageMs the age of the oldest one when it was last measured; empty if it is not known
-   * @param idleMs the time since the group had an active member or committed
+   * @param events the number of events after the committed offsets
+   * @param ageMs the age of the oldest of these events at the last measurement; empty if unknown
+   * @param idleMs the time since the group last had an active member or committed an offset
    */
   public record Lag(String group, String topic, long events, OptionalLong ageMs, long idleMs) {}
 }

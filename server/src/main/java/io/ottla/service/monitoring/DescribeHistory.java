@@ -11,9 +11,9 @@ import io.ottla.service.consumer.GroupLags;
 import io.ottla.service.consumer.offset.DescribeOffsets;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
-import io.ottla.service.monitoring.history.Flow;
-import io.ottla.service.monitoring.history.LastHour;
+import io.ottla.service.monitoring.history.TrafficSample;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.GroupTable;
 import java.util.List;
@@ -23,85 +23,97 @@ import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Describes the last hour of a cluster, a topic or a consumer group. Thread-safe. */
+/**
+ * Returns the last hour of traffic for a cluster or topic, or of lag for a consumer group.
+ * Thread-safe.
+ */
 public final class DescribeHistory {
   private final TopicDirectory directory;
 
-  private final LastHour lastHour;
+  private final ActivityHistory activityHistory;
 
-  /** Creates the use case for a caller who sees what this directory covers. */
-  public DescribeHistory(TopicDirectory directory, LastHour lastHour) {
+  /** Creates the service for one principal, whose permissions are enforced by the directory. */
+  public DescribeHistory(TopicDirectory directory, ActivityHistory activityHistory) {
     this.directory = directory;
 
-    this.lastHour = lastHour;
+    this.activityHistory = activityHistory;
   }
 
   /**
-   * Numbers of the last hour.
+   * A time series covering the last hour.
    *
-   * @param untilMs the end of the last interval, in milliseconds since the epoch
-   * @param intervals a number for each interval, the oldest first; empty where it is not known
+   * @param untilMs the end of the last interval, in epoch milliseconds
+   * @param intervals one value per interval, oldest first; empty where unknown
    */
   public record History<T>(long untilMs, List<Optional<T>> intervals) {}
 
-  /** Returns the traffic of those topics of a cluster that the caller may see. */
-  public ServiceResult<History<Flow>> ofCluster(Optional<String> cluster) {
+  /** Returns the combined traffic of the cluster's topics that the principal may see. */
+  public ServiceResult<History<TrafficSample>> clusterTraffic(Optional<String> cluster) {
     return directory
         .cluster(cluster)
-        .then(found -> ServiceResult.ok(history(found, traffic(found))));
+        .then(
+            servingCluster ->
+                ServiceResult.ok(buildHistory(servingCluster, visibleTraffic(servingCluster))));
   }
 
-  private Function<ClusterActivity, Optional<Flow>> traffic(ServingCluster cluster) {
-    AuthorizationContext permit = directory.authorization();
-    if (permit.isUnlimited()) {
+  private Function<ClusterActivity, Optional<TrafficSample>> visibleTraffic(
+      ServingCluster cluster) {
+    AuthorizationContext authorization = directory.authorization();
+    if (authorization.isUnlimited()) {
       return ClusterActivity::total;
     }
-    Set<UUID> seen =
+    Set<UUID> visibleTopicIds =
         cluster.view().topics().stream()
-            .filter(topic -> permit.allowsTopic(cluster.name(), topic.name()))
+            .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()))
             .map(topic -> topic.id())
             .collect(Collectors.toSet());
-    return activity -> activity.ofTopics(seen::contains);
+    return activity -> activity.ofTopics(visibleTopicIds::contains);
   }
 
   /** Returns the traffic of a topic. */
-  public ServiceResult<History<Flow>> ofTopic(Optional<String> cluster, String topic) {
+  public ServiceResult<History<TrafficSample>> topicTraffic(
+      Optional<String> cluster, String topic) {
     return directory
         .topic(cluster, topic)
         .then(
-            found ->
+            topicRef ->
                 ServiceResult.ok(
-                    history(found.cluster(), activity -> activity.ofTopic(found.topic().id()))));
+                    buildHistory(
+                        topicRef.cluster(), activity -> activity.ofTopic(topicRef.topic().id()))));
   }
 
-  /** Returns how many events a group had not committed at the end of each interval. */
-  public ServiceResult<History<Long>> ofGroup(Optional<String> cluster, String group) {
+  /**
+   * Returns a group's total lag at the end of each interval. All values are empty unless the
+   * principal may see all of the group's topics.
+   */
+  public ServiceResult<History<Long>> groupLag(Optional<String> cluster, String group) {
     return directory
         .cluster(cluster)
         .then(
-            found -> {
+            servingCluster -> {
               Optional<ServiceError> forbidden =
-                  directory.authorization().checkGroup(found.name(), group);
+                  directory.authorization().checkGroup(servingCluster.name(), group);
               return forbidden.isPresent()
                   ? ServiceResult.rejected(forbidden.get())
-                  : LeaderRetry.call(found, () -> ofKnownGroup(found, group));
+                  : LeaderRetry.call(servingCluster, () -> lagHistory(servingCluster, group));
             });
   }
 
-  private ServiceResult<History<Long>> ofKnownGroup(ServingCluster cluster, String group) {
-    return find(cluster, group)
+  private ServiceResult<History<Long>> lagHistory(ServingCluster cluster, String group) {
+    return findGroup(cluster, group)
         .then(
-            seen -> {
-              // Only the sum of all its topics is recorded.
-              List<String> topics = List.copyOf(new GroupLags(cluster).of(seen).keySet());
-              boolean isShown =
+            groupState -> {
+              // Only the total over all topics is recorded, so it cannot be filtered by permission.
+              List<String> topics =
+                  List.copyOf(new GroupLags(cluster).lagByTopic(groupState).keySet());
+              boolean isAuthorized =
                   directory.authorization().checkTopics(cluster.name(), topics, group).isEmpty();
               return ServiceResult.ok(
-                  history(cluster, activity -> activity.lag(group).filter(_ -> isShown)));
+                  buildHistory(cluster, activity -> activity.lag(group).filter(_ -> isAuthorized)));
             });
   }
 
-  private static ServiceResult<Group> find(ServingCluster cluster, String name) {
+  private static ServiceResult<Group> findGroup(ServingCluster cluster, String name) {
     Optional<GroupTable> groups =
         GroupCoordinators.dataGroupOf(cluster, name).queryLeader(new LeaderQuery.ConsumerGroups());
     return groups.isEmpty()
@@ -110,16 +122,18 @@ public final class DescribeHistory {
             .get()
             .group(name)
             .map(ServiceResult::ok)
-            .orElseGet(() -> ServiceResult.rejected(DescribeOffsets.noGroup(cluster, name)));
+            .orElseGet(() -> ServiceResult.rejected(DescribeOffsets.groupNotFound(cluster, name)));
   }
 
-  private <T> History<T> history(
-      ServingCluster cluster, Function<ClusterActivity, Optional<T>> number) {
-    LastHour.Measured measured = lastHour.measured();
+  private <T> History<T> buildHistory(
+      ServingCluster cluster, Function<ClusterActivity, Optional<T>> metric) {
+    ActivityHistory.Snapshot snapshot = activityHistory.snapshot();
     return new History<>(
-        measured.untilMs(),
-        measured.intervals().stream()
-            .map(interval -> interval.flatMap(one -> one.of(cluster.id())).flatMap(number))
+        snapshot.untilMs(),
+        snapshot.intervals().stream()
+            .map(
+                interval ->
+                    interval.flatMap(sample -> sample.activityOf(cluster.id())).flatMap(metric))
             .toList());
   }
 }

@@ -10,27 +10,27 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Finds the consumer groups that have names, in the order of the names. Those without a coordinator
- * are left out. Stateless.
+ * Lists consumer groups sorted by name, excluding the implicit groups of standalone consumers.
+ * Groups whose coordinator is unavailable are omitted. Stateless.
  */
 final class NamedGroups {
   private NamedGroups() {}
 
-  static List<Group> of(ServingCluster cluster) {
-    return named(
+  static List<Group> listAll(ServingCluster cluster) {
+    return namedGroups(
         cluster.dataGroups().stream()
             .flatMap(group -> group.queryLeader(new LeaderQuery.ConsumerGroups()).stream()));
   }
 
   /** Returns only the groups that this process coordinates. */
-  static List<Group> ledHere(ServingCluster cluster) {
-    return named(
+  static List<Group> listLocal(ServingCluster cluster) {
+    return namedGroups(
         cluster.dataGroups().stream()
             .flatMap(group -> group.localLeader().stream())
             .map(LeaderReplica::groups));
   }
 
-  private static List<Group> named(Stream<GroupTable> tables) {
+  private static List<Group> namedGroups(Stream<GroupTable> tables) {
     return tables
         .flatMap(table -> table.groups().stream())
         .filter(group -> !group.isImplicit())

@@ -4,11 +4,11 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.DescribeConsumerGroups;
-import io.ottla.service.consumer.DescribeConsumerGroups.Which;
+import io.ottla.service.consumer.DescribeConsumerGroups.GroupFilter;
 import io.ottla.service.consumer.GroupDescription.Summary;
 import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.ClusterActivity;
-import io.ottla.service.monitoring.history.LastHour;
 import io.ottla.state.group.model.Group;
 import java.util.List;
 import java.util.Map;
@@ -16,36 +16,39 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 
-/** Describes consumer groups by sums, for lists of thousands. Reads no file. Thread-safe. */
+/**
+ * Summarizes consumer groups without per-partition details, cheaply enough to list thousands. Does
+ * no file I/O. Thread-safe.
+ */
 public final class SummarizeGroups {
   private static final int RECENT_INTERVALS = 18;
 
   private final TopicDirectory directory;
   private final DescribeConsumerGroups groups;
-  private final LagTimes lagTimes;
-  private final LastHour lastHour;
+  private final TimeLagSampler timeLagSampler;
+  private final ActivityHistory history;
 
-  /** Creates the use case for a caller who sees what this directory covers. */
+  /** Creates the service for one principal, whose permissions are enforced by the directory. */
   public SummarizeGroups(
       TopicDirectory directory,
       DescribeConsumerGroups groups,
-      LagTimes lagTimes,
-      LastHour lastHour) {
+      TimeLagSampler timeLagSampler,
+      ActivityHistory history) {
     this.directory = directory;
     this.groups = groups;
-    this.lagTimes = lagTimes;
-    this.lastHour = lastHour;
+    this.timeLagSampler = timeLagSampler;
+    this.history = history;
   }
 
   /**
-   * A consumer group with the sum of its progress. Immutable.
+   * A consumer group and its total lag. Immutable.
    *
-   * @param topics the names of the topics that its members read or in which it has a commit, sorted
-   * @param lag the number of their events that it has not committed; empty if a partition cannot be
-   *     asked now
-   * @param lagMs the age of the oldest such event when it was last measured; empty if it was not
-   * @param recentLags the lags that were measured in the last three minutes, the oldest first. Only
-   *     the sum of all topics is measured, so there are none if a topic is left out
+   * @param topics the sorted names of the topics that it subscribes to or has committed offsets in
+   * @param lag the total lag in these topics, in events; empty if a partition is unavailable
+   * @param lagMs the age of the oldest uncommitted event at the last measurement; empty if not
+   *     measured
+   * @param recentLags the lag samples of the last three minutes, oldest first. Empty if any topic
+   *     was filtered out, because only the total over all topics is recorded
    * @param idleMs see {@link Group#idleMs}
    */
   public record GroupSummary(
@@ -57,34 +60,35 @@ public final class SummarizeGroups {
       long idleMs) {}
 
   /**
-   * Returns the groups of the named cluster, or of all clusters, by cluster and name.
+   * Lists the groups of one cluster, or of all clusters if none is given, sorted by cluster and
+   * name.
    *
-   * @param topic if present, only the groups of this topic are returned, with their lags in it
+   * @param topic if present, restricts both the groups and their lag to this topic
    */
-  public ServiceResult<List<GroupSummary>> all(
-      Optional<String> cluster, Which which, Optional<String> topic) {
+  public ServiceResult<List<GroupSummary>> list(
+      Optional<String> cluster, GroupFilter filter, Optional<String> topic) {
     return groups
-        .list(cluster, which, one -> summarizer(one, topic))
+        .list(cluster, filter, servingCluster -> summarizer(servingCluster, topic))
         .then(
-            all ->
+            summaries ->
                 ServiceResult.ok(
-                    all.stream()
-                        .filter(one -> topic.isEmpty() || !one.topics().isEmpty())
+                    summaries.stream()
+                        .filter(summary -> topic.isEmpty() || !summary.topics().isEmpty())
                         .toList()));
   }
 
   private Function<Group, GroupSummary> summarizer(
-      ServingCluster cluster, Optional<String> wanted) {
+      ServingCluster cluster, Optional<String> topicFilter) {
     GroupLags lags = new GroupLags(cluster);
-    List<ClusterActivity> recent = recent(cluster);
+    List<ClusterActivity> recentActivity = recentActivity(cluster);
     return group -> {
-      Map<String, OptionalLong> byTopic = lags.of(group);
+      Map<String, OptionalLong> byTopic = lags.lagByTopic(group);
       boolean isPartial =
           byTopic
               .keySet()
               .removeIf(
                   topic ->
-                      !wanted.orElse(topic).equals(topic)
+                      !topicFilter.orElse(topic).equals(topic)
                           || !directory
                               .authorization()
                               .allowsTopicInGroup(cluster.name(), topic, group.name()));
@@ -92,29 +96,32 @@ public final class SummarizeGroups {
           DescribeConsumerGroups.summary(cluster, group),
           List.copyOf(byTopic.keySet()),
           GroupLags.sum(byTopic.values()),
-          group.isImplicit() ? OptionalLong.empty() : lagMs(cluster, group, byTopic),
+          group.isImplicit() ? OptionalLong.empty() : maxLagMs(cluster, group, byTopic),
           isPartial
               ? List.of()
-              : recent.stream().flatMap(one -> one.lag(group.name()).stream()).toList(),
+              : recentActivity.stream()
+                  .flatMap(activity -> activity.lag(group.name()).stream())
+                  .toList(),
           group.idleMs(cluster.clock().wallMs()));
     };
   }
 
-  private List<ClusterActivity> recent(ServingCluster cluster) {
-    var intervals = lastHour.measured().intervals();
+  private List<ClusterActivity> recentActivity(ServingCluster cluster) {
+    var intervals = history.snapshot().intervals();
     return intervals.stream()
         .skip(Math.max(0, intervals.size() - RECENT_INTERVALS))
-        .flatMap(interval -> interval.flatMap(one -> one.of(cluster.id())).stream())
+        .flatMap(interval -> interval.flatMap(sample -> sample.activityOf(cluster.id())).stream())
         .toList();
   }
 
-  private OptionalLong lagMs(ServingCluster cluster, Group group, Map<String, OptionalLong> lags) {
+  private OptionalLong maxLagMs(
+      ServingCluster cluster, Group group, Map<String, OptionalLong> lags) {
     return lags.entrySet().stream()
         .map(
             lag ->
                 lag.getValue().equals(OptionalLong.of(0))
                     ? OptionalLong.of(0)
-                    : lagTimes.lagMs(cluster, group.name(), lag.getKey()))
+                    : timeLagSampler.lagMs(cluster, group.name(), lag.getKey()))
         .flatMapToLong(OptionalLong::stream)
         .max();
   }

@@ -5,9 +5,9 @@ import io.ottla.cluster.api.ServingCluster;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.GroupLags;
-import io.ottla.service.monitoring.history.Flow;
+import io.ottla.service.monitoring.history.ActivityHistory;
 import io.ottla.service.monitoring.history.Interval;
-import io.ottla.service.monitoring.history.LastHour;
+import io.ottla.service.monitoring.history.TrafficSample;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.PartitionReader;
@@ -23,94 +23,105 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Describes topics by sums, for lists of thousands of them. Reads no file and asks no other node.
- * Thread-safe.
+ * Summarizes topics without per-partition details, cheaply enough to list thousands. Does no file
+ * I/O. Thread-safe.
  */
 public final class SummarizeTopics {
   private final TopicDirectory directory;
-  private final LastHour lastHour;
+  private final ActivityHistory history;
 
-  /** Creates the use case for a caller who sees what this directory covers. */
-  public SummarizeTopics(TopicDirectory directory, LastHour lastHour) {
+  /** Creates the service for one principal, whose permissions are enforced by the directory. */
+  public SummarizeTopics(TopicDirectory directory, ActivityHistory history) {
     this.directory = directory;
-    this.lastHour = lastHour;
+    this.history = history;
   }
 
-  /** Returns every topic of the named cluster, or of all clusters, by cluster and name. */
-  public ServiceResult<List<TopicSummary>> all(Optional<String> cluster) {
+  /**
+   * Lists the topics of one cluster, or of all clusters if none is given, sorted by cluster and
+   * name.
+   */
+  public ServiceResult<List<TopicSummary>> list(Optional<String> cluster) {
     if (cluster.isPresent()) {
-      return directory.cluster(cluster).then(one -> ServiceResult.ok(all(one)));
+      return directory
+          .cluster(cluster)
+          .then(servingCluster -> ServiceResult.ok(list(servingCluster)));
     }
     return ServiceResult.ok(
-        directory.clusters().stream().flatMap(one -> all(one).stream()).toList());
+        directory.clusters().stream()
+            .flatMap(servingCluster -> list(servingCluster).stream())
+            .toList());
   }
 
-  private List<TopicSummary> all(ServingCluster cluster) {
-    Optional<Interval> last = lastHour.measured().last();
-    Collection<Topic> topics = cluster.view().topics(); // before the groups, which may split
+  private List<TopicSummary> list(ServingCluster cluster) {
+    Optional<Interval> lastInterval = history.snapshot().last();
+    // Read the topics before the data groups, since a concurrent split may add a group.
+    Collection<Topic> topics = cluster.view().topics();
     List<Optional<PartitionReader>> readers = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
       readers.add(group.anyReader());
     }
-    Map<String, Long> lags = lags(cluster);
+    Map<String, Long> lags = maxLagByTopic(cluster);
     return topics.stream()
         .filter(topic -> directory.authorization().allowsTopic(cluster.name(), topic.name()))
-        .map(topic -> summary(cluster, topic, readers, last, lags.get(topic.name())))
+        .map(topic -> summarize(cluster, topic, readers, lastInterval, lags.get(topic.name())))
         .toList();
   }
 
   /**
-   * Returns the lag of the slowest group in each topic that a group of the caller's reads. Groups
-   * without active members count only where no other group reads.
+   * Returns the maximum lag per topic among the groups that the principal may see. Groups without
+   * active members are considered only for topics that have no active group.
    */
-  private Map<String, Long> lags(ServingCluster cluster) {
-    GroupLags known = new GroupLags(cluster);
-    Map<String, Long> ofActive = new HashMap<>();
-    Map<String, Long> ofIdle = new HashMap<>();
-    for (Group group : NamedGroups.of(cluster)) {
-      Map<String, OptionalLong> lags = known.of(group);
+  private Map<String, Long> maxLagByTopic(ServingCluster cluster) {
+    GroupLags groupLags = new GroupLags(cluster);
+    Map<String, Long> activeLags = new HashMap<>();
+    Map<String, Long> idleLags = new HashMap<>();
+    for (Group group : NamedGroups.listAll(cluster)) {
+      Map<String, OptionalLong> lags = groupLags.lagByTopic(group);
       lags.keySet()
           .removeIf(
               topic ->
                   !directory
                       .authorization()
                       .allowsTopicInGroup(cluster.name(), topic, group.name()));
-      Map<String, Long> longest = group.hasActiveMembers() ? ofActive : ofIdle;
-      lags.forEach((topic, lag) -> lag.ifPresent(all -> longest.merge(topic, all, Math::max)));
+      Map<String, Long> maxLags = group.hasActiveMembers() ? activeLags : idleLags;
+      lags.forEach(
+          (topic, lag) -> lag.ifPresent(events -> maxLags.merge(topic, events, Math::max)));
     }
-    ofIdle.forEach(ofActive::putIfAbsent);
-    return ofActive;
+    idleLags.forEach(activeLags::putIfAbsent);
+    return activeLags;
   }
 
-  private static TopicSummary summary(
+  private static TopicSummary summarize(
       ServingCluster cluster,
       Topic topic,
       List<Optional<PartitionReader>> readers,
-      Optional<Interval> last,
+      Optional<Interval> lastInterval,
       @Nullable Long lag) {
     long events = 0;
     long sizeBytes = 0;
-    boolean isKnown = true;
+    boolean allAvailable = true;
     for (int i = 0; i < topic.partitions(); i++) {
       int partition = i;
       Optional<Extent> extent =
           readers
               .get(topic.groupOfPartition().get(i) - 1)
               .flatMap(reader -> reader.extent(topic.id(), partition));
-      isKnown &= extent.isPresent();
-      events += extent.map(one -> one.endOffset() - one.startOffset()).orElse(0L);
+      allAvailable &= extent.isPresent();
+      events += extent.map(range -> range.endOffset() - range.startOffset()).orElse(0L);
       sizeBytes += extent.map(Extent::sizeBytes).orElse(0L);
     }
-    Optional<Flow> flow =
-        last.flatMap(one -> one.of(cluster.id())).flatMap(one -> one.ofTopic(topic.id()));
+    Optional<TrafficSample> traffic =
+        lastInterval
+            .flatMap(interval -> interval.activityOf(cluster.id()))
+            .flatMap(activity -> activity.ofTopic(topic.id()));
     return new TopicSummary(
         cluster.name(),
         topic,
-        isKnown ? OptionalLong.of(events) : OptionalLong.empty(),
-        isKnown ? OptionalLong.of(sizeBytes) : OptionalLong.empty(),
+        allAvailable ? OptionalLong.of(events) : OptionalLong.empty(),
+        allAvailable ? OptionalLong.of(sizeBytes) : OptionalLong.empty(),
         lag == null ? OptionalLong.empty() : OptionalLong.of(lag),
-        perSecond(flow.map(Flow::publishedEvents), last),
-        perSecond(flow.map(Flow::readEvents), last));
+        perSecond(traffic.map(TrafficSample::publishedEvents), lastInterval),
+        perSecond(traffic.map(TrafficSample::readEvents), lastInterval));
   }
 
   private static OptionalDouble perSecond(Optional<Long> events, Optional<Interval> interval) {

@@ -5,16 +5,17 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 
 /**
- * A topic in a list that has no partitions. Immutable.
+ * Aggregate statistics of a topic, without per-partition details. Immutable.
  *
- * @param events the number of offsets from the first event to the end, in all partitions together;
- *     empty if a partition cannot be asked now
- * @param sizeBytes the size of the topic's files on one replica of each partition; empty as above
- * @param lag how many of its events the slowest named group has not committed; empty if no such
- *     group reads the topic, or if it is not known
- * @param publishedPerSecond the events that were published in the last interval, per second; empty
- *     if they were not measured
- * @param readPerSecond the events that were read in the last interval, per second; empty as above
+ * @param events the end offset minus the start offset, summed over all partitions; empty if a
+ *     partition is unavailable
+ * @param sizeBytes the size on disk, counting one replica per partition; empty if a partition is
+ *     unavailable
+ * @param lag the lag of the slowest named consumer group; empty if unknown or if no such group
+ *     reads the topic
+ * @param publishedPerSecond the rate of published events in the last interval; empty if not
+ *     measured
+ * @param readPerSecond the rate of events read in the last interval; empty if not measured
  */
 public record TopicSummary(
     String cluster,

@@ -1,6 +1,6 @@
 /**
- * The numbers that operators watch. They are read when somebody asks for them, from state that is
- * in memory anyway. No read waits for a lock that a request, an apply or a disk may hold.
+ * Statistics for monitoring. They are computed on demand from existing in-memory state, and never
+ * wait for a lock that may be held during a request, a state machine apply or disk I/O.
  */
 @NullMarked
 package io.ottla.service.monitoring;

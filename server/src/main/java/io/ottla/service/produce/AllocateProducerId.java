@@ -15,93 +15,106 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives ids to Kafka producers, each only once. Such a producer is not registered: each start of a
- * program takes a new id. The metadata reserves the ids in blocks, so most calls are answered from
- * memory. The rest of a block is lost when the process ends. Thread-safe.
+ * Allocates unique ids for Kafka producers. These producers are not registered; each producer
+ * instance requests a new id. Ids are reserved in blocks through the metadata group, so calls are
+ * usually served from memory. The unused part of a block is lost when the process exits.
+ * Thread-safe.
  */
 public final class AllocateProducerId {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
-  private static final int BLOCK = 100;
+  private static final int BLOCK_SIZE = 100;
 
   private final TopicDirectory directory;
 
-  /** The reserved ids, which are forgotten with their cluster. */
-  private final Map<ServingCluster, Ids> byCluster;
+  /**
+   * The current block of each cluster. Keys are weak, so that a block is collected with its
+   * cluster.
+   */
+  private final Map<ServingCluster, IdBlock> blocksByCluster;
 
-  /** Creates the use case without any reserved ids. */
+  /** Creates the service. The first block is reserved on demand. */
   public AllocateProducerId(TopicDirectory directory) {
     this(directory, Collections.synchronizedMap(new WeakHashMap<>()));
   }
 
-  private AllocateProducerId(TopicDirectory directory, Map<ServingCluster, Ids> byCluster) {
+  private AllocateProducerId(
+      TopicDirectory directory, Map<ServingCluster, IdBlock> blocksByCluster) {
     this.directory = directory;
-    this.byCluster = byCluster;
-  }
-
-  /** Returns the same use case for a caller who finds clusters in this directory. */
-  public AllocateProducerId with(TopicDirectory other) {
-    return new AllocateProducerId(other, byCluster);
-  }
-
-  /** Returns an id that the cluster has never given to anyone. */
-  public ServiceResult<Long> allocate(String cluster) {
-    return directory.cluster(Optional.of(cluster)).then(this::next);
-  }
-
-  private ServiceResult<Long> next(ServingCluster cluster) {
-    return byCluster.computeIfAbsent(cluster, _ -> new Ids()).next(cluster);
+    this.blocksByCluster = blocksByCluster;
   }
 
   /**
-   * The reserved ids of one cluster. The lock guards all fields. It is not held while more ids are
-   * reserved, which one caller does for all.
+   * Returns a view of this service that resolves clusters through another directory. The id blocks
+   * are shared.
    */
-  private static final class Ids {
-    private long next;
-    private long end;
-    private @Nullable CompletableFuture<ServiceResult<Long>> more;
+  public AllocateProducerId withDirectory(TopicDirectory newDirectory) {
+    return new AllocateProducerId(newDirectory, blocksByCluster);
+  }
 
-    private ServiceResult<Long> next(ServingCluster cluster) {
+  /**
+   * Returns an id that has never been allocated in the cluster. Blocks if more ids must be
+   * reserved.
+   */
+  public ServiceResult<Long> allocate(String cluster) {
+    return directory.cluster(Optional.of(cluster)).then(this::allocateNext);
+  }
+
+  private ServiceResult<Long> allocateNext(ServingCluster cluster) {
+    return blocksByCluster.computeIfAbsent(cluster, _ -> new IdBlock()).allocateNext(cluster);
+  }
+
+  /**
+   * The reserved ids {@code [nextId, endId)} of one cluster. All fields are guarded by {@code
+   * this}. When the ids run out, one caller reserves the next block outside the lock while the
+   * others wait.
+   */
+  private static final class IdBlock {
+    private long nextId;
+    private long endId;
+    private @Nullable CompletableFuture<ServiceResult<Long>> pendingReservation;
+
+    private ServiceResult<Long> allocateNext(ServingCluster cluster) {
       while (true) {
-        CompletableFuture<ServiceResult<Long>> awaited;
-        boolean isMine = false;
+        CompletableFuture<ServiceResult<Long>> reservation;
+        boolean shouldReserve = false;
         synchronized (this) {
-          if (next < end) {
-            return ServiceResult.ok(next++);
+          if (nextId < endId) {
+            return ServiceResult.ok(nextId++);
           }
-          if (more == null) {
-            more = new CompletableFuture<>();
-            isMine = true;
+          if (pendingReservation == null) {
+            pendingReservation = new CompletableFuture<>();
+            shouldReserve = true;
           }
-          awaited = more;
+          reservation = pendingReservation;
         }
-        if (isMine) {
-          reserve(cluster, awaited);
+        if (shouldReserve) {
+          reserveBlock(cluster, reservation);
         }
-        if (awaited.join() instanceof ServiceResult.Rejected<Long> refused) {
-          return refused;
+        if (reservation.join() instanceof ServiceResult.Rejected<Long> failure) {
+          return failure;
         }
       }
     }
 
-    private void reserve(ServingCluster cluster, CompletableFuture<ServiceResult<Long>> promise) {
-      ServiceResult<Long> first =
+    private void reserveBlock(
+        ServingCluster cluster, CompletableFuture<ServiceResult<Long>> reservation) {
+      ServiceResult<Long> result =
           ServiceResult.rejected(
-              ErrorCode.NOT_READY, "the cluster cannot give ids to producers now");
+              ErrorCode.NOT_READY, "the cluster cannot allocate producer ids at the moment");
       try {
-        first =
+        result =
             cluster
-                .submit(new MetadataCommand.AllocateProducerIds(BLOCK), TIMEOUT)
+                .submit(new MetadataCommand.AllocateProducerIds(BLOCK_SIZE), TIMEOUT)
                 .then(AllocateProducerId::firstId);
       } finally {
         synchronized (this) {
-          if (first instanceof ServiceResult.Ok<Long>(Long id)) {
-            next = id;
-            end = id + BLOCK;
+          if (result instanceof ServiceResult.Ok<Long>(Long id)) {
+            nextId = id;
+            endId = id + BLOCK_SIZE;
           }
-          more = null;
+          pendingReservation = null;
         }
-        promise.complete(first);
+        reservation.complete(result);
       }
     }
   }
@@ -111,7 +124,7 @@ public final class AllocateProducerId {
       case MetadataResult.ProducerIdsAllocated(long firstId) -> ServiceResult.ok(firstId);
       case MetadataResult.ProducerIdsExhausted() ->
           ServiceResult.rejected(
-              ErrorCode.TOO_MANY_PRODUCERS, "the cluster has given all its producer ids");
+              ErrorCode.TOO_MANY_PRODUCERS, "the cluster has run out of producer ids");
       default -> ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     };
   }

@@ -12,7 +12,7 @@ import io.ottla.cluster.append.PendingAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.metadata.TopicConfig;
 import io.ottla.state.partition.CommandResult;
@@ -34,121 +34,133 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends record batches that a client has built. They are stored as they came. Thread-safe.
+ * Appends record batches built by a client, without re-encoding them. Thread-safe.
  *
- * <p>Calls of {@link #begin} by one thread reach each partition in their order, before any of them
- * is answered. Nothing is sent again here, since that would change the order.
+ * <p>Batches that one thread passes to {@link #begin} reach each partition in call order, even
+ * while earlier ones are still in flight. This class never retries, since that could reorder
+ * batches.
  */
 public final class AppendBatches {
   private static final Condition NO_CONDITION = new Condition.None();
 
   private final TopicDirectory directory;
-  private final ProduceCounts counts;
+  private final ProduceMetrics metrics;
 
   /**
-   * Creates the use case for a caller who finds topics in this directory.
+   * Creates the service for one principal, whose permissions are enforced by the directory.
    *
-   * @param counts the counts that all ways of publishing share
+   * @param metrics the metrics shared by all produce paths
    */
-  public AppendBatches(TopicDirectory directory, ProduceCounts counts) {
+  public AppendBatches(TopicDirectory directory, ProduceMetrics metrics) {
     this.directory = directory;
-    this.counts = counts;
+    this.metrics = metrics;
   }
 
   /**
-   * A batch for one partition. Immutable.
+   * A validated batch for one partition. Immutable.
    *
-   * @param bytes the batch, of which {@link #check} said that it is sound; nobody changes it any
-   *     more
-   * @param sound what the check said
-   * @param isOldest see {@link DedupToken.OfBatch}, also for {@code transaction}
+   * @param bytes the batch, which has passed {@link #validate} and must no longer be modified
+   * @param validation the validation result
+   * @param isOldestInFlight whether the producer has no earlier batch in flight for this partition;
+   *     see {@link DedupToken.OfBatch}
+   * @param transaction the number of the batch's transaction, or 0 for none
    */
   public record Batch(
       Topic topic,
       int partition,
       ByteBuffer bytes,
-      BatchValidationResult.Valid sound,
-      boolean isOldest,
+      BatchValidationResult.Valid validation,
+      boolean isOldestInFlight,
       long transaction) {
-    /** Creates a batch of which nobody knows whether its producer waits for an earlier one. */
-    public Batch(Topic topic, int partition, ByteBuffer bytes, BatchValidationResult.Valid sound) {
-      this(topic, partition, bytes, sound, false, 0);
+    /** Creates a non-transactional batch whose producer may have earlier batches in flight. */
+    public Batch(
+        Topic topic, int partition, ByteBuffer bytes, BatchValidationResult.Valid validation) {
+      this(topic, partition, bytes, validation, false, 0);
     }
 
-    /** Returns this batch as the oldest one that its producer waits for. */
-    public Batch asOldest() {
-      return new Batch(topic, partition, bytes, sound, true, transaction);
+    /** Returns a copy that is marked as the producer's oldest in-flight batch. */
+    public Batch asOldestInFlight() {
+      return new Batch(topic, partition, bytes, validation, true, transaction);
     }
 
-    public Batch inTransaction(long number) {
-      return new Batch(topic, partition, bytes, sound, isOldest, number);
+    /** Returns a copy that belongs to the given transaction. */
+    public Batch inTransaction(long transactionNumber) {
+      return new Batch(topic, partition, bytes, validation, isOldestInFlight, transactionNumber);
     }
 
+    /** Returns a view of the bytes for reading the batch header. */
     public RecordBatch header() {
       try {
         return RecordBatch.wrap(bytes);
       } catch (CorruptBatchException e) {
-        throw new IllegalStateException("a batch was not checked", e);
+        throw new IllegalStateException("the batch was not validated", e);
       }
     }
   }
 
   /**
-   * Returns the sequence of a batch if it may go on from a deleted topic of the same name. Its
-   * producer is then older than the deletion, and unknown to the partition.
+   * Returns the batch's sequence if it may continue one from a deleted topic with the same name.
+   * This is the case if the producer predates the deletion and the partition has no state for it.
    */
   public Optional<BatchSequence> sequenceFromDeletedTopic(ServingCluster cluster, Batch batch) {
     RecordBatch header = batch.header();
     long producerId = header.producerId();
-    boolean mayGoOn =
+    boolean mayContinue =
         BatchSequence.isPresentIn(header)
             && cluster.view().mayHaveWrittenToDeletedTopic(producerId, batch.topic().name())
-            && groupOf(cluster, batch)
+            && dataGroupOf(cluster, batch)
                 .localLeader()
                 .filter(
-                    led -> led.hasKafkaProducer(batch.topic().id(), batch.partition(), producerId))
+                    leader ->
+                        leader.hasKafkaProducer(batch.topic().id(), batch.partition(), producerId))
                 .isEmpty();
-    return mayGoOn ? Optional.of(BatchSequence.of(header)) : Optional.empty();
-  }
-
-  /** Returns a topic that the caller may write to, or the reason why there is none. */
-  public ServiceResult<Topic> topic(ServingCluster cluster, String name) {
-    return directory.topic(Optional.of(cluster.name()), name).then(AppendBatches::writable);
+    return mayContinue ? Optional.of(BatchSequence.of(header)) : Optional.empty();
   }
 
   /**
-   * Returns the topic with this id that the caller may write to, or the reason why there is none.
+   * Looks up a topic by name. Fails if it does not exist, is internal, or the principal may not
+   * write to it.
    */
-  public ServiceResult<Topic> topic(ServingCluster cluster, UUID id) {
-    boolean isCurrent = cluster.canResolve(view -> view.topic(id).isPresent());
-    ServiceResult<Topic> unknown =
-        isCurrent
-            ? ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic has the id " + id)
+  public ServiceResult<Topic> writableTopic(ServingCluster cluster, String name) {
+    return directory.topic(Optional.of(cluster.name()), name).then(AppendBatches::requireWritable);
+  }
+
+  /**
+   * Looks up a topic by id. Fails if it does not exist, is internal, or the principal may not write
+   * to it.
+   */
+  public ServiceResult<Topic> writableTopic(ServingCluster cluster, UUID id) {
+    boolean isViewCurrent = cluster.canResolve(view -> view.topic(id).isPresent());
+    ServiceResult<Topic> notFound =
+        isViewCurrent
+            ? ServiceResult.rejected(
+                ErrorCode.TOPIC_NOT_FOUND, "topic with id " + id + " does not exist")
             : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready");
     return cluster
         .view()
         .topic(id)
-        .map(known -> topic(cluster, known.name()))
-        .orElse(unknown)
-        // Another topic may have taken the name meanwhile.
-        .then(found -> found.id().equals(id) ? ServiceResult.ok(found) : unknown);
+        .map(topic -> writableTopic(cluster, topic.name()))
+        .orElse(notFound)
+        // The topic may have been recreated concurrently.
+        .then(topic -> topic.id().equals(id) ? ServiceResult.ok(topic) : notFound);
   }
 
-  private static ServiceResult<Topic> writable(TopicRef found) {
-    Optional<ServiceError> refusal = EventRules.refusal(found.topic());
-    return refusal.isPresent()
-        ? ServiceResult.rejected(refusal.get())
-        : ServiceResult.ok(found.topic());
+  private static ServiceResult<Topic> requireWritable(TopicRef topicRef) {
+    Optional<ServiceError> error = EventRules.validateTopic(topicRef.topic());
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : ServiceResult.ok(topicRef.topic());
   }
 
   /**
-   * Checks the bytes of a batch by the rules of its topic. May correct the batch's largest time, so
-   * nobody else may use the bytes yet.
+   * Validates a batch against the topic's configuration. May correct the batch's max timestamp in
+   * place, so the caller needs exclusive access to the buffer.
    *
-   * @param bytes what the client sent; null if it sent none
-   * @param zstdAllowed whether the client's version of the protocol knows zstd
+   * @param bytes the records sent by the client, or null if it sent none
+   * @param zstdAllowed whether the client's protocol version supports zstd
    */
-  public BatchValidationResult check(Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
+  public BatchValidationResult validate(
+      Topic topic, @Nullable ByteBuffer bytes, boolean zstdAllowed) {
     TopicConfig config = topic.config();
     return BatchValidator.validate(
         bytes,
@@ -160,103 +172,117 @@ public final class AppendBatches {
   }
 
   /**
-   * Begins to append checked batches, each for another partition. Blocks only while too much waits
-   * to be appended.
+   * Starts appending validated batches, at most one per partition. Blocks only while an accumulator
+   * is full.
    *
-   * @param deadlineNanos the {@link System#nanoTime} until which the caller waits
-   * @throws InterruptedException if the thread is interrupted while it waits for room; some of the
-   *     batches may still be appended
+   * @param deadlineNanos the request deadline, on the {@link System#nanoTime} scale
+   * @throws InterruptedException if interrupted while waiting for capacity; some of the batches may
+   *     still be appended
    */
   public PendingBatches begin(ServingCluster cluster, List<Batch> batches, long deadlineNanos)
       throws InterruptedException {
     long startNanos = System.nanoTime();
-    List<QueuedBatches.One> all = new ArrayList<>(batches.size());
+    List<QueuedBatches.QueuedBatch> entries = new ArrayList<>(batches.size());
     Map<Accumulator, List<PendingAppend>> byGroup = new LinkedHashMap<>();
     for (Batch batch : batches) {
-      Accumulator accumulator = groupOf(cluster, batch).accumulator();
+      Accumulator accumulator = dataGroupOf(cluster, batch).accumulator();
       long producerId = batch.header().producerId();
-      NotAppended refused = refusal(groupOf(cluster, batch), batch, producerId);
-      PendingAppend pending = accumulator.prepare(share(batch, producerId >= 0, deadlineNanos));
-      if (refused == null && !pending.isDone()) {
+      NotAppended rejection = checkCapacity(dataGroupOf(cluster, batch), batch, producerId);
+      PendingAppend pending = accumulator.prepare(toAppend(batch, producerId >= 0, deadlineNanos));
+      if (rejection == null && !pending.isDone()) {
         byGroup.computeIfAbsent(accumulator, _ -> new ArrayList<>()).add(pending);
       }
-      all.add(new QueuedBatches.One(batch, pending, refused));
+      entries.add(new QueuedBatches.QueuedBatch(batch, pending, rejection));
     }
-    for (Map.Entry<Accumulator, List<PendingAppend>> shares : byGroup.entrySet()) {
-      shares.getKey().enqueueBlocking(shares.getValue(), deadlineNanos);
+    for (Map.Entry<Accumulator, List<PendingAppend>> entry : byGroup.entrySet()) {
+      entry.getKey().enqueueBlocking(entry.getValue(), deadlineNanos);
     }
-    return new QueuedBatches(cluster, all, counts, startNanos);
+    return new QueuedBatches(cluster, entries, metrics, startNanos);
   }
 
-  private static DataGroup groupOf(ServingCluster cluster, Batch batch) {
+  private static DataGroup dataGroupOf(ServingCluster cluster, Batch batch) {
     return cluster.dataGroup(batch.topic().groupOfPartition().get(batch.partition()));
   }
 
-  private static PartitionAppend share(Batch batch, boolean hasClaim, long deadlineNanos) {
+  private static PartitionAppend toAppend(Batch batch, boolean hasDedupToken, long deadlineNanos) {
     return new PartitionAppend(
         batch.topic().id(),
         batch.partition(),
         new PartitionAppend.PrebuiltBatch(batch.bytes()),
-        hasClaim
+        hasDedupToken
             ? new Condition.Deduplicated(
-                new DedupToken.OfBatch(batch.isOldest(), batch.transaction()))
+                new DedupToken.OfBatch(batch.isOldestInFlight(), batch.transaction()))
             : NO_CONDITION,
         deadlineNanos);
   }
 
-  /** Returns the reason why the batch cannot be queued now, or null if it can. */
-  private static @Nullable NotAppended refusal(DataGroup group, Batch batch, long producerId) {
-    Optional<String> shortage = group.diskFullReason();
-    if (shortage.isPresent()) {
-      return new NotAppended(Reason.DISK_FULL, shortage.get());
+  /**
+   * Checks that there is disk space, and memory for the producer's state. Returns the rejection, or
+   * null if the batch can be queued.
+   */
+  private static @Nullable NotAppended checkCapacity(
+      DataGroup group, Batch batch, long producerId) {
+    Optional<String> diskShortage = group.diskFullReason();
+    if (diskShortage.isPresent()) {
+      return new NotAppended(Reason.DISK_FULL, diskShortage.get());
     }
-    boolean hasRoom =
+    boolean hasCapacity =
         producerId < 0
             || group
                 .localLeader()
                 .map(
-                    led ->
-                        led.hasCapacityForKafka(batch.topic().id(), batch.partition(), producerId))
+                    leader ->
+                        leader.hasCapacityForKafka(
+                            batch.topic().id(), batch.partition(), producerId))
                 .orElse(true);
-    return hasRoom
+    return hasCapacity
         ? null
-        : new NotAppended(Reason.OVERLOADED, "there is no memory for one more producer");
+        : new NotAppended(
+            Reason.OVERLOADED, "the memory limit for producer state has been reached");
   }
 
-  /** Batches that are queued or refused. Used by one thread at a time. */
+  /** The batches of one request, each either queued or rejected. Not thread-safe. */
   private record QueuedBatches(
-      ServingCluster cluster, List<One> all, ProduceCounts counts, long startNanos)
+      ServingCluster cluster, List<QueuedBatch> entries, ProduceMetrics metrics, long startNanos)
       implements PendingBatches {
 
     /**
-     * One of the batches.
+     * A batch and its pending append.
      *
-     * @param refused the reason why the batch was not queued; null if it was
+     * @param rejection the reason why the batch was rejected, or null if it was queued
      */
-    private record One(Batch batch, PendingAppend pending, @Nullable NotAppended refused) {}
+    private record QueuedBatch(
+        Batch batch, PendingAppend pending, @Nullable NotAppended rejection) {}
 
     @Override
     public List<CommandResult> await() {
-      List<CommandResult> outcomes = new ArrayList<>(all.size());
-      for (One one : all) {
+      List<CommandResult> outcomes = new ArrayList<>(entries.size());
+      for (QueuedBatch entry : entries) {
         CommandResult outcome =
-            one.refused() == null ? orDiskFull(one.batch(), one.pending().await()) : one.refused();
+            entry.rejection() == null
+                ? orDiskFull(entry.batch(), entry.pending().await())
+                : entry.rejection();
         if (outcome instanceof CommandResult.Appended) {
-          BatchValidationResult.Valid sound = one.batch().sound();
-          counts.traffic().add(one.batch().topic().id(), sound.recordCount(), sound.eventBytes());
+          BatchValidationResult.Valid validation = entry.batch().validation();
+          metrics
+              .traffic()
+              .add(entry.batch().topic().id(), validation.recordCount(), validation.eventBytes());
         }
         outcomes.add(outcome);
       }
-      counts.nanos().addSince(startNanos);
+      metrics.latencyNanos().addSince(startNanos);
       return outcomes;
     }
 
-    /** A leader may be missing because the disks are full. */
+    /**
+     * Reports {@code DISK_FULL} instead of {@code NO_LEADER} if the disks are full, since that may
+     * be why there is no leader.
+     */
     private CommandResult orDiskFull(Batch batch, CommandResult outcome) {
       return outcome instanceof NotAppended(Reason reason, var _) && reason == Reason.NO_LEADER
-          ? groupOf(cluster, batch)
+          ? dataGroupOf(cluster, batch)
               .diskFullReason()
-              .<CommandResult>map(shortage -> new NotAppended(Reason.DISK_FULL, shortage))
+              .<CommandResult>map(diskShortage -> new NotAppended(Reason.DISK_FULL, diskShortage))
               .orElse(outcome)
           : outcome;
     }

@@ -12,67 +12,69 @@ import io.ottla.state.partition.CommandResult.NotAppended;
 import io.ottla.state.partition.CommandResult.SequenceExists;
 import io.ottla.state.partition.CommandResult.Unknown;
 
-/** Builds the refusals for shares of one topic that cannot be answered as appended. Immutable. */
+/** Translates failed partition appends of one topic into service errors. Immutable. */
 record AppendErrors(ServingCluster cluster, Topic topic) {
   /**
-   * Returns the refusal for the outcome of a share. Its {@code appended} says whether the share may
-   * have been appended.
+   * Returns the error for a failed append. Its {@code appended} field indicates whether the events
+   * may have been appended anyway.
    */
-  ServiceError of(CommandResult outcome, int partition) {
-    String where = "partition " + partition + " of topic " + topic.name() + ": ";
+  ServiceError toError(CommandResult outcome, int partition) {
+    String prefix = "partition " + partition + " of topic " + topic.name() + ": ";
     return switch (outcome) {
       case Appended _,
           CommandResult.IdsChecked _,
           CommandResult.QueueOutcome _,
           CommandResult.TransactionOutcome _,
           CommandResult.Done _ ->
-          throw new IllegalStateException("an appended share has no refusal");
+          throw new IllegalStateException("a successful append has no error");
       case SequenceExists known -> sequenceReused(partition);
-      case Duplicate repeated -> throw new IllegalStateException("only finished batches repeat so");
+      case Duplicate repeated ->
+          throw new IllegalStateException("Repeated is expected only for client-built batches");
       case Unknown(String detail) ->
-          retriable(ErrorCode.NOT_COMMITTED, where + detail).possiblyAppended();
-      case NotAppended notAppended -> notAppended(notAppended, where);
+          retriable(ErrorCode.NOT_COMMITTED, prefix + detail).possiblyAppended();
+      case NotAppended notAppended -> notAppended(notAppended, prefix);
     };
   }
 
   /**
-   * Returns the refusal for a partition that has other events of this producer under the same
-   * sequence.
+   * Returns the error for a sequence number that the producer has already used for different events
+   * in the partition.
    */
   ServiceError sequenceReused(int partition) {
     return ServiceError.of(
             ErrorCode.SEQUENCE_REUSED,
-            "partition %d of topic %s has other events of this producer under this sequence"
+            ("partition %d of topic %s already has different events with this producer id and"
+                    + " sequence")
                 .formatted(partition, topic.name()))
         .notAppended();
   }
 
   /**
-   * Returns the refusal for a partition that has these events under the sequence, with other events
-   * between them.
+   * Returns the error for a retry of events that were first uploaded as a stream, and whose offsets
+   * are not contiguous.
    */
   ServiceError appendedAsStream(int partition) {
     return ServiceError.of(
             ErrorCode.SEQUENCE_REUSED,
-            ("partition %d of topic %s has these events already, sent as a stream and with others'"
-                    + " between them; sent again as a stream they are answered")
+            ("partition %d of topic %s already has these events from a streaming upload,"
+                    + " interleaved with other events; retry as a stream to get the result")
                 .formatted(partition, topic.name()))
         .possiblyAppended();
   }
 
-  /** Returns the refusal for an id that belongs to another event. */
+  /** Returns the error for an event id that was already used for a different event. */
   ServiceError idReused(String id, int partition) {
     return ServiceError.of(
             ErrorCode.ID_REUSED,
-            ("in partition %d of topic %s, the id %s belongs to an event with another key or"
-                    + " value: send the same bytes again, or choose another id")
+            ("in partition %d of topic %s, id %s was already used for an event with a"
+                    + " different key or value: resend the same bytes, or use another id")
                 .formatted(partition, topic.name(), id))
         .with(new ErrorDetail.Id(id))
         .notAppended();
   }
 
-  private ServiceError notAppended(NotAppended outcome, String where) {
-    String detail = where + outcome.detail();
+  private ServiceError notAppended(NotAppended outcome, String prefix) {
+    String detail = prefix + outcome.detail();
     return switch (outcome.reason()) {
       case NO_LEADER, TERM_CHANGED -> retriable(ErrorCode.NO_LEADER, detail).notAppended();
       case OVERLOADED -> retriable(ErrorCode.OVERLOADED, detail).notAppended();
@@ -88,11 +90,13 @@ record AppendErrors(ServingCluster cluster, Topic topic) {
       case PRODUCER_EXPIRED ->
           ServiceError.of(ErrorCode.PRODUCER_EXPIRED, detail).possiblyAppended();
       case DOES_NOT_APPLY, APPENDED_BEFORE, SEQUENCE_GAP, PRODUCER_FENCED ->
-          throw new IllegalStateException("only finished batches are refused so: " + detail);
+          throw new IllegalStateException(
+              "this rejection is expected only for client-built batches: " + detail);
       case NO_SUCH_PARTITION ->
           cluster.view().topic(topic.id()).isPresent()
-              ? retriable(ErrorCode.NOT_READY, where + "it is not ready yet").notAppended()
-              : ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " is deleted")
+              ? retriable(ErrorCode.NOT_READY, prefix + "the partition is not ready yet")
+                  .notAppended()
+              : ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "topic " + topic.name() + " was deleted")
                   .notAppended();
     };
   }

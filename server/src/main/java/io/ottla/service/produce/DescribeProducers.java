@@ -18,33 +18,38 @@ public final class DescribeProducers {
   }
 
   /** A producer and the cluster that it is registered in. */
-  public record Registered(String cluster, Producer producer) {}
+  public record RegisteredProducer(String cluster, Producer producer) {}
 
   /**
    * Returns the most recently registered producers of one cluster or of all clusters, newest first.
    *
    * @param name if present, only producers with this name are returned
-   * @param most the maximum number of producers
+   * @param limit the maximum number of producers
    */
-  public ServiceResult<List<Registered>> newest(
-      Optional<String> cluster, Optional<String> name, int most) {
+  public ServiceResult<List<RegisteredProducer>> listNewest(
+      Optional<String> cluster, Optional<String> name, int limit) {
     return cluster.isPresent()
-        ? directory.cluster(cluster).then(one -> ServiceResult.ok(newest(List.of(one), name, most)))
-        : ServiceResult.ok(newest(directory.clusters(), name, most));
+        ? directory
+            .cluster(cluster)
+            .then(
+                servingCluster ->
+                    ServiceResult.ok(listNewest(List.of(servingCluster), name, limit)))
+        : ServiceResult.ok(listNewest(directory.clusters(), name, limit));
   }
 
-  private static List<Registered> newest(
-      List<ServingCluster> clusters, Optional<String> name, int most) {
-    List<Registered> found = new ArrayList<>();
+  private static List<RegisteredProducer> listNewest(
+      List<ServingCluster> clusters, Optional<String> name, int limit) {
+    List<RegisteredProducer> producers = new ArrayList<>();
     for (ServingCluster cluster : clusters) {
       for (Producer producer : cluster.view().producers()) {
         if (name.isEmpty() || name.get().equals(producer.name())) {
-          found.add(new Registered(cluster.name(), producer));
+          producers.add(new RegisteredProducer(cluster.name(), producer));
         }
       }
     }
-    Comparator<Registered> byAge = Comparator.comparingLong(one -> one.producer().createdAtMs());
-    found.sort(byAge.thenComparingLong(one -> one.producer().id()).reversed());
-    return List.copyOf(found.subList(0, Math.min(most, found.size())));
+    Comparator<RegisteredProducer> byCreationTime =
+        Comparator.comparingLong(entry -> entry.producer().createdAtMs());
+    producers.sort(byCreationTime.thenComparingLong(entry -> entry.producer().id()).reversed());
+    return List.copyOf(producers.subList(0, Math.min(limit, producers.size())));
   }
 }

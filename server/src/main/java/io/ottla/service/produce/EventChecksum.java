@@ -11,32 +11,34 @@ import java.util.zip.Checksum;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The running checksum of a sequence's events in one partition. It reveals other events that are
- * sent under the same sequence. It has 64 bits: the CRC-32 and the CRC-32C of an event's content,
- * mixed into the checksum of the events before. Journals and checkpoints store the checksum, so its
- * format must not change. One owner at a time.
+ * Computes the running checksum of the events that one producer sequence writes to one partition.
+ * It detects a sequence number that is reused for different events. Not thread-safe.
+ *
+ * <p>The checksum has 64 bits: the CRC-32 and CRC-32C of an event are concatenated and mixed into
+ * the checksum of the preceding events. It is persisted in journals and checkpoints, so the
+ * algorithm and its big-endian input format must not change:
  *
  * <pre>{@code
- * of one event   long line | key | value | long timestampMs | int headers | headers × (name | value)
- * bytes          int length, -1 if there are none | the bytes                              big-endian
+ * event   long line | key | value | long timestampMs | int headers | headers × (name | value)
+ * bytes   int length (-1 for null) | content             used for every key, name and value
  * }</pre>
  */
 final class EventChecksum {
-  private static final long MIXER = 0x9e3779b97f4a7c15L; // 2^64 / golden ratio, odd
-  private static final int NONE = -1;
+  private static final long MIX_MULTIPLIER = 0x9e3779b97f4a7c15L; // 2^64 / golden ratio, odd
+  private static final int NULL_LENGTH = -1;
 
-  private final CRC32 ieee = new CRC32();
-  private final CRC32C castagnoli = new CRC32C();
+  private final CRC32 crc32 = new CRC32();
+  private final CRC32C crc32c = new CRC32C();
   private final ByteBuffer scratch = ByteBuffer.allocate(Long.BYTES);
 
   /**
-   * Returns the mark after one more event.
+   * Returns the line number and running checksum after one more event.
    *
-   * @param line the event's number in its request or stream
+   * @param line the zero-based index of the event in its request or stream
    */
-  Mark after(Mark before, long line, Event event) {
-    ieee.reset();
-    castagnoli.reset();
+  Mark advance(Mark previous, long line, Event event) {
+    crc32.reset();
+    crc32c.reset();
     addLong(line);
     add(event.key());
     add(event.value());
@@ -46,28 +48,29 @@ final class EventChecksum {
       add(ByteBuffer.wrap(header.name().getBytes(StandardCharsets.UTF_8)));
       add(header.value() == null ? null : ByteBuffer.wrap(header.value()));
     }
-    long own = ieee.getValue() << 32 | castagnoli.getValue();
-    return new Mark(line, (Long.rotateLeft(before.checksum(), 23) ^ own) * MIXER);
+    long eventChecksum = crc32.getValue() << 32 | crc32c.getValue();
+    return new Mark(
+        line, (Long.rotateLeft(previous.checksum(), 23) ^ eventChecksum) * MIX_MULTIPLIER);
   }
 
   /**
-   * Returns the checksum of {@code id | key | value}. A repetition may have another time and other
-   * headers, such as those of a trace.
+   * Returns the checksum of {@code id | key | value}. The timestamp and headers are excluded
+   * because they may differ in a retry, as tracing headers do.
    */
-  long ofIdentified(byte[] id, Event event) {
-    ieee.reset();
-    castagnoli.reset();
+  long checksumWithId(byte[] id, Event event) {
+    crc32.reset();
+    crc32c.reset();
     add(ByteBuffer.wrap(id));
     add(event.key());
     add(event.value());
-    return ieee.getValue() << 32 | castagnoli.getValue();
+    return crc32.getValue() << 32 | crc32c.getValue();
   }
 
   private void add(@Nullable ByteBuffer bytes) {
-    addInt(bytes == null ? NONE : bytes.remaining());
+    addInt(bytes == null ? NULL_LENGTH : bytes.remaining());
     if (bytes != null) {
-      add(ieee, bytes);
-      add(castagnoli, bytes);
+      add(crc32, bytes);
+      add(crc32c, bytes);
     }
   }
 
@@ -75,17 +78,17 @@ final class EventChecksum {
     checksum.update(bytes.duplicate());
   }
 
-  private void addLong(long number) {
-    addScratch(scratch.clear().putLong(number));
+  private void addLong(long value) {
+    addScratch(scratch.clear().putLong(value));
   }
 
-  private void addInt(int number) {
-    addScratch(scratch.clear().putInt(number));
+  private void addInt(int value) {
+    addScratch(scratch.clear().putInt(value));
   }
 
-  private void addScratch(ByteBuffer written) {
-    ByteBuffer bytes = written.flip();
-    add(ieee, bytes);
-    add(castagnoli, bytes);
+  private void addScratch(ByteBuffer buffer) {
+    ByteBuffer bytes = buffer.flip();
+    add(crc32, bytes);
+    add(crc32c, bytes);
   }
 }

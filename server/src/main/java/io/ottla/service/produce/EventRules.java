@@ -9,27 +9,32 @@ import io.ottla.storage.record.Compression;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** The rules for events that are written to a topic. Stateless. */
+/** Validation and compression rules for events written to a topic. Stateless. */
 final class EventRules {
   private EventRules() {}
 
-  /** Returns a refusal if the topic is internal, so that clients cannot write to it. */
-  static Optional<ServiceError> refusal(Topic topic) {
+  /** Returns an error if the topic is internal, since clients must not write to it. */
+  static Optional<ServiceError> validateTopic(Topic topic) {
     return topic.internal()
         ? Optional.of(
             ServiceError.of(
                     ErrorCode.INTERNAL_TOPIC,
-                    "topic " + topic.name() + " is the system's own and cannot be written to")
+                    "topic " + topic.name() + " is internal and cannot be written to")
                 .notAppended())
         : Optional.empty();
   }
 
-  /** Returns the reason why the topic does not accept this event, or null if it does. */
-  static @Nullable ServiceError refusal(
+  /**
+   * Validates an event against the topic's configuration. Returns the error, or null if the event
+   * is valid.
+   */
+  static @Nullable ServiceError validateEvent(
       Topic topic, Event event, Optional<ProducerSequence> producer) {
     if (event.id() != null && producer.isPresent()) {
       return ServiceError.invalid(
-              "id", "events with ids need no producer_id and sequence: send one or the other")
+              "id",
+              "event ids cannot be combined with producer_id and sequence: send one or the"
+                  + " other")
           .notAppended();
     }
     TopicConfig config = topic.config();
@@ -49,7 +54,7 @@ final class EventRules {
     if (sizeBytes > config.maxRecordBytes()) {
       return ServiceError.of(
               ErrorCode.RECORD_TOO_LARGE,
-              "an event has %d bytes, topic %s takes at most %d"
+              "the event is %d bytes, but topic %s allows at most %d"
                   .formatted(sizeBytes, topic.name(), config.maxRecordBytes()))
           .notAppended();
     }

@@ -11,8 +11,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Chooses partitions for events that do not name one. The key decides, as in Kafka's Java client.
- * Events without a key go to the partitions in turn. Thread-safe.
+ * Chooses partitions for events that do not specify one. Keys are hashed as in the Kafka Java
+ * client, and events without a key are distributed round-robin. Thread-safe.
  */
 public final class Partitioner {
   private static final int SEED = 0x9747b28c;
@@ -20,28 +20,28 @@ public final class Partitioner {
   private static final int R = 24;
 
   /**
-   * The most topics whose turns are remembered. Beyond it, all topics begin again with their first
-   * partition. So deleted topics take a bounded part of the memory.
+   * Maximum number of round-robin counters. At this limit all counters are discarded, which bounds
+   * the memory retained for deleted topics.
    */
-  static final int MOST_TOPICS = 100_000;
+  static final int MAX_TOPICS = 100_000;
 
-  /** The number of turns taken in the current cycle, per topic. */
-  private final ConcurrentHashMap<UUID, AtomicInteger> turns = new ConcurrentHashMap<>();
+  /** The next round-robin partition, by topic id. */
+  private final ConcurrentHashMap<UUID, AtomicInteger> roundRobinCounters =
+      new ConcurrentHashMap<>();
 
   /**
-   * Returns the partition for an event of a request. This is the partition that the event names, or
-   * else the partition of its key. An event without a key goes to the next partition in turn. If
-   * the request may be sent again, the event's id or the request's sequence decides instead, so
-   * that a retry finds the same partition.
+   * Returns the event's explicit partition if it has one, or else the partition of its key. An
+   * event without a key is partitioned by its id or by the producer sequence, so that a retry goes
+   * to the same partition. Without either, it is assigned round-robin.
    *
-   * @param line the event's number in its request or stream, from 0
+   * @param line the zero-based index of the event in its request or stream
    */
   int partition(Topic topic, Event event, Optional<ProducerSequence> producer, long line) {
     if (event.partition() != null) {
       return event.partition();
     }
     if (event.key() == null && event.id() != null) {
-      return ofKey(StandardCharsets.UTF_8.encode(event.id()), topic.partitions());
+      return partitionForKey(StandardCharsets.UTF_8.encode(event.id()), topic.partitions());
     }
     return event.key() == null && producer.isPresent()
         ? (int) Math.floorMod(producer.get().sequence() + line, (long) topic.partitions())
@@ -49,58 +49,58 @@ public final class Partitioner {
   }
 
   /**
-   * Returns the partition for an event.
+   * Returns the partition of a key, or the topic's next round-robin partition if there is no key.
    *
-   * @param key null if the event has none; an empty key counts as a key
-   * @param partitions the number of the topic's partitions, at least 1
+   * @param key null if the event has none; an empty key is hashed like any other
+   * @param partitionCount the topic's partition count, at least 1
    */
-  public int partition(UUID topicId, @Nullable ByteBuffer key, int partitions) {
+  public int partition(UUID topicId, @Nullable ByteBuffer key, int partitionCount) {
     if (key != null) {
-      return ofKey(key, partitions);
+      return partitionForKey(key, partitionCount);
     }
-    AtomicInteger turn = turns.get(topicId);
-    if (turn == null) {
-      if (turns.size() >= MOST_TOPICS) {
-        turns.clear();
+    AtomicInteger counter = roundRobinCounters.get(topicId);
+    if (counter == null) {
+      if (roundRobinCounters.size() >= MAX_TOPICS) {
+        roundRobinCounters.clear();
       }
-      turn = turns.computeIfAbsent(topicId, _ -> new AtomicInteger());
+      counter = roundRobinCounters.computeIfAbsent(topicId, _ -> new AtomicInteger());
     }
-    return nextTurn(turn, partitions);
+    return nextRoundRobin(counter, partitionCount);
   }
 
   /**
-   * Returns the next partition in turn. The count restarts after the last partition, so every
-   * partition gets one event before any gets its second.
+   * Returns the next partition in round-robin order. The counter wraps after the last partition, so
+   * every partition gets one event before any gets a second.
    */
-  private static int nextTurn(AtomicInteger turn, int partitions) {
+  private static int nextRoundRobin(AtomicInteger counter, int partitionCount) {
     while (true) {
-      int now = turn.get();
-      int mine = now >= partitions ? 0 : now;
-      if (turn.compareAndSet(now, mine + 1)) {
-        return mine;
+      int current = counter.get();
+      int partition = current >= partitionCount ? 0 : current;
+      if (counter.compareAndSet(current, partition + 1)) {
+        return partition;
       }
     }
   }
 
   /** Returns the partition of a key: {@code (murmur2(key) & 0x7fffffff) mod partitions}. */
-  public static int ofKey(ByteBuffer key, int partitions) {
-    return (murmur2(key) & 0x7fffffff) % partitions;
+  public static int partitionForKey(ByteBuffer key, int partitionCount) {
+    return (murmur2(key) & 0x7fffffff) % partitionCount;
   }
 
   /**
-   * Computes Austin Appleby's MurmurHash2: 32 bits, little-endian, with the seed that Kafka's
-   * clients use. The buffer's position does not change.
+   * Computes Austin Appleby's 32-bit MurmurHash2, little-endian, with the seed used by Kafka
+   * clients. Does not change the buffer's position.
    */
   public static int murmur2(ByteBuffer key) {
     int length = key.remaining();
-    int at = key.position();
+    int position = key.position();
     int hash = SEED ^ length;
-    for (int end = at + (length & ~3); at < end; at += 4) {
+    for (int end = position + (length & ~3); position < end; position += 4) {
       int k =
-          (key.get(at) & 0xff)
-              | (key.get(at + 1) & 0xff) << 8
-              | (key.get(at + 2) & 0xff) << 16
-              | key.get(at + 3) << 24;
+          (key.get(position) & 0xff)
+              | (key.get(position + 1) & 0xff) << 8
+              | (key.get(position + 2) & 0xff) << 16
+              | key.get(position + 3) << 24;
       k *= M;
       k ^= k >>> R;
       k *= M;
@@ -109,13 +109,13 @@ public final class Partitioner {
     }
     int tail = length & 3;
     if (tail >= 3) {
-      hash ^= (key.get(at + 2) & 0xff) << 16;
+      hash ^= (key.get(position + 2) & 0xff) << 16;
     }
     if (tail >= 2) {
-      hash ^= (key.get(at + 1) & 0xff) << 8;
+      hash ^= (key.get(position + 1) & 0xff) << 8;
     }
     if (tail >= 1) {
-      hash ^= key.get(at) & 0xff;
+      hash ^= key.get(position) & 0xff;
       hash *= M;
     }
     hash ^= hash >>> 13;

@@ -3,12 +3,12 @@ package io.ottla.service.produce;
 import io.ottla.state.partition.CommandResult;
 import java.util.List;
 
-/** Batches whose append has begun. */
+/** A handle to batches that are being appended. */
 @FunctionalInterface
 public interface PendingBatches {
   /**
-   * Waits for the outcomes, at most until the deadline of the batches. They have the order of the
-   * batches. One thread calls this, once.
+   * Blocks until all appends complete or their deadline expires, and returns the outcomes in batch
+   * order. Must be called only once.
    */
   List<CommandResult> await();
 }

@@ -33,8 +33,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends events to a topic. A request is checked completely before any of its events is appended.
- * Then the events of each partition go together to the partition's data group. Thread-safe.
+ * Appends events to a topic. The entire request is validated before any event is appended. The
+ * events of each partition are then sent to its data group as one append. Thread-safe.
  */
 public final class ProduceEvents {
   private static final Condition NO_CONDITION = new Condition.None();
@@ -42,195 +42,205 @@ public final class ProduceEvents {
   private final TopicDirectory directory;
   private final InstantSource clock;
   private final Partitioner partitioner;
-  private final ProduceCounts counts;
+  private final ProduceMetrics metrics;
 
   public ProduceEvents(TopicDirectory directory, InstantSource clock) {
-    this(directory, clock, new Partitioner(), new ProduceCounts());
+    this(directory, clock, new Partitioner(), new ProduceMetrics());
   }
 
   private ProduceEvents(
       TopicDirectory directory,
       InstantSource clock,
       Partitioner partitioner,
-      ProduceCounts counts) {
+      ProduceMetrics metrics) {
     this.directory = directory;
     this.clock = clock;
     this.partitioner = partitioner;
-    this.counts = counts;
+    this.metrics = metrics;
   }
 
   /**
-   * Returns the same use case for a caller who finds topics in this directory. Both share all
-   * state.
+   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * All other state is shared.
    */
-  public ProduceEvents with(TopicDirectory other) {
-    return new ProduceEvents(other, clock, partitioner, counts);
+  public ProduceEvents withDirectory(TopicDirectory newDirectory) {
+    return new ProduceEvents(newDirectory, clock, partitioner, metrics);
   }
 
-  /** Returns the counts of everything that was published through this object. */
-  public ProduceCounts counts() {
-    return counts;
+  /** Returns the produce metrics of this service and all its views. */
+  public ProduceMetrics metrics() {
+    return metrics;
   }
 
   /**
-   * Appends the events and waits until they are committed, at most for the request's time-out.
+   * Appends the events, and blocks until they are committed or the request times out.
    *
-   * @return the results, or a refusal if no event is committed. The refusal's {@code appended} says
-   *     whether any event may have been appended
+   * @return the result of each event, or an error if none is known to be committed. The error's
+   *     {@code appended} field indicates whether any event may have been appended
    */
   public ServiceResult<ProduceResult> produce(ProduceRequest request) {
     long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
     return switch (directory.topic(request.cluster(), request.topic())) {
-      case ServiceResult.Rejected<TopicRef>(ServiceError refusal) ->
-          ServiceResult.rejected(refusal.notAppended());
-      case ServiceResult.Ok<TopicRef>(TopicRef found) -> produce(found, request, deadlineNanos);
+      case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
+          ServiceResult.rejected(error.notAppended());
+      case ServiceResult.Ok<TopicRef>(TopicRef topicRef) ->
+          produce(topicRef, request, deadlineNanos);
     };
   }
 
   private ServiceResult<ProduceResult> produce(
-      TopicRef found, ProduceRequest request, long deadlineNanos) {
-    Topic topic = found.topic();
-    Optional<ServiceError> refusal =
-        EventRules.refusal(topic)
-            .or(() -> firstRefusal(topic, request))
-            .or(() -> ProducerCheck.refusal(directory, found.cluster(), request.producer()));
-    if (refusal.isPresent()) {
-      return ServiceResult.rejected(refusal.get());
+      TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
+    Topic topic = topicRef.topic();
+    Optional<ServiceError> error =
+        EventRules.validateTopic(topic)
+            .or(() -> validateEvents(topic, request))
+            .or(
+                () ->
+                    ProducerValidator.validate(directory, topicRef.cluster(), request.producer()));
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
     if (request.hasIds()) {
-      return produceWithIds(found, request, deadlineNanos);
+      return produceWithIds(topicRef, request, deadlineNanos);
     }
     long nowMs = clock.millis();
-    Shares shares = divide(topic, request);
-    List<PartitionAppend> sent = shares(topic, shares, request.producer(), nowMs, deadlineNanos);
-    Optional<ServiceError> noRoom = ProducerCheck.noRoom(found.cluster(), topic, sent);
-    if (noRoom.isPresent()) {
-      return ServiceResult.rejected(noRoom.get());
+    PartitionedEvents partitioned = partitionEvents(topic, request);
+    List<PartitionAppend> appends =
+        buildAppends(topic, partitioned, request.producer(), nowMs, deadlineNanos);
+    Optional<ServiceError> capacityError =
+        ProducerValidator.checkCapacity(topicRef.cluster(), topic, appends);
+    if (capacityError.isPresent()) {
+      return ServiceResult.rejected(capacityError.get());
     }
     List<@Nullable CommandResult> outcomes =
-        new Delivery(found.cluster(), topic, sent, deadlineNanos, counts).deliver();
-    AppendErrors refusals = new AppendErrors(found.cluster(), topic);
-    return new EventResults(topic, shares, sent, outcomes, refusals, nowMs).answer();
+        new AppendSender(topicRef.cluster(), topic, appends, deadlineNanos, metrics).send();
+    AppendErrors errors = new AppendErrors(topicRef.cluster(), topic);
+    return new ResultBuilder(topic, partitioned, appends, outcomes, errors, nowMs).build();
   }
 
   private ServiceResult<ProduceResult> produceWithIds(
-      TopicRef found, ProduceRequest request, long deadlineNanos) {
-    IdDelivery delivery = new IdDelivery(found, counts, clock.millis());
+      TopicRef topicRef, ProduceRequest request, long deadlineNanos) {
+    IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
     for (Event event : request.events()) {
-      delivery.add(event, partitioner.partition(found.topic(), event, Optional.empty(), 0));
+      sender.add(event, partitioner.partition(topicRef.topic(), event, Optional.empty(), 0));
     }
-    ProduceResult result = delivery.deliver(deadlineNanos);
+    ProduceResult result = sender.send(deadlineNanos);
     return result.events().stream().anyMatch(EventResult.Committed.class::isInstance)
         ? ServiceResult.ok(result)
-        : ServiceResult.rejected(result.refusal().orElseThrow());
+        : ServiceResult.rejected(result.error().orElseThrow());
   }
 
-  private static Optional<ServiceError> firstRefusal(Topic topic, ProduceRequest request) {
+  private static Optional<ServiceError> validateEvents(Topic topic, ProduceRequest request) {
     List<Event> events = request.events();
     for (int i = 0; i < events.size(); i++) {
-      ServiceError refusal = EventRules.refusal(topic, events.get(i), request.producer());
-      if (refusal != null) {
-        return Optional.of(refusal.atIndex(i));
+      ServiceError error = EventRules.validateEvent(topic, events.get(i), request.producer());
+      if (error != null) {
+        return Optional.of(error.atIndex(i));
       }
     }
     return Optional.empty();
   }
 
-  private Shares divide(Topic topic, ProduceRequest request) {
+  private PartitionedEvents partitionEvents(Topic topic, ProduceRequest request) {
     List<Event> events = request.events();
     int[] partitions = new int[events.size()];
     for (int i = 0; i < partitions.length; i++) {
       partitions[i] = partitioner.partition(topic, events.get(i), request.producer(), i);
     }
-    return Shares.of(events, partitions, topic.partitions());
+    return PartitionedEvents.of(events, partitions, topic.partitions());
   }
 
-  private static List<PartitionAppend> shares(
+  private static List<PartitionAppend> buildAppends(
       Topic topic,
-      Shares divided,
+      PartitionedEvents partitioned,
       Optional<ProducerSequence> producer,
       long nowMs,
       long deadlineNanos) {
-    Mark[] after = producer.isPresent() ? marks(divided, topic.partitions()) : null;
+    Mark[] endMarks =
+        producer.isPresent() ? computeEndMarks(partitioned, topic.partitions()) : null;
     Compression compression = EventRules.compression(topic);
-    List<PartitionAppend> shares = new ArrayList<>(divided.partitions().length);
-    for (int k = 0; k < divided.partitions().length; k++) {
-      int partition = divided.partitions()[k];
+    List<PartitionAppend> appends = new ArrayList<>(partitioned.partitions().length);
+    for (int k = 0; k < partitioned.partitions().length; k++) {
+      int partition = partitioned.partitions()[k];
       Condition condition =
-          after == null
+          endMarks == null
               ? NO_CONDITION
               : new Condition.Deduplicated(
                   new SequenceDedupToken(
                       ProducerKey.ofHttp(producer.get().producerId()),
                       producer.get().sequence(),
                       Mark.START,
-                      after[partition],
+                      endMarks[partition],
                       nowMs));
-      shares.add(
+      appends.add(
           new PartitionAppend(
               topic.id(),
               partition,
               compression,
-              divided.eventsOf().get(k),
+              partitioned.eventsBySlot().get(k),
               nowMs,
               condition,
               deadlineNanos));
     }
-    return shares;
+    return appends;
   }
 
   /**
-   * Returns the marks by partition. Element p is the mark after the request's last event for
-   * partition p.
+   * Returns the line number and running checksum after the request's last event in each partition,
+   * indexed by partition.
    */
-  private static Mark[] marks(Shares shares, int partitions) {
+  private static Mark[] computeEndMarks(PartitionedEvents partitioned, int partitions) {
     EventChecksum checksum = new EventChecksum();
     Mark[] marks = new Mark[partitions];
     Arrays.fill(marks, Mark.START);
-    for (int i = 0; i < shares.events().size(); i++) {
-      int partition = shares.partitionOf()[i];
-      marks[partition] = checksum.after(marks[partition], i, shares.events().get(i));
+    for (int i = 0; i < partitioned.events().size(); i++) {
+      int partition = partitioned.partitionByEvent()[i];
+      marks[partition] = checksum.advance(marks[partition], i, partitioned.events().get(i));
     }
     return marks;
   }
 
-  /** Checks the events of a transaction and builds their batches. Appends nothing. */
-  public ServiceResult<TransactionEvents> prepare(
+  /** Validates the events of a transaction and builds their batches, without appending them. */
+  public ServiceResult<TransactionEvents> prepareTransaction(
       ServingCluster cluster, List<TopicEvent> events, Optional<ProducerSequence> producer) {
-    Optional<ServiceError> refusal = ProducerCheck.refusal(directory, cluster, producer);
-    return refusal.isPresent()
-        ? ServiceResult.rejected(refusal.get())
-        : new TransactionEvents(directory, cluster, counts)
+    Optional<ServiceError> error = ProducerValidator.validate(directory, cluster, producer);
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : new TransactionEvents(directory, cluster, metrics)
             .prepare(events, producer, partitioner, clock.millis());
   }
 
   /**
-   * Begins to append the events of one body piece by piece.
+   * Opens a stream that appends a request body in chunks.
    *
-   * @return the stream, or a refusal. After a refusal nothing is appended, but an earlier attempt
-   *     may have appended events
+   * @return the stream, or an error. On error this call has appended nothing, but an earlier
+   *     attempt may have
    */
-  public ServiceResult<ProduceStream> open(StreamRequest request) {
+  public ServiceResult<ProduceStream> openStream(StreamRequest request) {
     return switch (directory.topic(request.cluster(), request.topic())) {
-      case ServiceResult.Rejected<TopicRef>(ServiceError refusal) ->
-          ServiceResult.rejected(refusal.notAppended());
-      case ServiceResult.Ok<TopicRef>(TopicRef found) -> {
-        Optional<ServiceError> refusal =
-            EventRules.refusal(found.topic())
-                .or(() -> ProducerCheck.refusal(directory, found.cluster(), request.producer()));
-        yield refusal.isPresent()
-            ? ServiceResult.rejected(refusal.get())
-            : ServiceResult.ok(new AppendedStream(found, request, partitioner, clock, counts));
+      case ServiceResult.Rejected<TopicRef>(ServiceError error) ->
+          ServiceResult.rejected(error.notAppended());
+      case ServiceResult.Ok<TopicRef>(TopicRef topicRef) -> {
+        Optional<ServiceError> error =
+            EventRules.validateTopic(topicRef.topic())
+                .or(
+                    () ->
+                        ProducerValidator.validate(
+                            directory, topicRef.cluster(), request.producer()));
+        yield error.isPresent()
+            ? ServiceResult.rejected(error.get())
+            : ServiceResult.ok(
+                new TopicProduceStream(topicRef, request, partitioner, clock, metrics));
       }
     };
   }
 
   /**
-   * A request to append a body piece by piece.
+   * A request to append a body in chunks.
    *
-   * @param timeout the time-out of each piece
-   * @param producer if present, a body that is sent again under the same sequence continues where
-   *     it stopped
+   * @param timeout the timeout for each chunk
+   * @param producer if present, a retry with the same sequence resumes where the earlier upload
+   *     stopped
    */
   public record StreamRequest(
       Optional<String> cluster,
@@ -239,10 +249,11 @@ public final class ProduceEvents {
       Optional<ProducerSequence> producer) {}
 
   /**
-   * A request to append events to one topic. All events are checked before any is appended.
+   * A request to append events to one topic.
    *
-   * @param events at least one, in input order
-   * @param producer if empty, a retry appends the events again, except those with ids
+   * @param events at least one event, in input order
+   * @param producer makes retries idempotent; if empty, a retry duplicates all events that have no
+   *     id
    */
   public record ProduceRequest(
       Optional<String> cluster,
@@ -262,14 +273,14 @@ public final class ProduceEvents {
   }
 
   /**
-   * The results of a request's events.
+   * The per-event results of a produce request.
    *
    * @param events one result per event, in input order
-   * @param idWindowMs the age up to which all these partitions have all their ids; empty if no
-   *     event has an id
+   * @param idWindowMs the effective deduplication window: the age up to which all affected
+   *     partitions retain every event id. Empty if no event has an id
    */
   public record ProduceResult(String topic, List<EventResult> events, OptionalLong idWindowMs) {
-    /** Creates the results of events without ids. */
+    /** Creates a result for events without ids. */
     public ProduceResult(String topic, List<EventResult> events) {
       this(topic, events, OptionalLong.empty());
     }
@@ -277,34 +288,36 @@ public final class ProduceEvents {
     /** The result of one event. */
     public sealed interface EventResult {
       /**
-       * The event is on the disks of a majority of the partition's replicas.
+       * The event is durable on a majority of the partition's replicas.
        *
-       * @param repeated whether it was there before, as its id has shown
+       * @param repeated whether its id identified it as a duplicate; the offset and timestamp are
+       *     then those of the original
        */
       record Committed(int partition, long offset, long timestampMs, boolean repeated)
           implements EventResult {
-        /** Creates the result of an event that no id has shown to be a repetition. */
+        /** Creates the result for an event that is not a duplicate by id. */
         public Committed(int partition, long offset, long timestampMs) {
           this(partition, offset, timestampMs, false);
         }
       }
 
-      /** The event failed. The refusal says whether the event may have been appended. */
-      record Failed(int partition, ServiceError refusal) implements EventResult {}
+      /** The append failed. The error indicates whether the event may have been appended anyway. */
+      record Failed(int partition, ServiceError error) implements EventResult {}
     }
 
     /**
-     * Returns the refusal of a failed event; of one that may have been appended, if there is one.
+     * Returns the error of a failed event, preferring one that may have been appended. Empty if
+     * none failed.
      */
-    Optional<ServiceError> refusal() {
-      ServiceError found = null;
+    Optional<ServiceError> error() {
+      ServiceError selected = null;
       for (EventResult event : events) {
-        if (event instanceof EventResult.Failed(int _, ServiceError refusal)
-            && (found == null || refusal.mayHaveAppended())) {
-          found = refusal;
+        if (event instanceof EventResult.Failed(int _, ServiceError error)
+            && (selected == null || error.mayHaveAppended())) {
+          selected = error;
         }
       }
-      return Optional.ofNullable(found);
+      return Optional.ofNullable(selected);
     }
 
     /** Returns whether every event is committed. */
@@ -319,162 +332,169 @@ public final class ProduceEvents {
   }
 
   /**
-   * A request's events, divided by partition. One owner at a time.
+   * A request's events, grouped by partition. Not thread-safe.
    *
    * @param events all events, in input order
-   * @param partitionOf element i is the partition of event i
-   * @param partitions the partitions that receive events, each once
-   * @param eventsOf element k has the events of {@code partitions[k]}, in input order
+   * @param partitionByEvent element i is the partition of event i
+   * @param partitions the distinct partitions that receive events; an index into this array is a
+   *     slot
+   * @param eventsBySlot element k holds the events of {@code partitions[k]}, in input order
    */
-  @SuppressWarnings("ArrayRecordComponent") // never compared
-  record Shares(
-      List<Event> events, int[] partitionOf, int[] partitions, List<List<Event>> eventsOf) {
+  @SuppressWarnings("ArrayRecordComponent") // instances are never compared
+  record PartitionedEvents(
+      List<Event> events,
+      int[] partitionByEvent,
+      int[] partitions,
+      List<List<Event>> eventsBySlot) {
     /**
-     * Divides the events by partition. Each element of {@code partitionOf} is below {@code
-     * partitionCount}.
+     * Groups the events by partition. Each element of {@code partitionByEvent} must be less than
+     * {@code partitionCount}.
      */
-    static Shares of(List<Event> events, int[] partitionOf, int partitionCount) {
-      if (partitionOf.length == 1) {
-        return new Shares(events, partitionOf, partitionOf, List.of(events));
+    static PartitionedEvents of(List<Event> events, int[] partitionByEvent, int partitionCount) {
+      if (partitionByEvent.length == 1) {
+        return new PartitionedEvents(events, partitionByEvent, partitionByEvent, List.of(events));
       }
       int[] counts = new int[partitionCount];
-      int used = 0;
-      for (int partition : partitionOf) {
+      int usedPartitions = 0;
+      for (int partition : partitionByEvent) {
         if (counts[partition]++ == 0) {
-          used++;
+          usedPartitions++;
         }
       }
-      int[] partitions = new int[used];
-      int[] slotOf = new int[partitionCount];
-      List<List<Event>> eventsOf = new ArrayList<>(used);
+      int[] partitions = new int[usedPartitions];
+      int[] slotByPartition = new int[partitionCount];
+      List<List<Event>> eventsBySlot = new ArrayList<>(usedPartitions);
       for (int partition = 0; partition < partitionCount; partition++) {
         if (counts[partition] > 0) {
-          slotOf[partition] = eventsOf.size();
-          partitions[eventsOf.size()] = partition;
-          eventsOf.add(new ArrayList<>(counts[partition]));
+          slotByPartition[partition] = eventsBySlot.size();
+          partitions[eventsBySlot.size()] = partition;
+          eventsBySlot.add(new ArrayList<>(counts[partition]));
         }
       }
-      for (int i = 0; i < partitionOf.length; i++) {
-        eventsOf.get(slotOf[partitionOf[i]]).add(events.get(i));
+      for (int i = 0; i < partitionByEvent.length; i++) {
+        eventsBySlot.get(slotByPartition[partitionByEvent[i]]).add(events.get(i));
       }
-      return new Shares(events, partitionOf, partitions, eventsOf);
+      return new PartitionedEvents(events, partitionByEvent, partitions, eventsBySlot);
     }
   }
 
   /**
-   * Turns the outcomes of a request's shares into results of its events. A retry gets the same
-   * answer as the first attempt. Used once.
+   * Converts the outcomes of a request's partition appends into per-event results. A deduplicated
+   * retry gets the same result as the first attempt. Single-use.
    *
-   * @param timestampMs the time of events that have none of their own
+   * @param defaultTimestampMs the timestamp for events that have none
    */
-  private record EventResults(
+  private record ResultBuilder(
       Topic topic,
-      Shares shares,
-      List<PartitionAppend> sent,
+      PartitionedEvents partitioned,
+      List<PartitionAppend> appends,
       List<@Nullable CommandResult> outcomes,
-      AppendErrors refusals,
-      long timestampMs) {
+      AppendErrors errors,
+      long defaultTimestampMs) {
 
-    ServiceResult<ProduceResult> answer() {
-      boolean someAppended = false;
-      int failed = -1;
-      for (int k = 0; k < outcomes.size(); k++) {
-        CommandResult outcome = outcomes.get(k);
-        if (isAppended(k)) {
-          someAppended = true;
+    ServiceResult<ProduceResult> build() {
+      boolean anyAppended = false;
+      int failedIndex = -1;
+      for (int index = 0; index < outcomes.size(); index++) {
+        CommandResult outcome = outcomes.get(index);
+        if (isAppended(index)) {
+          anyAppended = true;
         } else if (outcome != null
-            && (failed < 0 || outcome instanceof Unknown || isAppendedApart(k))) {
-          failed = k;
+            && (failedIndex < 0 || outcome instanceof Unknown || isAppendedInterleaved(index))) {
+          failedIndex = index;
         }
       }
-      return someAppended
+      return anyAppended
           ? ServiceResult.ok(new ProduceResult(topic.name(), eventResults()))
-          : ServiceResult.rejected(refusal(failed));
+          : ServiceResult.rejected(errorFor(failedIndex));
     }
 
-    /** Returns whether this request or an earlier attempt appended the share without gaps. */
-    private boolean isAppended(int k) {
-      return switch (outcomes.get(k)) {
+    /**
+     * Returns whether this request or an earlier attempt wrote the append's events at contiguous
+     * offsets.
+     */
+    private boolean isAppended(int index) {
+      return switch (outcomes.get(index)) {
         case Appended appended -> true;
         case SequenceExists(SequenceProgress progress) ->
-            has(k, progress) && isWithoutGaps(progress);
+            matchesProgress(index, progress) && isContiguous(progress);
         case null, default -> false;
       };
     }
 
     /**
-     * Returns whether the share is in its partition with other events between its own. The share
-     * was then sent as a stream, and the offset of each single event is unknown.
+     * Returns whether the append's events are already in the partition, interleaved with other
+     * events. This happens after a streaming upload, and their individual offsets are then unknown.
      */
-    private boolean isAppendedApart(int k) {
-      return outcomes.get(k) instanceof SequenceExists(SequenceProgress progress)
-          && has(k, progress)
-          && !isWithoutGaps(progress);
+    private boolean isAppendedInterleaved(int index) {
+      return outcomes.get(index) instanceof SequenceExists(SequenceProgress progress)
+          && matchesProgress(index, progress)
+          && !isContiguous(progress);
     }
 
-    private boolean has(int k, SequenceProgress progress) {
-      return sent.get(k).dedupToken().orElseThrow() instanceof SequenceDedupToken claim
-          && progress.mark().equals(claim.after());
+    private boolean matchesProgress(int index, SequenceProgress progress) {
+      return appends.get(index).dedupToken().orElseThrow() instanceof SequenceDedupToken dedupToken
+          && progress.mark().equals(dedupToken.after());
     }
 
-    private static boolean isWithoutGaps(SequenceProgress progress) {
+    private static boolean isContiguous(SequenceProgress progress) {
       return progress.lastOffset() - progress.firstOffset() + 1 == progress.count();
     }
 
     private List<EventResult> eventResults() {
-      long[] nextOffset = new long[topic.partitions()];
-      long[] timestamp = new long[topic.partitions()];
-      boolean[] isStamped = new boolean[topic.partitions()];
-      EventResult[] failure = new EventResult[topic.partitions()];
-      for (int k = 0; k < outcomes.size(); k++) {
-        int partition = shares.partitions()[k];
-        if (!isAppended(k)) {
-          failure[partition] = new EventResult.Failed(partition, refusal(k));
-        } else if (outcomes.get(k) instanceof Appended(long baseOffset, long appendTimeMs)) {
-          nextOffset[partition] = baseOffset;
-          isStamped[partition] = appendTimeMs != RecordBatch.NO_LOG_APPEND_TIME;
-          timestamp[partition] = isStamped[partition] ? appendTimeMs : timestampMs;
-        } else if (outcomes.get(k) instanceof SequenceExists(SequenceProgress progress)) {
-          nextOffset[partition] = progress.firstOffset();
-          timestamp[partition] = progress.timestampMs();
-          isStamped[partition] = topic.config().usesLogAppendTime();
+      long[] nextOffsets = new long[topic.partitions()];
+      long[] timestamps = new long[topic.partitions()];
+      boolean[] usesLogAppendTime = new boolean[topic.partitions()];
+      EventResult[] failures = new EventResult[topic.partitions()];
+      for (int index = 0; index < outcomes.size(); index++) {
+        int partition = partitioned.partitions()[index];
+        if (!isAppended(index)) {
+          failures[partition] = new EventResult.Failed(partition, errorFor(index));
+        } else if (outcomes.get(index) instanceof Appended(long baseOffset, long appendTimeMs)) {
+          nextOffsets[partition] = baseOffset;
+          usesLogAppendTime[partition] = appendTimeMs != RecordBatch.NO_LOG_APPEND_TIME;
+          timestamps[partition] = usesLogAppendTime[partition] ? appendTimeMs : defaultTimestampMs;
+        } else if (outcomes.get(index) instanceof SequenceExists(SequenceProgress progress)) {
+          nextOffsets[partition] = progress.firstOffset();
+          timestamps[partition] = progress.timestampMs();
+          usesLogAppendTime[partition] = topic.config().usesLogAppendTime();
         }
       }
-      List<Event> events = shares.events();
+      List<Event> events = partitioned.events();
       List<EventResult> results = new ArrayList<>(events.size());
       for (int i = 0; i < events.size(); i++) {
-        int partition = shares.partitionOf()[i];
-        long own = events.get(i).timestampMs();
+        int partition = partitioned.partitionByEvent()[i];
+        long eventTimestampMs = events.get(i).timestampMs();
         results.add(
-            failure[partition] != null
-                ? failure[partition]
+            failures[partition] != null
+                ? failures[partition]
                 : new EventResult.Committed(
                     partition,
-                    nextOffset[partition]++,
-                    isStamped[partition] || own == Event.NO_TIMESTAMP
-                        ? timestamp[partition]
-                        : own));
+                    nextOffsets[partition]++,
+                    usesLogAppendTime[partition] || eventTimestampMs == Event.NO_TIMESTAMP
+                        ? timestamps[partition]
+                        : eventTimestampMs));
       }
       return results;
     }
 
-    private ServiceError refusal(int k) {
-      int partition = shares.partitions()[k];
-      return isAppendedApart(k)
-          ? refusals.appendedAsStream(partition)
-          : refusals.of(outcomes.get(k), partition);
+    private ServiceError errorFor(int index) {
+      int partition = partitioned.partitions()[index];
+      return isAppendedInterleaved(index)
+          ? errors.appendedAsStream(partition)
+          : errors.toError(outcomes.get(index), partition);
     }
   }
 
   /**
-   * Counts of all published events. Thread-safe.
+   * Metrics of all produce paths. Thread-safe.
    *
-   * @param traffic the events that were appended, by topic; a repetition of a sequence counts once
-   * @param nanos the time until the outcome of a request, or of a piece of an upload, was known
+   * @param traffic the appended events by topic, excluding deduplicated retries
+   * @param latencyNanos the latency of each request or upload chunk, until its outcome was known
    */
-  public record ProduceCounts(TopicTraffic traffic, Histogram nanos) {
-    /** Creates counts of nothing. */
-    public ProduceCounts() {
+  public record ProduceMetrics(TopicTraffic traffic, Histogram latencyNanos) {
+    /** Creates empty metrics. */
+    public ProduceMetrics() {
       this(new TopicTraffic(), Histogram.ofNanos());
     }
   }

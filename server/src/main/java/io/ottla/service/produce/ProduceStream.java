@@ -9,39 +9,40 @@ import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the events of one body piece by piece. Each piece is committed before the next one is
- * sent, so that events of one partition keep their order. One owner at a time, but any thread may
- * call {@link #check}.
+ * Appends the events of one request body in chunks. Each chunk is committed before the next is
+ * sent, which preserves the order within each partition. Not thread-safe, except that any thread
+ * may call {@link #validate}.
  */
 public interface ProduceStream {
   /**
-   * One event of the body.
+   * An event and its position in the body.
    *
-   * @param line the event's number in the body, from 0. Numbers grow, perhaps with gaps, and are
-   *     the same when the body is sent again
+   * @param line the zero-based line number. Numbers increase, may have gaps, and must be the same
+   *     in a retry
    */
   record NumberedEvent(long line, Event event) {
     /** Returns how many of these events have an id. */
-    public static long ids(List<NumberedEvent> events) {
+    public static long countWithIds(List<NumberedEvent> events) {
       return events.stream().filter(numbered -> numbered.event.id() != null).count();
     }
   }
 
   /**
-   * The committed events of the body, appended by this request or by an earlier attempt.
+   * The events of the body that are committed, whether by this request or by an earlier attempt.
    *
    * @param count the number of committed events
-   * @param partitions the extents by partition number; partitions without committed events are
-   *     absent
-   * @param repeated the number of committed events that were there before, as their ids have shown
-   * @param idWindowMs the least age up to which partitions had all their ids; empty without ids
+   * @param partitions the committed range by partition; partitions without committed events are
+   *     omitted
+   * @param repeated the number of events that their ids identified as duplicates
+   * @param idWindowMs the smallest effective id deduplication window of the affected partitions;
+   *     empty if no event has an id
    */
   record Progress(
       long count,
       SortedMap<Integer, CommittedRange> partitions,
       long repeated,
       OptionalLong idWindowMs) {
-    /** Creates the progress of events without ids. */
+    /** Creates the progress of an upload without event ids. */
     public Progress(long count, SortedMap<Integer, CommittedRange> partitions) {
       this(count, partitions, 0, OptionalLong.empty());
     }
@@ -51,41 +52,43 @@ public interface ProduceStream {
    * The committed events of the body in one partition.
    *
    * @param first the offset of the first event
-   * @param last the offset of the last event; other events may lie in between
+   * @param last the offset of the last event (inclusive); events of other requests may be
+   *     interleaved
    * @param count the number of the body's events in the partition
    */
   record CommittedRange(long first, long last, long count) {
-    /** The range without events. */
-    public static final CommittedRange NONE = new CommittedRange(-1, -1, 0);
+    /** The empty range. */
+    public static final CommittedRange EMPTY = new CommittedRange(-1, -1, 0);
 
-    /** Returns this range with one more event, which may lie anywhere. */
-    public CommittedRange plus(long offset) {
+    /** Returns this range with one more event, whose offset may be before, inside or after it. */
+    public CommittedRange including(long offset) {
       return new CommittedRange(
           count == 0 ? offset : Math.min(first, offset), Math.max(last, offset), count + 1);
     }
   }
 
   /**
-   * Returns the reason why the topic does not accept this event, or null if it does. Any thread may
-   * call this method.
+   * Validates an event against the topic's configuration. Returns the error, or null if the event
+   * is valid. Thread-safe.
    */
-  @Nullable ServiceError check(Event event);
+  @Nullable ServiceError validate(Event event);
 
   /**
-   * Appends the next events and waits until they are committed.
+   * Appends the next chunk and blocks until it is committed.
    *
-   * @param events at least one, each of which has passed {@link #check}; about 1 MiB, or one event
-   * @return empty if all events are committed, or else a refusal, which ends the stream. Its {@code
-   *     appended} says whether any of the uncommitted events may have been appended
+   * @param events one or more events that have passed {@link #validate}; up to about 1 MiB in
+   *     total, or a single larger event
+   * @return empty on success, or an error that terminates the stream. Its {@code appended} field
+   *     indicates whether any unacknowledged event may have been appended
    */
   Optional<ServiceError> append(List<NumberedEvent> events);
 
   /**
-   * Checks the body after its last event. Returns a refusal if a partition already has later events
-   * under the body's sequence.
+   * Completes the upload after its last chunk. Returns an error if an earlier upload with the same
+   * sequence wrote more events to a partition than this body contains.
    */
   Optional<ServiceError> finish();
 
-  /** Returns the events that are committed so far. */
+  /** Returns the progress of the upload so far. */
   Progress progress();
 }

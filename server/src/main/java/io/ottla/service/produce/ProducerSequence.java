@@ -1,11 +1,11 @@
 package io.ottla.service.produce;
 
 /**
- * A producer's sequence number, which makes a request safe to send again. Events that are sent
- * again under the same number are not appended twice. Immutable.
+ * The producer id and sequence number that make a request idempotent. Events that are resent with
+ * the same sequence number are not appended twice. Immutable.
  *
  * @param producerId the id from {@link RegisterProducer}
- * @param sequence the producer's number of the request, from 0 and growing
+ * @param sequence the request's sequence number, which starts at 0 and increases
  */
 public record ProducerSequence(long producerId, long sequence) {
   public ProducerSequence {

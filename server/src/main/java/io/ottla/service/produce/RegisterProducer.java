@@ -23,14 +23,14 @@ public final class RegisterProducer {
   }
 
   /**
-   * Registers a producer.
+   * Registers a producer, and blocks until the registration is committed.
    *
-   * @param cluster if absent, the only cluster
-   * @param name a label of 1 to 249 printable characters; several producers may have the same one
+   * @param cluster may be empty if there is only one cluster
+   * @param name a label of 1 to 249 printable characters, which need not be unique
    */
   public ServiceResult<Producer> register(Optional<String> cluster, String name) {
     return Names.isLabel(name)
-        ? directory.cluster(cluster).then(found -> register(found, name))
+        ? directory.cluster(cluster).then(servingCluster -> register(servingCluster, name))
         : ServiceResult.rejected(
             ServiceError.invalid("name", "name must have 1 to 249 printable characters"));
   }

@@ -10,26 +10,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition's part of a stream: its uncommitted events and its progress. One owner at a time.
+ * The state of a streaming upload for one partition: its pending events and its progress. Progress
+ * is a {@link Mark}, which consists of a line number and a running checksum. Not thread-safe.
  *
- * <h2>Always true</h2>
- *
- * As far as this stream knows, the partition has all of the stream's events for it up to {@code
- * mark}. The events in {@code waiting} come after that mark.
+ * <p>Invariant: according to the results received so far, the partition contains all its events
+ * from this upload up to {@link #mark}. The events in {@link #pending} come after that mark.
  */
 final class StreamedPartition {
   private final int number;
   private final EventChecksum checksum = new EventChecksum();
-  private final ArrayList<NumberedEvent> waiting = new ArrayList<>();
+  private final ArrayList<NumberedEvent> pending = new ArrayList<>();
   private Mark mark = Mark.START;
-  private Mark markBehindAll = Mark.START;
-  private CommittedRange extent = CommittedRange.NONE;
+  private Mark pendingEndMark = Mark.START;
+  private CommittedRange committedRange = CommittedRange.EMPTY;
 
-  /** The extent without the events that the partition had before this stream sent them. */
-  private CommittedRange ownExtent = extent;
+  /**
+   * The committed range as of this stream's last append. It excludes progress adopted from an
+   * earlier attempt since then.
+   */
+  private CommittedRange verifiedRange = committedRange;
 
-  /** The progress that the partition last reported; null before. */
-  private @Nullable SequenceProgress known;
+  /**
+   * The progress of an earlier attempt as last reported by the partition, or null if none was
+   * reported.
+   */
+  private @Nullable SequenceProgress reportedProgress;
 
   StreamedPartition(int number) {
     this.number = number;
@@ -40,103 +45,107 @@ final class StreamedPartition {
   }
 
   void add(NumberedEvent event) {
-    waiting.add(event);
+    pending.add(event);
   }
 
-  boolean hasMore() {
-    return !waiting.isEmpty();
+  boolean hasPending() {
+    return !pending.isEmpty();
   }
 
-  /** Returns the waiting events. */
-  List<Event> events() {
-    List<Event> events = new ArrayList<>(waiting.size());
-    for (int i = 0; i < waiting.size(); i++) {
-      events.add(waiting.get(i).event());
+  List<Event> pendingEvents() {
+    List<Event> events = new ArrayList<>(pending.size());
+    for (int i = 0; i < pending.size(); i++) {
+      events.add(pending.get(i).event());
     }
     return events;
   }
 
-  /** Returns the mark up to which the partition has the stream's events. */
+  /** Returns the mark up to which the partition contains this upload's events. */
   Mark mark() {
     return mark;
   }
 
-  /** Computes the mark that the partition reaches once all waiting events are appended. */
-  Mark markBehindAll() {
-    Mark behind = mark;
-    for (NumberedEvent event : waiting) {
-      behind = checksum.after(behind, event.line(), event.event());
+  /** Computes the mark after all pending events, and saves it for {@link #onAppend}. */
+  Mark computeEndMark() {
+    Mark endMark = mark;
+    for (NumberedEvent event : pending) {
+      endMark = checksum.advance(endMark, event.line(), event.event());
     }
-    markBehindAll = behind;
-    return behind;
+    pendingEndMark = endMark;
+    return endMark;
   }
 
-  /** Returns the extent of the committed events. */
-  CommittedRange extent() {
-    return extent;
+  /** Returns the offset range and count of the committed events. */
+  CommittedRange committedRange() {
+    return committedRange;
   }
 
-  /** Notes that all waiting events were appended from {@code baseOffset} on, without gaps. */
-  void appended(long baseOffset) {
-    long first = extent.count() == 0 ? baseOffset : extent.first();
-    int count = waiting.size();
-    extent = new CommittedRange(first, baseOffset + count - 1, extent.count() + count);
-    ownExtent = extent;
-    mark = markBehindAll;
-    waiting.clear();
-  }
-
-  /** Notes an event that was delivered with ids, and has never waited here. */
-  void committed(long offset) {
-    extent = extent.plus(offset);
+  /** Records that all pending events were appended contiguously, starting at {@code baseOffset}. */
+  void onAppended(long baseOffset) {
+    long first = committedRange.count() == 0 ? baseOffset : committedRange.first();
+    int count = pending.size();
+    committedRange =
+        new CommittedRange(first, baseOffset + count - 1, committedRange.count() + count);
+    verifiedRange = committedRange;
+    mark = pendingEndMark;
+    pending.clear();
   }
 
   /**
-   * Notes that the partition has more events of the sequence than this stream knew.
-   *
-   * @return false if those events cannot be a part of this stream
+   * Records an event that was committed through id deduplication, which bypasses the pending list.
    */
-  boolean learn(SequenceProgress progress) {
+  void recordCommitted(long offset) {
+    committedRange = committedRange.including(offset);
+  }
+
+  /**
+   * Adopts the progress that an earlier attempt with the same sequence made in the partition.
+   *
+   * @return false if that progress is not ahead of this stream, so that its events cannot belong to
+   *     this upload
+   */
+  boolean adoptProgress(SequenceProgress progress) {
     if (progress.mark().line() <= mark.line()) {
       return false;
     }
-    known = progress;
-    extent = new CommittedRange(progress.firstOffset(), progress.lastOffset(), progress.count());
+    reportedProgress = progress;
+    committedRange =
+        new CommittedRange(progress.firstOffset(), progress.lastOffset(), progress.count());
     return true;
   }
 
   /**
-   * Notes that the events which the partition has under the sequence are not this stream's. Then
-   * they are no part of its extent.
+   * Removes the adopted progress from the committed range, after it turned out to belong to a
+   * different body.
    */
-  void disown() {
-    extent = ownExtent;
+  void discardUnverifiedRange() {
+    committedRange = verifiedRange;
   }
 
   /**
-   * Drops the waiting events that the partition already has.
+   * Drops the pending events that the partition already contains.
    *
-   * @return false if the partition has other events instead
+   * @return false if the line numbers or checksum show that the partition contains different events
    */
-  boolean passOver() {
-    if (known == null) {
+  boolean skipDuplicates() {
+    if (reportedProgress == null) {
       return true;
     }
-    Mark reached = known.mark();
-    int passed = 0;
-    while (!isLevel() && passed < waiting.size()) {
-      NumberedEvent next = waiting.get(passed++);
-      if (next.line() > reached.line()) {
+    Mark reportedMark = reportedProgress.mark();
+    int skipped = 0;
+    while (!isCaughtUp() && skipped < pending.size()) {
+      NumberedEvent next = pending.get(skipped++);
+      if (next.line() > reportedMark.line()) {
         return false;
       }
-      mark = checksum.after(mark, next.line(), next.event());
+      mark = checksum.advance(mark, next.line(), next.event());
     }
-    waiting.subList(0, passed).clear();
-    return mark.line() != reached.line() || mark.equals(reached);
+    pending.subList(0, skipped).clear();
+    return mark.line() != reportedMark.line() || mark.equals(reportedMark);
   }
 
-  /** Returns whether the stream has come as far as the partition. */
-  boolean isLevel() {
-    return known == null || mark.line() >= known.mark().line();
+  /** Returns whether this stream has reached the progress reported by the partition. */
+  boolean isCaughtUp() {
+    return reportedProgress == null || mark.line() >= reportedProgress.mark().line();
   }
 }

@@ -8,7 +8,7 @@ import io.ottla.cluster.append.PartitionAppend;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.ClusterView;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand;
@@ -28,58 +28,61 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The events of one transaction, as batches for their partitions. All that could refuse them is
- * checked here, since a promise must be kept. Used by the request's thread.
+ * The events of one transaction, as one batch per partition. All validation happens here, because a
+ * committed outbox entry must be applied and can no longer be rejected. Confined to the request
+ * thread.
  */
 public final class TransactionEvents {
   private final TopicDirectory directory;
   private final ServingCluster cluster;
-  private final ProduceCounts counts;
+  private final ProduceMetrics metrics;
   private final Map<String, Topic> topics = new HashMap<>();
-  private final Map<PartitionId, List<Event>> events = new LinkedHashMap<>();
+  private final Map<PartitionId, List<Event>> eventsByPartition = new LinkedHashMap<>();
   private final Map<PartitionId, DataCommand> appends = new LinkedHashMap<>();
   private Mark mark = new Mark(0, 0);
 
+  /** An event and the name of its destination topic. */
   public record TopicEvent(String topic, Event event) {}
 
-  TransactionEvents(TopicDirectory directory, ServingCluster cluster, ProduceCounts counts) {
+  TransactionEvents(TopicDirectory directory, ServingCluster cluster, ProduceMetrics metrics) {
     this.directory = directory;
     this.cluster = cluster;
-    this.counts = counts;
+    this.metrics = metrics;
   }
 
   ServiceResult<TransactionEvents> prepare(
-      List<TopicEvent> all,
+      List<TopicEvent> events,
       Optional<ProducerSequence> producer,
       Partitioner partitioner,
       long nowMs) {
     EventChecksum checksum = new EventChecksum();
-    for (int i = 0; i < all.size(); i++) {
-      Event event = all.get(i).event();
-      if (check(all.get(i)) instanceof ServiceResult.Rejected<Topic>(ServiceError refusal)) {
-        return ServiceResult.rejected(refusal.atIndex(i));
+    for (int i = 0; i < events.size(); i++) {
+      Event event = events.get(i).event();
+      if (validate(events.get(i)) instanceof ServiceResult.Rejected<Topic>(ServiceError error)) {
+        return ServiceResult.rejected(error.atIndex(i));
       }
-      Topic topic = topics.get(all.get(i).topic());
-      events
+      Topic topic = topics.get(events.get(i).topic());
+      eventsByPartition
           .computeIfAbsent(
               new PartitionId(topic.id(), partitioner.partition(topic, event, producer, i)),
               _ -> new ArrayList<>())
           .add(event);
       if (producer.isPresent()) {
         mark =
-            checksum.after(
+            checksum.advance(
                 new Mark(i, mark.checksum() + Objects.hash(topic.name(), event.partition())),
                 i,
                 event);
       }
     }
-    Map<UUID, Topic> byId =
+    Map<UUID, Topic> topicsById =
         topics.values().stream().collect(Collectors.toMap(Topic::id, topic -> topic));
-    int delays = 0;
-    for (PartitionId id : events.keySet()) {
-      Topic topic = byId.get(id.topicId());
+    int delayCount = 0;
+    for (PartitionId id : eventsByPartition.keySet()) {
+      Topic topic = topicsById.get(id.topicId());
       var payload =
-          new PartitionAppend.Events(EventRules.compression(topic), events.get(id), nowMs);
+          new PartitionAppend.Events(
+              EventRules.compression(topic), eventsByPartition.get(id), nowMs);
       var append =
           new DataCommand.Append(
               id.topicId(),
@@ -88,57 +91,72 @@ public final class TransactionEvents {
               Optional.empty(),
               PartitionAppend.delaysOf(payload.events()));
       appends.put(id, append);
-      delays += append.delays().size();
+      delayCount += append.delays().size();
     }
-    return delays > 0 && !cluster.hasMemoryForDelays(delays)
+    return delayCount > 0 && !cluster.hasMemoryForDelays(delayCount)
         ? ServiceResult.rejected(
-            ServiceError.of(ErrorCode.TOO_MANY_DELAYED, "too many events are delayed").retrySoon())
+            ServiceError.of(
+                    ErrorCode.TOO_MANY_DELAYED,
+                    "the memory limit for delayed events has been reached; retry later")
+                .retrySoon())
         : ServiceResult.ok(this);
   }
 
-  private ServiceResult<Topic> check(TopicEvent one) {
-    Topic known = topics.get(one.topic());
-    ServiceResult<Topic> found =
-        known != null
-            ? ServiceResult.ok(known)
+  private ServiceResult<Topic> validate(TopicEvent topicEvent) {
+    Topic cached = topics.get(topicEvent.topic());
+    ServiceResult<Topic> result =
+        cached != null
+            ? ServiceResult.ok(cached)
             : directory
-                .topic(Optional.of(cluster.name()), one.topic())
+                .topic(Optional.of(cluster.name()), topicEvent.topic())
                 .then(ref -> ServiceResult.ok(ref.topic()));
-    return found.then(
+    return result.then(
         topic -> {
-          topics.put(one.topic(), topic);
-          ServiceError refusal =
-              one.event().id() != null
+          topics.put(topicEvent.topic(), topic);
+          ServiceError error =
+              topicEvent.event().id() != null
                   ? ServiceError.invalid(
                       "id",
-                      "events of a transaction have no ids: its cursor, lease or sequence makes it"
-                          + " safe to send again")
-                  : EventRules.refusal(topic)
-                      .orElseGet(() -> EventRules.refusal(topic, one.event(), Optional.empty()));
-          return refusal == null ? found : ServiceResult.rejected(refusal);
+                      "events in a transaction cannot have ids: use a cursor, lease or sequence"
+                          + " to make the transaction safe to retry")
+                  : EventRules.validateTopic(topic)
+                      .orElseGet(
+                          () ->
+                              EventRules.validateEvent(
+                                  topic, topicEvent.event(), Optional.empty()));
+          return error == null ? result : ServiceResult.rejected(error);
         });
   }
 
-  /** Returns the checksum of all events, if they have a producer. */
+  /**
+   * Returns the running checksum over all events. It is computed only if the transaction has a
+   * producer sequence.
+   */
   public Mark mark() {
     return mark;
   }
 
-  /** Returns one part for each data group, if each has a leader, space and the partitions. */
-  public ServiceResult<List<TransactionPart>> parts() {
-    ClusterView view = cluster.view(); // one view gives both the groups and their number
+  /**
+   * Builds one transaction part per data group. Fails if a topic was deleted, or if a data group
+   * has no leader, is out of disk space or has not created a partition yet.
+   */
+  public ServiceResult<List<TransactionPart>> buildParts() {
+    // Use one view, so that the partition mapping and the data group count are consistent.
+    ClusterView view = cluster.view();
     Map<Integer, List<DataCommand>> byGroup = new LinkedHashMap<>();
     for (PartitionId id : appends.keySet()) {
       Topic topic = view.topic(id.topicId()).orElse(null);
       if (topic == null) {
-        return ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "a topic was deleted meanwhile");
+        return ServiceResult.rejected(
+            ErrorCode.TOPIC_NOT_FOUND, "a topic was deleted during the request");
       }
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(id.partition()));
-      Optional<String> shortage = group.diskFullReason();
-      if (shortage.isPresent()) {
-        return ServiceResult.rejected(ServiceError.diskFull(shortage.get()));
+      Optional<String> diskShortage = group.diskFullReason();
+      if (diskShortage.isPresent()) {
+        return ServiceResult.rejected(ServiceError.diskFull(diskShortage.get()));
       }
-      if (!has(group, id, Duration.ofDays(1)) && !has(group, id, Duration.ZERO)) {
+      if (!leaderHasPartition(group, id, Duration.ofDays(1))
+          && !leaderHasPartition(group, id, Duration.ZERO)) {
         return ServiceResult.rejected(
             ServiceError.of(
                     ErrorCode.NO_LEADER,
@@ -148,32 +166,38 @@ public final class TransactionEvents {
       }
       byGroup.computeIfAbsent(group.number(), _ -> new ArrayList<>()).add(appends.get(id));
     }
-    int groups = view.identity().orElseThrow().dataGroupCount();
+    int dataGroupCount = view.identity().orElseThrow().dataGroupCount();
     return ServiceResult.ok(
         byGroup.entrySet().stream()
             .map(
-                one ->
+                entry ->
                     new TransactionPart(
-                        one.getKey(), groups, DataEntryCodec.encode(one.getValue())))
+                        entry.getKey(), dataGroupCount, DataEntryCodec.encode(entry.getValue())))
             .toList());
   }
 
   /**
-   * A part for a partition that is not created yet would be taken for that of a deleted topic. An
-   * old proof rules that out as well.
+   * Returns whether the leader has created the partition. A part that arrived before the partition
+   * existed would be mistaken for a write to a deleted topic. An old leadership confirmation is
+   * sufficient to rule that out.
    */
-  private static boolean has(DataGroup group, PartitionId id, Duration proofAge) {
+  private static boolean leaderHasPartition(
+      DataGroup group, PartitionId id, Duration maxConfirmationAge) {
     return group
-        .leaderReader(System.nanoTime() - proofAge.toNanos())
+        .leaderReader(System.nanoTime() - maxConfirmationAge.toNanos())
         .flatMap(reader -> reader.range(id.topicId(), id.partition()))
         .isPresent();
   }
 
-  public void countAsPublished() {
-    events.forEach(
-        (id, some) ->
-            counts
+  /** Adds the events to the produce metrics. Call this after the transaction has committed. */
+  public void recordTraffic() {
+    eventsByPartition.forEach(
+        (id, events) ->
+            metrics
                 .traffic()
-                .add(id.topicId(), some.size(), some.stream().mapToLong(Event::sizeBytes).sum()));
+                .add(
+                    id.topicId(),
+                    events.size(),
+                    events.stream().mapToLong(Event::sizeBytes).sum()));
   }
 }

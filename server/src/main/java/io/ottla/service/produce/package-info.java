@@ -1,7 +1,6 @@
 /**
- * The use cases of producers. They choose the partition of each event, check the producer's
- * sequence and tell each caller the outcome of its events. Called by {@code http} on its virtual
- * threads.
+ * Producer services. They partition events, deduplicate retries, append the events and report the
+ * result of each one. Called by {@code http} and {@code kafka} on request threads.
  */
 @NullMarked
 package io.ottla.service.produce;

@@ -15,41 +15,48 @@ import java.util.UUID;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * A lease as workers know it over HTTP. It names the offsets that one answer had, so it can finish
- * no event that nobody has seen. Immutable.
+ * The lease token that HTTP workers use to acknowledge events. It lists the offsets delivered in
+ * one response, so it cannot acknowledge an event that the worker never received. Immutable.
  *
  * <pre>{@code
- * long place | long id | ranges × (long first | short count)        big-endian, as base64url
+ * long partitionHash | long id | ranges × (long firstOffset | short count)
  * }</pre>
  *
- * @param place stands for the queue and the partition
- * @param ranges the first offset of each range, with the offset behind it; never changed
+ * <p>The fields are big-endian, and the token is encoded as base64url.
+ *
+ * @param partitionHash identifies the queue and the partition
+ * @param ranges maps the first offset of each range to its exclusive end; must not be modified
  */
-public record Lease(long place, long id, NavigableMap<Long, Long> ranges) {
-  /** The most events of one answer. */
-  public static final int MOST_EVENTS = 1000;
+public record Lease(long partitionHash, long id, NavigableMap<Long, Long> ranges) {
+  /** Maximum number of events in one response. */
+  public static final int MAX_EVENTS = 1000;
 
-  private static final int HEAD_BYTES = 2 * Long.BYTES;
+  private static final int HEADER_BYTES = 2 * Long.BYTES;
   private static final int RANGE_BYTES = Long.BYTES + Short.BYTES;
 
-  /** Returns the id of a new lease, which is never 0. */
-  public static long random() {
+  /** Returns a random, non-zero lease id. */
+  public static long randomId() {
     return ThreadLocalRandom.current().nextLong() | 1;
   }
 
-  /** Returns the id of the lease that each repetition of a request gets. */
-  public static long of(String request) {
-    return UUID.nameUUIDFromBytes(request.getBytes(UTF_8)).getLeastSignificantBits();
+  /** Derives a lease id from the identity of a request, so that every retry gets the same lease. */
+  public static long idForRequest(String requestIdentity) {
+    return UUID.nameUUIDFromBytes(requestIdentity.getBytes(UTF_8)).getLeastSignificantBits();
   }
 
-  public static long placeOf(QueueKey key) {
+  /** Returns the hash that identifies a queue partition in a lease token. */
+  public static long partitionHashOf(QueueKey key) {
     return key.sourceId() + key.topicId().getLeastSignificantBits() + key.partition();
   }
 
-  /** Returns the text of a lease for events of one partition, in the order of their offsets. */
-  public static String text(long id, List<QueueEvent> events) {
-    ByteBuffer out = ByteBuffer.allocate(HEAD_BYTES + events.size() * RANGE_BYTES);
-    out.putLong(placeOf(events.getFirst().partition().key())).putLong(id);
+  /**
+   * Encodes a lease token.
+   *
+   * @param events at least one event, all from the same partition and in offset order
+   */
+  public static String encode(long id, List<QueueEvent> events) {
+    ByteBuffer out = ByteBuffer.allocate(HEADER_BYTES + events.size() * RANGE_BYTES);
+    out.putLong(partitionHashOf(events.getFirst().partition().key())).putLong(id);
     int from = 0;
     for (int to = 1; to <= events.size(); to++) {
       if (to == events.size() || events.get(to).offset() != events.get(to - 1).offset() + 1) {
@@ -62,18 +69,18 @@ public record Lease(long place, long id, NavigableMap<Long, Long> ranges) {
         .encodeToString(Arrays.copyOf(out.array(), out.position()));
   }
 
-  /** Reads a lease; empty if the text is none. */
-  public static Optional<Lease> parse(String text) {
+  /** Parses a lease token. Returns empty if it is malformed. */
+  public static Optional<Lease> parse(String token) {
     try {
-      ByteBuffer in = ByteBuffer.wrap(Base64.getUrlDecoder().decode(text));
+      ByteBuffer in = ByteBuffer.wrap(Base64.getUrlDecoder().decode(token));
       Lease lease = new Lease(in.getLong(), in.getLong(), new TreeMap<>());
       do {
-        long first = in.getLong();
+        long firstOffset = in.getLong();
         int count = in.getShort();
-        if (first < 0 || first + count <= first || count > MOST_EVENTS) {
+        if (firstOffset < 0 || firstOffset + count <= firstOffset || count > MAX_EVENTS) {
           return Optional.empty();
         }
-        lease.ranges.put(first, first + count);
+        lease.ranges.put(firstOffset, firstOffset + count);
       } while (in.hasRemaining());
       return Optional.of(lease);
     } catch (IllegalArgumentException | BufferUnderflowException e) {

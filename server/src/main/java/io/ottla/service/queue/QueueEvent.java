@@ -3,8 +3,12 @@ package io.ottla.service.queue;
 import io.ottla.state.queue.DeliveryRange;
 import io.ottla.storage.record.StoredRecord;
 
-/** An event that a queue has given, or a dead letter. Its run has its deliveries and its lease. */
-public record QueueEvent(QueuePartition partition, StoredRecord record, DeliveryRange run) {
+/**
+ * An event delivered by a queue, or a dead letter.
+ *
+ * @param range the range that contains the event, which holds its delivery count and lease
+ */
+public record QueueEvent(QueuePartition partition, StoredRecord record, DeliveryRange range) {
   public long offset() {
     return record.offset();
   }

@@ -30,7 +30,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** One partition of a queue, wherever its leader is. Immutable. */
+/** A handle to one partition of a queue, whose leader may be local or remote. Immutable. */
 public record QueuePartition(
     ServingCluster cluster, Queue queue, Topic topic, QueueKey key, QueueRules rules) {
   public PartitionId id() {
@@ -41,35 +41,47 @@ public record QueuePartition(
     return cluster.dataGroup(topic, key.partition());
   }
 
-  /** Asks the state; empty while no leader has it. */
-  public <T> Optional<T> look(QueueQuery<T> question) {
-    LeaderReplica led =
-        question.isHint() || !cluster.isMultiNode() ? group().localLeader().orElse(null) : null;
-    return led != null
-        ? led.queryQueue(key, rules, cluster.clock().millis(), question::execute)
-        : ask(List.of(key), question).getFirst();
+  /**
+   * Queries the partition's queue state. Returns empty if there is no leader, or if the leader does
+   * not have the state yet.
+   */
+  public <T> Optional<T> query(QueueQuery<T> query) {
+    LeaderReplica leader =
+        query.isHint() || !cluster.isMultiNode() ? group().localLeader().orElse(null) : null;
+    return leader != null
+        ? leader.queryQueue(key, rules, cluster.clock().millis(), query::execute)
+        : queryLeader(List.of(key), query).getFirst();
   }
 
-  /** Asks this partition's leader for the states of several partitions of its group. */
-  <T> List<Optional<T>> ask(List<QueueKey> keys, QueueQuery<T> question) {
+  /**
+   * Queries several partitions of this partition's data group in one call to the leader. Results
+   * are in the order of {@code keys}.
+   */
+  <T> List<Optional<T>> queryLeader(List<QueueKey> keys, QueueQuery<T> query) {
     return group()
         .queryLeader(
-            new LeaderQuery.QueuePartitionsQuery<>(keys, rules, cluster.clock().millis(), question))
+            new LeaderQuery.QueuePartitionsQuery<>(keys, rules, cluster.clock().millis(), query))
         .orElseGet(() -> Collections.nCopies(keys.size(), Optional.empty()));
   }
 
   boolean isReady() {
-    return look(new QueueQuery.UntilDueMs()).isPresent();
+    return query(new QueueQuery.UntilDueMs()).isPresent();
   }
 
-  public boolean holds(long lease) {
-    return look(new QueueQuery.HoldsLease(lease)).orElse(false);
+  /**
+   * Returns whether the lease holds any event in this partition; false if the state is unavailable.
+   */
+  public boolean hasLeasedEvents(long leaseId) {
+    return query(new QueueQuery.HoldsLease(leaseId)).orElse(false);
   }
 
-  /** Returns about the timestamp of the oldest event that the workers owe. */
-  public OptionalLong oldestMs() {
+  /**
+   * Returns the approximate timestamp of the oldest unfinished event, ignoring events delayed by
+   * their producer. Empty if there is none or it cannot be read.
+   */
+  public OptionalLong oldestPendingTimestampMs() {
     try {
-      long offset = look(new QueueQuery.FirstOverdue()).orElse(QueueState.NEVER);
+      long offset = query(new QueueQuery.FirstOverdue()).orElse(QueueState.NEVER);
       return reader(offset).firstTimestampMs(key.topicId(), key.partition(), offset);
     } catch (IOException e) {
       return OptionalLong.empty();
@@ -77,8 +89,8 @@ public record QueuePartition(
   }
 
   /**
-   * Returns a reader for an offset that the state has named. Any reader that has it will do,
-   * however old its proof is.
+   * Returns a reader for an offset taken from the queue state. Any reader that has the offset is
+   * sufficient, regardless of the age of its leadership confirmation.
    */
   PartitionReader reader(long offset) throws IOException {
     return group()
@@ -89,8 +101,8 @@ public record QueuePartition(
                 group()
                     .leaderReader(System.nanoTime() - TimeUnit.DAYS.toNanos(1))
                     .filter(
-                        known ->
-                            known
+                        reader ->
+                            reader
                                 .stableRange(key.topicId(), key.partition())
                                 .filter(range -> offset < range.endOffset())
                                 .isPresent()))
@@ -98,44 +110,51 @@ public record QueuePartition(
         .orElseThrow(() -> new IOException("no leader"));
   }
 
-  /** Applies acks, and answers when a majority has them. */
+  /** Applies acknowledgements, and blocks until they are committed by a majority of replicas. */
   public ServiceResult<AckAndTakeResult> ack(List<Ack> acks) {
-    return work(new AckAndTake(rules, 0, 0, false, acks), false);
+    return submitWork(new AckAndTake(rules, 0, 0, false, acks), false);
   }
 
   /**
-   * Submits work, also across an election. An entry of unknown outcome is sent again, since a late
-   * one is as good as any.
+   * Submits a command that acknowledges and leases events, retrying across leader elections. A
+   * command with an unknown outcome is also retried, since it is harmless if the first attempt is
+   * applied late.
    *
-   * @param isLeaseOwn whether only this request has the lease, so that a second entry may ask for
-   *     what the first one got
+   * @param isLeaseExclusive whether only this request uses the lease, so that a retry may return
+   *     the events leased by the first attempt
    */
-  ServiceResult<AckAndTakeResult> work(AckAndTake work, boolean isLeaseOwn) {
+  ServiceResult<AckAndTakeResult> submitWork(AckAndTake work, boolean isLeaseExclusive) {
     var attempt = new AtomicReference<>(work);
-    var later = new AckAndTake(rules, work.lease(), work.maxEvents(), isLeaseOwn, work.acks());
+    var retry =
+        new AckAndTake(rules, work.lease(), work.maxEvents(), isLeaseExclusive, work.acks());
     return LeaderRetry.callAcrossCoordinators(
         cluster,
         () ->
-            submit(attempt.getAndSet(later))
+            submit(attempt.getAndSet(retry))
                     instanceof CommandResult.QueueOutcome(AckAndTakeResult result)
                 ? ServiceResult.ok(result)
                 : ServiceResult.rejected(unavailable()),
         () -> true);
   }
 
-  /** Forgets all unfinished events and dead letters, and goes on at this offset. */
+  /**
+   * Discards the state of all unfinished events and dead letters, and restarts delivery at this
+   * offset.
+   *
+   * @return whether the reset is known to have been applied
+   */
   public boolean reset(long offset) {
     return submit(new QueueCommand.Open(offset, true)) instanceof CommandResult.Done;
   }
 
-  private CommandResult submit(QueueCommand change) {
+  private CommandResult submit(QueueCommand command) {
     CommandResult outcome =
-        group().accumulator().submitAndAwait(List.of(new DataCommand.OfQueue(key, change)));
+        group().accumulator().submitAndAwait(List.of(new DataCommand.OfQueue(key, command)));
     wakeWorkers();
     return outcome;
   }
 
-  /** Has waiting workers look again, after a change of the state. */
+  /** Wakes waiting workers after a change to the queue state. */
   public void wakeWorkers() {
     WorkerWaitQueues.wake(this);
   }
@@ -143,7 +162,8 @@ public record QueuePartition(
   ServiceError unavailable() {
     return ServiceError.of(
             ErrorCode.NO_LEADER,
-            "partition %d of topic %s cannot serve the queue now: send the request again"
+            ("partition %d of topic %s is temporarily unavailable for this queue: retry the"
+                    + " request")
                 .formatted(key.partition(), topic.name()))
         .retrySoon();
   }

@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the events that a queue's state names by their offsets. Thread-safe. */
+/** Reads the events at the offsets tracked by a queue's state. Thread-safe. */
 public final class QueueReader {
-  private static final String DAMAGED = "the event is damaged on all replicas that could be asked";
+  private static final String CORRUPTION_REASON = "the event is corrupt on all reachable replicas";
 
-  private final RecentBatches batches = new RecentBatches();
+  private final RecentBatches batchCache = new RecentBatches();
   private final TopicTraffic traffic;
 
   public QueueReader(TopicTraffic traffic) {
@@ -31,98 +31,113 @@ public final class QueueReader {
   }
 
   /**
-   * Reads what a lease was given. What does not fit goes back uncounted. A damaged event becomes a
-   * dead letter, since a replica that is away may still have it.
+   * Reads the events assigned to a lease. Events that exceed the limits are released without
+   * counting as a delivery. A corrupt event is dead-lettered instead of skipped, since an offline
+   * replica may still have an intact copy.
    */
-  ServiceResult<List<QueueEvent>> given(
-      QueuePartition partition, List<DeliveryRange> runs, ReadLimits limits) {
-    RunReading reading = new RunReading(limits);
-    runs.forEach(run -> reading.read(partition, run));
-    if (!reading.unread.isEmpty()) {
-      var _ = partition.ack(reading.unread); // if this fails, they come again when the lease ends
+  ServiceResult<List<QueueEvent>> readLeased(
+      QueuePartition partition, List<DeliveryRange> ranges, ReadLimits limits) {
+    RangeReader reader = new RangeReader(limits);
+    ranges.forEach(range -> reader.read(partition, range));
+    if (!reader.unreadAcks.isEmpty()) {
+      // If this fails, the events are redelivered when the lease expires.
+      var _ = partition.ack(reader.unreadAcks);
     }
-    traffic.add(partition.topic().id(), reading.events.size(), reading.collector.takenBytes());
-    return reading.answer();
+    traffic.add(partition.topic().id(), reader.events.size(), reader.collector.collectedBytes());
+    return reader.toResult();
   }
 
   /**
-   * Returns dead letters in the order of the queue's partitions. Those that cannot be read are left
-   * out.
+   * Reads a page of dead letters, in the order of the queue's partitions. Unreadable events are
+   * omitted.
    *
-   * @param from the index of the first partition
-   * @param offset the first offset in that partition
+   * @param firstPartitionIndex the index in the queue's partition list at which to start
+   * @param offset the offset at which to start in that partition (inclusive)
    */
-  public ServiceResult<List<QueueEvent>> dead(
-      ServedQueue queue, int from, long offset, ReadLimits limits) {
-    RunReading reading = new RunReading(limits);
-    for (int i = from; i < queue.partitions().size() && reading.stop == null; i++) {
+  public ServiceResult<List<QueueEvent>> readDeadLetters(
+      ServedQueue queue, int firstPartitionIndex, long offset, ReadLimits limits) {
+    RangeReader reader = new RangeReader(limits);
+    for (int i = firstPartitionIndex;
+        i < queue.partitions().size() && reader.stopReason == null;
+        i++) {
       QueuePartition partition = queue.partitions().get(i);
-      long first = i == from ? offset : 0;
-      Optional<List<DeliveryRange>> runs = partition.look(new QueueQuery.DeadLettersFrom(first));
-      if (runs.isEmpty()) {
+      long firstOffset = i == firstPartitionIndex ? offset : 0;
+      Optional<List<DeliveryRange>> ranges =
+          partition.query(new QueueQuery.DeadLettersFrom(firstOffset));
+      if (ranges.isEmpty()) {
         return ServiceResult.rejected(partition.unavailable());
       }
-      runs.get().forEach(run -> reading.read(partition, run));
+      ranges.get().forEach(range -> reader.read(partition, range));
     }
-    return reading.answer();
+    return reader.toResult();
   }
 
-  /** The events of one answer. One owner. */
-  private final class RunReading {
+  /**
+   * Collects the events of one response, and the acknowledgements for those that it does not
+   * return. Not thread-safe.
+   */
+  private final class RangeReader {
     final RecordCollector collector;
     final List<QueueEvent> events = new ArrayList<>();
-    final List<Ack> unread = new ArrayList<>();
+    final List<Ack> unreadAcks = new ArrayList<>();
 
-    /** Set when no more is read. It is the answer only if there is no event at all. */
-    @Nullable ServiceError stop;
+    /**
+     * Why reading stopped, or null if it has not. Returned as an error only if no event was read.
+     */
+    @Nullable ServiceError stopReason;
 
-    RunReading(ReadLimits limits) {
+    RangeReader(ReadLimits limits) {
       collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
     }
 
-    void read(QueuePartition partition, DeliveryRange run) {
-      long offset = run.first();
-      while (offset < run.end() && stop == null) {
+    void read(QueuePartition partition, DeliveryRange range) {
+      long offset = range.first();
+      while (offset < range.end() && stopReason == null) {
         try {
-          offset = readBatch(partition, run, offset);
+          offset = readBatch(partition, range, offset);
         } catch (CorruptBatchException e) {
-          unread.add(new Ack(AckType.REJECT, run.lease(), offset, offset + 1, 0, DAMAGED));
+          unreadAcks.add(
+              new Ack(AckType.REJECT, range.lease(), offset, offset + 1, 0, CORRUPTION_REASON));
           offset++;
         } catch (IOException e) {
-          stop = partition.unavailable();
+          stopReason = partition.unavailable();
         }
       }
-      if (offset < run.end()) {
-        unread.add(new Ack(AckType.UNDO, run.lease(), offset, run.end()));
+      if (offset < range.end()) {
+        unreadAcks.add(new Ack(AckType.UNDO, range.lease(), offset, range.end()));
       }
     }
 
-    /** Reads neighbouring events of one batch, or skips a missing one. Returns the next offset. */
-    private long readBatch(QueuePartition partition, DeliveryRange run, long first)
+    /**
+     * Reads consecutive events from one batch, or skips one missing offset. Returns the next offset
+     * to read.
+     */
+    private long readBatch(QueuePartition partition, DeliveryRange range, long firstOffset)
         throws IOException {
-      DecodedBatch batch = batches.at(partition.reader(first), partition.id(), first);
+      DecodedBatch batch =
+          batchCache.batchAt(partition.reader(firstOffset), partition.id(), firstOffset);
       List<StoredRecord> records = batch == null ? List.of() : batch.records();
-      long offset = first;
-      int index = batch == null ? 0 : batch.indexOf(first);
-      while (offset < run.end()
+      long offset = firstOffset;
+      int index = batch == null ? 0 : batch.indexOf(firstOffset);
+      while (offset < range.end()
           && index < records.size()
           && records.get(index).offset() == offset) {
-        if (!collector.fits(records.get(index))) {
-          stop = RecordCollector.noMemory();
+        if (!collector.tryAdd(records.get(index))) {
+          stopReason = RecordCollector.memoryExhaustedError();
           return offset;
         }
-        events.add(new QueueEvent(partition, records.get(index++), run));
+        events.add(new QueueEvent(partition, records.get(index++), range));
         offset++;
       }
-      if (offset == first) {
-        unread.add(new Ack(AckType.SKIP, run.lease(), first, ++offset));
+      if (offset == firstOffset) {
+        unreadAcks.add(new Ack(AckType.SKIP, range.lease(), firstOffset, ++offset));
       }
       return offset;
     }
 
-    ServiceResult<List<QueueEvent>> answer() {
-      return events.isEmpty() && stop != null
-          ? ServiceResult.rejected(stop)
+    ServiceResult<List<QueueEvent>> toResult() {
+      return events.isEmpty() && stopReason != null
+          ? ServiceResult.rejected(stopReason)
           : ServiceResult.ok(events);
     }
   }

@@ -35,12 +35,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
 /**
- * Finds, creates, changes and deletes queues for one caller. In rights, a queue counts as a group.
+ * Looks up, creates, alters and deletes queues on behalf of one principal. For authorization, a
+ * queue is treated as a consumer group.
  */
 public final class Queues {
-  public static final int MOST_TOPICS = 100;
-  private static final int MOST_QUEUES = 1000;
-  private static final int MOST_PARTITIONS = 5000;
+  public static final int MAX_TOPICS = 100;
+  private static final int MAX_QUEUES = 1000;
+  private static final int MAX_PARTITIONS = 5000;
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final TopicDirectory directory;
@@ -49,95 +50,110 @@ public final class Queues {
     this.directory = directory;
   }
 
-  /** Returns the queues of a cluster, or of all clusters. */
+  /**
+   * Lists the queues that the principal may access in one cluster, or in all clusters if none is
+   * given.
+   */
   public ServiceResult<List<ServedQueue>> list(Optional<String> cluster) {
-    return clusters(cluster).map(all -> all.stream().flatMap(one -> in(one).stream()).toList());
+    return resolveClusters(cluster)
+        .map(
+            clusters ->
+                clusters.stream()
+                    .flatMap(servingCluster -> listCached(servingCluster).stream())
+                    .toList());
   }
 
-  /** Returns the queues that this node knows in a cluster. */
-  public List<ServedQueue> in(ServingCluster cluster) {
+  /** Lists the queues that the principal may access, from this node's cached metadata. */
+  public List<ServedQueue> listCached(ServingCluster cluster) {
     return cluster.view().queues().stream()
         .filter(queue -> directory.authorization().allowsGroup(cluster.name(), queue.name()))
-        .map(queue -> served(cluster, queue))
+        .map(queue -> authorizedView(cluster, queue))
         .toList();
   }
 
-  private ServiceResult<List<ServingCluster>> clusters(Optional<String> name) {
+  private ServiceResult<List<ServingCluster>> resolveClusters(Optional<String> name) {
     return name.isEmpty()
         ? ServiceResult.ok(directory.clusters())
-        : directory.cluster(name).map(one -> List.of(one));
+        : directory.cluster(name).map(servingCluster -> List.of(servingCluster));
   }
 
   /** Finds a queue in the named cluster, or in the only cluster that has it. */
   public ServiceResult<ServedQueue> find(Optional<String> cluster, String name) {
-    return clusters(cluster).then(all -> findAmong(all, cluster, name));
+    return resolveClusters(cluster).then(clusters -> findAmong(clusters, cluster, name));
   }
 
   private ServiceResult<ServedQueue> findAmong(
       List<ServingCluster> all, Optional<String> cluster, String name) {
-    boolean isKnown =
+    boolean foundInCache =
         all.stream().anyMatch(one -> one.isMultiNode() && one.view().queue(name).isPresent());
-    var having =
+    var candidates =
         all.stream()
             .filter(
                 one ->
-                    !one.canResolve(view -> isKnown || view.queue(name).isPresent())
+                    !one.canResolve(view -> foundInCache || view.queue(name).isPresent())
                         || one.view().queue(name).isPresent())
             .toList();
-    return having.size() == 1
-        ? find(having.getFirst(), name)
+    return candidates.size() == 1
+        ? find(candidates.getFirst(), name)
         : directory.cluster(cluster).then(one -> find(one, name));
   }
 
-  /** Finds a queue. The caller gets only the topics that its rights cover, and must have one. */
+  /**
+   * Looks up a queue. The result includes only the topics that the principal may access, and the
+   * lookup is rejected if the principal may access none of them.
+   */
   public ServiceResult<ServedQueue> find(ServingCluster cluster, String name) {
-    boolean isCertain = cluster.canResolve(view -> view.queue(name).isPresent());
-    Optional<ServedQueue> found = cluster.view().queue(name).map(queue -> served(cluster, queue));
+    boolean isViewCurrent = cluster.canResolve(view -> view.queue(name).isPresent());
+    Optional<ServedQueue> maybeQueue =
+        cluster.view().queue(name).map(queue -> authorizedView(cluster, queue));
     Optional<ServiceError> forbidden =
-        forbidden(
+        authorize(
             cluster,
             name,
-            found
-                .filter(one -> one.partitions().isEmpty())
-                .map(one -> one.queue().topics())
+            maybeQueue
+                .filter(candidate -> candidate.partitions().isEmpty())
+                .map(candidate -> candidate.queue().topics())
                 .orElse(List.of()));
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    return found.isPresent()
-        ? ServiceResult.ok(found.get())
-        : isCertain
+    return maybeQueue.isPresent()
+        ? ServiceResult.ok(maybeQueue.get())
+        : isViewCurrent
             ? notFound(name)
             : ServiceResult.rejected(
-                ErrorCode.NOT_READY, "the cluster cannot say yet which queues it has");
+                ErrorCode.NOT_READY, "the cluster's queue metadata is not available yet");
   }
 
-  private Optional<ServiceError> forbidden(
+  private Optional<ServiceError> authorize(
       ServingCluster cluster, String name, List<String> topics) {
-    AuthorizationContext permit = directory.authorization();
-    return permit
+    AuthorizationContext authorization = directory.authorization();
+    return authorization
         .checkGroup(cluster.name(), name)
-        .or(() -> permit.checkTopics(cluster.name(), topics, name));
+        .or(() -> authorization.checkTopics(cluster.name(), topics, name));
   }
 
-  private ServedQueue served(ServingCluster cluster, Queue queue) {
-    AuthorizationContext permit = directory.authorization();
+  private ServedQueue authorizedView(ServingCluster cluster, Queue queue) {
+    AuthorizationContext authorization = directory.authorization();
     return ServedQueue.of(
         cluster,
         queue,
-        one -> permit.allowsTopicInGroup(cluster.name(), one.topic().name(), queue.name()));
+        partition ->
+            authorization.allowsTopicInGroup(
+                cluster.name(), partition.topic().name(), queue.name()));
   }
 
   static <T> ServiceResult<T> notFound(String name) {
     return ServiceResult.rejected(
         ErrorCode.QUEUE_NOT_FOUND,
-        "there is no queue "
-            + ServiceError.abbreviate(name)
-            + "; queues are created with POST /queue");
+        "queue " + ServiceError.abbreviate(name) + " does not exist; create it with POST /queue");
   }
 
   /**
-   * Creates a queue of at least one topic. It misses no event that is published after the answer.
+   * Creates a queue, or fails with {@code QUEUE_EXISTS}. The queue receives every event published
+   * after this method returns.
+   *
+   * @param topics at least one topic
    */
   public ServiceResult<ServedQueue> create(
       Optional<String> clusterName,
@@ -145,81 +161,87 @@ public final class Queues {
       List<String> topics,
       QueueSettings settings,
       Optional<Webhook> webhook) {
-    Queue empty = new Queue(UUID.randomUUID(), name, List.of(), settings, webhook);
-    ServiceResult<Queue> exists =
-        ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "there is a queue " + name + " already");
+    Queue newQueue = new Queue(UUID.randomUUID(), name, List.of(), settings, webhook);
+    ServiceResult<Queue> alreadyExists =
+        ServiceResult.rejected(ErrorCode.QUEUE_EXISTS, "queue " + name + " already exists");
     return directory
         .topic(clusterName, topics.getFirst())
         .then(
-            first ->
-                put(
-                    first.cluster(),
+            firstTopic ->
+                applyUpdate(
+                    firstTopic.cluster(),
                     name,
                     topics,
-                    before -> before.isEmpty() ? ServiceResult.ok(empty) : exists));
+                    before -> before.isEmpty() ? ServiceResult.ok(newQueue) : alreadyExists));
   }
 
   /**
-   * Changes a queue and gives it those of these topics that exist. As in Kafka, an unknown one
-   * begins at the latest events.
+   * Updates a queue, creating it if necessary, and subscribes it to those of the given topics that
+   * exist. Like a Kafka share group, a new queue starts at the latest offsets.
    */
-  public ServiceResult<ServedQueue> provide(
-      ServingCluster cluster, String name, List<String> topics, UnaryOperator<Queue> change) {
-    var usual = QueueSettings.defaults(QueueSettings.LATEST);
-    Queue empty = new Queue(UUID.randomUUID(), name, List.of(), usual, Optional.empty());
-    var existing = topics.stream().filter(one -> cluster.view().topic(one).isPresent()).toList();
-    Optional<ServiceError> forbidden = forbidden(cluster, name, topics);
+  public ServiceResult<ServedQueue> createOrUpdate(
+      ServingCluster cluster, String name, List<String> topics, UnaryOperator<Queue> update) {
+    var defaults = QueueSettings.defaults(QueueSettings.LATEST);
+    Queue newQueue = new Queue(UUID.randomUUID(), name, List.of(), defaults, Optional.empty());
+    var existingTopics =
+        topics.stream().filter(topic -> cluster.view().topic(topic).isPresent()).toList();
+    Optional<ServiceError> forbidden = authorize(cluster, name, topics);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    return put(
+    return applyUpdate(
         cluster,
         name,
-        existing,
+        existingTopics,
         before ->
-            served(cluster, before.orElse(empty))
-                .forWorkers()
-                .map(one -> change.apply(one.queue())));
+            authorizedView(cluster, before.orElse(newQueue))
+                .requireNotWebhook()
+                .map(served -> update.apply(served.queue())));
   }
 
-  /** Changes a queue. The change is made anew if another one comes first. */
-  public ServiceResult<ServedQueue> alter(ServedQueue served, UnaryOperator<Queue> change) {
+  /**
+   * Updates a queue. After a concurrent modification, {@code update} is applied again to the new
+   * definition.
+   */
+  public ServiceResult<ServedQueue> alter(ServedQueue served, UnaryOperator<Queue> update) {
     Queue queue = served.queue();
-    return put(
+    return applyUpdate(
         served.cluster(),
         queue.name(),
         List.of(),
         before ->
             before
-                .filter(now -> now.id().equals(queue.id()))
-                .map(change)
+                .filter(current -> current.id().equals(queue.id()))
+                .map(update)
                 .map(ServiceResult::ok)
                 .orElseGet(() -> notFound(queue.name())));
   }
 
-  /** Deletes a queue with all that it knows of its events. The topics stay. */
+  /** Deletes a queue and all its delivery state. Its topics are not affected. */
   public ServiceResult<Done> delete(ServedQueue served) {
-    Optional<Queue> now = served.current().map(ServedQueue::queue);
-    return now.isEmpty()
+    Optional<Queue> current = served.refresh().map(ServedQueue::queue);
+    return current.isEmpty()
         ? ServiceResult.ok(Done.DONE)
-        : replace(served.cluster(), now, Optional.empty()).then(_ -> delete(served));
+        : compareAndSet(served.cluster(), current, Optional.empty()).then(_ -> delete(served));
   }
 
-  private ServiceResult<ServedQueue> put(
+  private ServiceResult<ServedQueue> applyUpdate(
       ServingCluster cluster,
       String name,
       List<String> topics,
-      Function<Optional<Queue>, ServiceResult<Queue>> change) {
+      Function<Optional<Queue>, ServiceResult<Queue>> update) {
     Optional<Queue> before = cluster.view().queue(name);
-    Optional<ServiceError> refusal =
-        before.isEmpty() ? refusalOfNew(cluster, name) : Optional.empty();
-    ServiceResult<Queue> wanted =
-        refusal.isEmpty() ? change.apply(before) : ServiceResult.rejected(refusal.get());
+    Optional<ServiceError> error =
+        before.isEmpty() ? validateNewQueue(cluster, name) : Optional.empty();
+    ServiceResult<Queue> updated =
+        error.isEmpty() ? update.apply(before) : ServiceResult.rejected(error.get());
     for (String topic : topics) {
-      wanted = wanted.then(queue -> withTopic(cluster, queue, topic));
+      updated = updated.then(queue -> withTopic(cluster, queue, topic));
     }
-    return wanted.then(
-        after -> replaceOrRetry(cluster, before, after, () -> put(cluster, name, topics, change)));
+    return updated.then(
+        after ->
+            replaceOrRetry(
+                cluster, before, after, () -> applyUpdate(cluster, name, topics, update)));
   }
 
   /** Calls {@code retry} if the queue was changed concurrently. */
@@ -228,11 +250,13 @@ public final class Queues {
       Optional<Queue> before,
       Queue after,
       Supplier<ServiceResult<ServedQueue>> retry) {
-    return replace(cluster, before, Optional.of(after))
-        .then(isReplaced -> isReplaced ? ServiceResult.ok(served(cluster, after)) : retry.get());
+    return compareAndSet(cluster, before, Optional.of(after))
+        .then(
+            isReplaced ->
+                isReplaced ? ServiceResult.ok(authorizedView(cluster, after)) : retry.get());
   }
 
-  private static ServiceResult<Boolean> replace(
+  private static ServiceResult<Boolean> compareAndSet(
       ServingCluster cluster, Optional<Queue> before, Optional<Queue> after) {
     String name = before.or(() -> after).orElseThrow().name();
     return before.equals(after) && cluster.isViewCurrent()
@@ -241,32 +265,38 @@ public final class Queues {
             .submit(new MetadataCommand.ReplaceQueue(name, before, after), TIMEOUT)
             .then(
                 result ->
-                    result instanceof MetadataResult.QueueReplaced(boolean isDone)
-                        ? ServiceResult.ok(isDone)
+                    result instanceof MetadataResult.QueueReplaced(boolean replaced)
+                        ? ServiceResult.ok(replaced)
                         : ServiceResult.rejected(ErrorCode.NOT_READY, "the cluster is not ready"));
   }
 
-  private static Optional<ServiceError> refusalOfNew(ServingCluster cluster, String name) {
+  private static Optional<ServiceError> validateNewQueue(ServingCluster cluster, String name) {
     if (!Names.isLabel(name) || Group.isImplicit(name)) {
       return Optional.of(
           ServiceError.invalid(
               "name",
-              "name must have 1 to 249 printable characters, and not be consumer-<number>"));
+              "name must have 1 to 249 printable characters and must not be of the form"
+                  + " consumer-<number>"));
     }
-    if (cluster.view().queues().size() >= MOST_QUEUES) {
-      return Optional.of(tooMany());
+    if (cluster.view().queues().size() >= MAX_QUEUES) {
+      return Optional.of(limitExceeded());
     }
     return GroupCoordinators.dataGroupOf(cluster, name)
         .queryLeader(new LeaderQuery.ConsumerGroups())
         .flatMap(groups -> groups.group(name))
-        .map(_ -> ServiceError.of(ErrorCode.GROUP_PROTOCOL, name + " is a consumer group"));
+        .map(
+            _ ->
+                ServiceError.of(
+                    ErrorCode.GROUP_PROTOCOL,
+                    name
+                        + " is a consumer group; a queue cannot have the same name, so choose another"));
   }
 
-  private static ServiceError tooMany() {
+  private static ServiceError limitExceeded() {
     return ServiceError.of(
         ErrorCode.TOO_MANY_QUEUES,
-        "a cluster may have %d queues, with %d topics each and %d partitions in all"
-            .formatted(MOST_QUEUES, MOST_TOPICS, MOST_PARTITIONS));
+        "a cluster is limited to %d queues, %d topics per queue and %d queue partitions in total"
+            .formatted(MAX_QUEUES, MAX_TOPICS, MAX_PARTITIONS));
   }
 
   private ServiceResult<Queue> withTopic(ServingCluster cluster, Queue queue, String name) {
@@ -275,7 +305,8 @@ public final class Queues {
         : directory
             .topic(Optional.of(cluster.name()), name)
             .then(
-                found -> LeaderRetry.call(cluster, () -> withTopic(cluster, queue, found.topic())));
+                topicRef ->
+                    LeaderRetry.call(cluster, () -> withTopic(cluster, queue, topicRef.topic())));
   }
 
   private static ServiceResult<Queue> withTopic(ServingCluster cluster, Queue queue, Topic topic) {
@@ -284,15 +315,15 @@ public final class Queues {
           ErrorCode.TOPIC_COMPACTED,
           "topic " + topic.name() + " is compacted, so a queue would miss events");
     }
-    int partitions =
+    int totalPartitions =
         Stream.concat(Stream.of(queue), cluster.view().queues().stream())
-            .flatMap(one -> one.sources().stream())
+            .flatMap(existing -> existing.sources().stream())
             .distinct()
             .mapToInt(source -> source.startOffsets().size())
             .sum();
-    if (queue.sources().size() >= MOST_TOPICS
-        || partitions + topic.partitions() > MOST_PARTITIONS) {
-      return ServiceResult.rejected(tooMany());
+    if (queue.sources().size() >= MAX_TOPICS
+        || totalPartitions + topic.partitions() > MAX_PARTITIONS) {
+      return ServiceResult.rejected(limitExceeded());
     }
     long fromMs = queue.settings().fromMs();
     StartFrom from =
@@ -303,12 +334,13 @@ public final class Queues {
     for (int partition = 0; partition < topic.partitions(); partition++) {
       starts.put(new TopicPartition(topic.id(), partition), from);
     }
-    return StartOffsets.find(cluster, starts)
+    return StartOffsets.resolve(cluster, starts)
         .then(
-            found -> {
-              var offsets = starts.keySet().stream().map(id -> found.getOrDefault(id, 0L)).toList();
+            startOffsets -> {
+              var offsets =
+                  starts.keySet().stream().map(id -> startOffsets.getOrDefault(id, 0L)).toList();
               List<QueueSource> sources = new ArrayList<>(queue.sources());
-              sources.add(new QueueSource(Lease.random(), topic.name(), topic.id(), offsets));
+              sources.add(new QueueSource(Lease.randomId(), topic.name(), topic.id(), offsets));
               return ServiceResult.ok(queue.with(sources));
             });
   }

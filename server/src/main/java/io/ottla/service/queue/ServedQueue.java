@@ -22,25 +22,32 @@ import java.util.Optional;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** A queue with those of its partitions that one caller may use, and wants. Immutable. */
+/**
+ * A view of a queue, restricted to the partitions that a principal may access and has selected.
+ * Immutable.
+ */
 public record ServedQueue(
     ServingCluster cluster,
     Queue queue,
     List<QueuePartition> partitions,
     Predicate<QueuePartition> filter) {
   /**
-   * The most events of a partition that are unfinished after a delivery, and the most dead ones.
+   * Maximum number of delivered but unfinished events per partition. The same limit applies
+   * separately to dead letters.
    */
-  public static final int ROOM = 10_000;
+  public static final int PARTITION_CAPACITY = 10_000;
 
-  /** The same while the memory of queues is full, so that no queue stops for another's sake. */
-  private static final int SCARCE_ROOM = 4;
+  /**
+   * The reduced capacity while queue memory is exhausted. It is not zero, so that one queue cannot
+   * stall the others.
+   */
+  private static final int LOW_MEMORY_CAPACITY = 4;
 
   static ServedQueue of(ServingCluster cluster, Queue queue, Predicate<QueuePartition> filter) {
     QueueSettings settings = queue.settings();
-    int room = cluster.queueMemoryUsed(0) < 1 ? ROOM : SCARCE_ROOM;
+    int capacity = cluster.queueMemoryUsed(0) < 1 ? PARTITION_CAPACITY : LOW_MEMORY_CAPACITY;
     var rules =
-        new QueueRules(settings.leaseMs(), settings.maxDeliveries(), settings.ordered(), room);
+        new QueueRules(settings.leaseMs(), settings.maxDeliveries(), settings.ordered(), capacity);
     List<QueuePartition> partitions = new ArrayList<>();
     for (QueueSource source : queue.sources()) {
       Topic topic = cluster.view().topic(source.topic()).orElse(null);
@@ -53,102 +60,122 @@ public record ServedQueue(
     return new ServedQueue(cluster, queue, partitions, filter);
   }
 
-  /** Returns the queue as it is now; empty if it was deleted. */
-  public Optional<ServedQueue> current() {
+  /** Returns this view rebuilt from the current metadata, or empty if the queue was deleted. */
+  public Optional<ServedQueue> refresh() {
     return cluster
         .view()
         .queue(queue.name())
-        .filter(now -> now.id().equals(queue.id()))
-        .map(now -> of(cluster, now, filter));
+        .filter(latest -> latest.id().equals(queue.id()))
+        .map(latest -> of(cluster, latest, filter));
   }
 
-  /** Returns the queue with all its partitions, as the server itself may use it. */
-  public ServedQueue whole() {
+  /** Returns a view of all partitions regardless of permissions, for the server's internal use. */
+  public ServedQueue unfiltered() {
     return of(cluster, queue, _ -> true);
   }
 
-  public ServedQueue only(Predicate<QueuePartition> wanted) {
+  /** Returns this view, further restricted to the matching partitions. */
+  public ServedQueue filtered(Predicate<QueuePartition> predicate) {
     return new ServedQueue(
-        cluster, queue, partitions.stream().filter(wanted).toList(), filter.and(wanted));
+        cluster, queue, partitions.stream().filter(predicate).toList(), filter.and(predicate));
   }
 
   public List<Topic> topics() {
     return partitions.stream()
-        .filter(one -> one.key().partition() == 0)
+        .filter(partition -> partition.key().partition() == 0)
         .map(QueuePartition::topic)
         .toList();
   }
 
-  public ServedQueue in(Topic topic) {
-    return only(one -> one.topic().id().equals(topic.id()));
+  public ServedQueue forTopic(Topic topic) {
+    return filtered(partition -> partition.topic().id().equals(topic.id()));
   }
 
   public Optional<QueuePartition> partition(String topic, int number) {
     return partitions.stream()
-        .filter(one -> one.key().partition() == number && one.topic().name().equals(topic))
+        .filter(
+            partition ->
+                partition.key().partition() == number && partition.topic().name().equals(topic))
         .findAny();
   }
 
-  /** Refuses a webhook, whose only worker is the server. */
-  public ServiceResult<ServedQueue> forWorkers() {
+  /**
+   * Returns this queue, or an error if it is a webhook queue, which only the server may consume.
+   */
+  public ServiceResult<ServedQueue> requireNotWebhook() {
     return queue.webhook().isEmpty()
         ? ServiceResult.ok(this)
         : ServiceResult.rejected(
-            ErrorCode.GROUP_PROTOCOL, queue.name() + " is a webhook, and has no other workers");
-  }
-
-  /** Waits some seconds until each partition has a leader that knows the queue. */
-  public ServiceResult<ServedQueue> whenReady() {
-    return LeaderRetry.call(cluster, () -> lookAtAll(new QueueQuery.UntilDueMs()))
-        .then(_ -> ServiceResult.ok(this));
-  }
-
-  /** Returns the sums over all partitions, or a refusal if one has no leader. */
-  public ServiceResult<QueueCounts> counts() {
-    return lookAtAll(new QueueQuery.CountEvents())
-        .then(all -> ServiceResult.ok(all.stream().reduce(QueueCounts.NONE, QueueCounts::plus)));
-  }
-
-  private <T> ServiceResult<List<T>> lookAtAll(QueueQuery<T> question) {
-    Function<QueuePartition, Optional<T>> look = look(question);
-    List<T> all = new ArrayList<>();
-    for (QueuePartition partition : partitions) {
-      Optional<T> answer = look.apply(partition);
-      if (answer.isEmpty()) {
-        return ServiceResult.rejected(partition.unavailable());
-      }
-      all.add(answer.get());
-    }
-    return ServiceResult.ok(all);
+            ErrorCode.GROUP_PROTOCOL,
+            queue.name() + " is a webhook queue and cannot be consumed by workers");
   }
 
   /**
-   * Returns the answers of the partitions, for one thread. A call or a proof serves all partitions
-   * of a group, when the first is needed.
+   * Blocks for up to a few seconds until every partition has a leader that has initialized the
+   * queue.
    */
-  <T> Function<QueuePartition, Optional<T>> look(QueueQuery<T> question) {
-    Map<QueueKey, Optional<T>> answers = new HashMap<>();
-    return partition -> {
-      if (!cluster.isMultiNode() || (question.isHint() && !partition.group().hasRemoteLeader())) {
-        return partition.look(question);
+  public ServiceResult<ServedQueue> awaitReady() {
+    return LeaderRetry.call(cluster, () -> queryAll(new QueueQuery.UntilDueMs()))
+        .then(_ -> ServiceResult.ok(this));
+  }
+
+  /**
+   * Returns the event counts summed over all partitions, or an error if any partition has no
+   * leader.
+   */
+  public ServiceResult<QueueCounts> counts() {
+    return queryAll(new QueueQuery.CountEvents())
+        .then(
+            results ->
+                ServiceResult.ok(results.stream().reduce(QueueCounts.NONE, QueueCounts::plus)));
+  }
+
+  private <T> ServiceResult<List<T>> queryAll(QueueQuery<T> query) {
+    Function<QueuePartition, Optional<T>> lookup = batchedQuery(query);
+    List<T> results = new ArrayList<>();
+    for (QueuePartition partition : partitions) {
+      Optional<T> result = lookup.apply(partition);
+      if (result.isEmpty()) {
+        return ServiceResult.rejected(partition.unavailable());
       }
-      if (!answers.containsKey(partition.key())) {
+      results.add(result.get());
+    }
+    return ServiceResult.ok(results);
+  }
+
+  /**
+   * Returns a function that runs a query on a partition. If that needs an RPC or a leadership
+   * confirmation, the first call queries all partitions of the same data group and caches the
+   * results. The function is not thread-safe.
+   */
+  <T> Function<QueuePartition, Optional<T>> batchedQuery(QueueQuery<T> query) {
+    Map<QueueKey, Optional<T>> results = new HashMap<>();
+    return partition -> {
+      if (!cluster.isMultiNode() || (query.isHint() && !partition.group().hasRemoteLeader())) {
+        return partition.query(query);
+      }
+      if (!results.containsKey(partition.key())) {
         List<QueueKey> keys =
             partitions.stream()
-                .filter(one -> one.group().number() == partition.group().number())
+                .filter(other -> other.group().number() == partition.group().number())
                 .map(QueuePartition::key)
                 .toList();
-        Iterator<Optional<T>> each = partition.ask(keys, question).iterator();
-        keys.forEach(key -> answers.put(key, each.next()));
+        Iterator<Optional<T>> iterator = partition.queryLeader(keys, query).iterator();
+        keys.forEach(key -> results.put(key, iterator.next()));
       }
-      return answers.get(partition.key());
+      return results.get(partition.key());
     };
   }
 
-  /** Returns about the time of the oldest event that the workers owe. */
-  public Optional<Instant> oldest() {
+  /**
+   * Returns the approximate timestamp of the oldest unfinished event, ignoring events delayed by
+   * their producer. Empty if there is none.
+   */
+  public Optional<Instant> oldestPendingTime() {
     return partitions.stream()
-        .flatMap(one -> one.oldestMs().stream().mapToObj(Instant::ofEpochMilli))
+        .flatMap(
+            partition ->
+                partition.oldestPendingTimestampMs().stream().mapToObj(Instant::ofEpochMilli))
         .min(Instant::compareTo);
   }
 }

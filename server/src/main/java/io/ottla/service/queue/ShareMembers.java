@@ -12,14 +12,14 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of Kafka's share groups, in the memory of their coordinator. Nothing depends on them
- * but descriptions, since each member gets all partitions. A forgotten member joins again.
- * Thread-safe.
+ * Tracks the members of Kafka share groups in the coordinator's memory. Every member is assigned
+ * all partitions, so this state is needed only for administration, not for delivery. An evicted
+ * member simply rejoins. Thread-safe.
  */
 public final class ShareMembers {
-  private static final int MOST_BYTES = 4 << 20;
+  private static final int MAX_CACHE_BYTES = 4 << 20;
 
-  /** A member, as its last heartbeat has shown it. */
+  /** A share group member, as of its last heartbeat. */
   public record ShareMember(String id, String clientId, String host, List<String> topics) {}
 
   private record ShareMemberKey(UUID cluster, String queue, String id) {}
@@ -27,7 +27,7 @@ public final class ShareMembers {
   private final Map<ShareMemberKey, ShareMember> members =
       Caffeine.newBuilder()
           .expireAfterWrite(Duration.ofSeconds(45))
-          .maximumWeight(MOST_BYTES)
+          .maximumWeight(MAX_CACHE_BYTES)
           .<ShareMemberKey, ShareMember>weigher((_, member) -> 4 * member.toString().length())
           .executor(Runnable::run)
           .build()
@@ -37,23 +37,26 @@ public final class ShareMembers {
     return Optional.ofNullable(members.get(new ShareMemberKey(cluster.id(), queue, id)));
   }
 
-  /** Notes a member's heartbeat, or with null that it has left. */
+  /** Records a member's heartbeat, or removes the member if {@code member} is null. */
   public void put(ServingCluster cluster, String queue, String id, @Nullable ShareMember member) {
     members.compute(new ShareMemberKey(cluster.id(), queue, id), (_, _) -> member);
   }
 
-  public List<ShareMember> of(ServedQueue queue) {
+  public List<ShareMember> membersOf(ServedQueue queue) {
     return members.entrySet().stream()
-        .filter(one -> one.getKey().cluster().equals(queue.cluster().id()))
-        .filter(one -> one.getKey().queue().equals(queue.queue().name()))
+        .filter(entry -> entry.getKey().cluster().equals(queue.cluster().id()))
+        .filter(entry -> entry.getKey().queue().equals(queue.queue().name()))
         .map(Map.Entry::getValue)
         .toList();
   }
 
-  /** Refuses a queue that has members, as Kafka does before it resets or deletes a group. */
-  public ServiceResult<ServedQueue> ifEmpty(ServedQueue queue) {
-    return of(queue).isEmpty()
-        ? queue.forWorkers()
-        : ServiceResult.rejected(ErrorCode.GROUP_ACTIVE, "the share group has members");
+  /**
+   * Returns the queue, or an error if it has members or is a webhook queue. Kafka likewise requires
+   * a group to be empty before it is reset or deleted.
+   */
+  public ServiceResult<ServedQueue> requireNoMembers(ServedQueue queue) {
+    return membersOf(queue).isEmpty()
+        ? queue.requireNotWebhook()
+        : ServiceResult.rejected(ErrorCode.GROUP_ACTIVE, "the share group has active members");
   }
 }

@@ -20,33 +20,40 @@ import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** Applies a worker's acks, and gives it events. Usually both are one entry. Thread-safe. */
+/**
+ * Applies a queue worker's acknowledgements and leases new events to it, usually in a single Raft
+ * entry. Thread-safe.
+ */
 public final class TakeEvents {
-  /** One request in so many leaves the partition of its acks, so that no other one starves. */
-  private static final int ROAM_ONE_IN = 8;
+  /**
+   * One in this many requests starts at a random partition instead of the partition it
+   * acknowledges, so that no partition starves.
+   */
+  private static final int RANDOM_PARTITION_ONE_IN = 8;
 
-  private final WorkerWaitQueues lines = new WorkerWaitQueues();
+  private final WorkerWaitQueues waitQueues = new WorkerWaitQueues();
   private final QueueReader reader;
 
   public TakeEvents(QueueReader reader) {
     this.reader = reader;
   }
 
-  /** The requests that share a lease. */
+  /** Determines which requests use the same lease id. */
   public enum LeaseScope {
-    /** Only this one. */
+    /** The lease belongs to a single attempt. */
     ATTEMPT,
-    /** This one and its repetitions, which get the same events. */
+    /** The lease belongs to a request and its retries, which receive the same events. */
     REQUEST,
-    /** All of a session. */
+    /** The lease belongs to all requests of a session. */
     SESSION
   }
 
   /**
-   * A request of a worker.
+   * A worker's request to acknowledge events and take new ones.
    *
-   * @param acks the acks for partitions of the queue
-   * @param limits with {@code maxEvents} 0, nothing is taken
+   * @param lease the id under which events are leased
+   * @param acks the acknowledgements, by queue partition
+   * @param limits the read limits; if {@code maxEvents} is 0, the request only acknowledges
    */
   public record TakeRequest(
       long lease,
@@ -56,69 +63,79 @@ public final class TakeEvents {
       WaitingClient client) {}
 
   /**
-   * The answer to a worker.
+   * The result of a take.
    *
-   * @param acked the results of those acks that are known to be committed
-   * @param events events of one partition, in the order of their offsets
-   * @param refusal what has ended the request early; there are no events then
+   * @param ackResults the results of the acknowledgements that are known to be committed
+   * @param events the leased events, all from one partition and in offset order
+   * @param error the error that ended the request early, in which case there are no events
    */
   public record TakeResult(
-      Map<QueueKey, AckAndTakeResult> acked,
+      Map<QueueKey, AckAndTakeResult> ackResults,
       List<QueueEvent> events,
-      Optional<ServiceError> refusal) {}
+      Optional<ServiceError> error) {}
 
-  /** Finishes, and then takes. A wait ends as soon as there is one event. */
+  /**
+   * Applies the acknowledgements, then takes events. Blocks until at least one event is available,
+   * the request's maximum wait elapses or the client disconnects.
+   */
   public TakeResult take(ServedQueue queue, TakeRequest request) throws InterruptedException {
-    Taking taking = new Taking(queue, request);
-    taking.begin();
-    taking.awaitEvents();
-    return new TakeResult(taking.acked, taking.events, Optional.ofNullable(taking.refusal));
+    TakeOperation operation = new TakeOperation(queue, request);
+    operation.acknowledgeAndTake();
+    operation.awaitEvents();
+    return new TakeResult(
+        operation.ackResults, operation.events, Optional.ofNullable(operation.error));
   }
 
-  /** One request. Used by its own thread. */
-  private final class Taking {
+  /** The state of a single take. Confined to the request's thread. */
+  private final class TakeOperation {
     private final TakeRequest request;
     private final int maxEvents;
     private final long deadlineNanos;
-    private final Map<QueueKey, AckAndTakeResult> acked = new HashMap<>();
+    private final Map<QueueKey, AckAndTakeResult> ackResults = new HashMap<>();
     private ServedQueue queue;
 
     /**
-     * The offsets to lease next. They double in a gap, such as an aborted transaction. What is too
-     * much goes back.
+     * The number of offsets to lease in the next attempt. Doubles while crossing a gap in the log,
+     * such as an aborted transaction. Events leased beyond the request's limits are released again.
      */
-    private int reach;
+    private int offsetsToLease;
 
     private List<QueueEvent> events = List.of();
-    private @Nullable ServiceError refusal;
+    private @Nullable ServiceError error;
 
-    Taking(ServedQueue queue, TakeRequest request) {
+    TakeOperation(ServedQueue queue, TakeRequest request) {
       this.queue = queue;
       this.request = request;
       this.maxEvents = request.limits().maxEvents();
-      this.reach = maxEvents;
+      this.offsetsToLease = maxEvents;
       this.deadlineNanos = System.nanoTime() + request.limits().maxWait().toNanos();
     }
 
-    /** Applies all acks, and takes what is there. */
-    void begin() {
-      List<QueuePartition> acking = queue.only(one -> !acksOf(one).isEmpty()).partitions();
-      Reservation first =
-          maxEvents == 0 || queue.queue().settings().paused() ? null : choose(acking);
+    /** Applies all acknowledgements and takes the events that are immediately available. */
+    void acknowledgeAndTake() {
+      List<QueuePartition> ackPartitions =
+          queue.filtered(partition -> !acksOf(partition).isEmpty()).partitions();
+      Reservation reservation =
+          maxEvents == 0 || queue.queue().settings().paused()
+              ? null
+              : selectPartition(ackPartitions);
       try {
-        for (QueuePartition partition : acking) {
-          if (refusal == null
-              && (first == null || !first.partition().key().equals(partition.key()))) {
-            note(partition.ack(acksOf(partition)))
-                .ifPresent(done -> acked.put(partition.key(), done));
+        for (QueuePartition partition : ackPartitions) {
+          if (error == null
+              && (reservation == null || !reservation.partition().key().equals(partition.key()))) {
+            unwrapOrSaveError(partition.ack(acksOf(partition)))
+                .ifPresent(result -> ackResults.put(partition.key(), result));
           }
         }
-        if (first != null && refusal == null) {
-          work(first.partition(), acksOf(first.partition()), request.scope() == LeaseScope.REQUEST);
+        if (reservation != null && error == null) {
+          submitWork(
+              reservation.partition(),
+              acksOf(reservation.partition()),
+              request.scope() == LeaseScope.REQUEST);
         }
       } finally {
-        if (first != null) {
-          lines.free(first);
+        if (reservation != null) {
+          waitQueues.release(reservation);
         }
       }
     }
@@ -127,91 +144,107 @@ public final class TakeEvents {
       return request.acks().getOrDefault(partition.key(), List.of());
     }
 
-    private boolean awaitsAcks(QueuePartition partition) {
-      return partition.look(new QueueQuery.AwaitsAck(acksOf(partition).getFirst())).orElse(false);
+    private boolean hasUnappliedAcks(QueuePartition partition) {
+      return partition.query(new QueueQuery.AwaitsAck(acksOf(partition).getFirst())).orElse(false);
     }
 
-    /** Chooses the partition of an earlier attempt, or one that has events, or that of the acks. */
-    private @Nullable Reservation choose(List<QueuePartition> acking) {
-      if (request.scope() == LeaseScope.REQUEST && acking.stream().noneMatch(this::awaitsAcks)) {
-        var _ = queue.whenReady(); // any partition may have the events of an earlier attempt
-        var holds = queue.look(new QueueQuery.HoldsLease(request.lease()));
+    /**
+     * Selects the partition to take from, or returns null if there is none. In order of preference,
+     * this is the partition leased by an earlier attempt, one with due events, or the first one
+     * being acknowledged.
+     */
+    private @Nullable Reservation selectPartition(List<QueuePartition> ackPartitions) {
+      if (request.scope() == LeaseScope.REQUEST
+          && ackPartitions.stream().noneMatch(this::hasUnappliedAcks)) {
+        // Wait for all partitions, since any of them may hold the lease of an earlier attempt.
+        var _ = queue.awaitReady();
+        var holdsLease = queue.batchedQuery(new QueueQuery.HoldsLease(request.lease()));
         for (QueuePartition partition : queue.partitions()) {
-          if (holds.apply(partition).orElse(false)) {
+          if (holdsLease.apply(partition).orElse(false)) {
             return new Reservation(partition, 0);
           }
         }
       }
       int random = ThreadLocalRandom.current().nextInt();
-      boolean roams = acking.isEmpty() || random % ROAM_ONE_IN == 0;
-      int index = roams ? random / ROAM_ONE_IN : queue.partitions().indexOf(acking.getFirst());
-      Reservation found = lines.reserve(queue, index, maxEvents, true);
-      return found != null || acking.isEmpty() ? found : new Reservation(acking.getFirst(), 0);
+      boolean startAtRandom = ackPartitions.isEmpty() || random % RANDOM_PARTITION_ONE_IN == 0;
+      int startIndex =
+          startAtRandom
+              ? random / RANDOM_PARTITION_ONE_IN
+              : queue.partitions().indexOf(ackPartitions.getFirst());
+      Reservation reservation = waitQueues.reserve(queue, startIndex, maxEvents, true);
+      return reservation != null || ackPartitions.isEmpty()
+          ? reservation
+          : new Reservation(ackPartitions.getFirst(), 0);
     }
 
     void awaitEvents() throws InterruptedException {
-      boolean waits = isUnserved() && request.limits().maxWait().isPositive();
-      CompletableFuture<Done> ended = new CompletableFuture<>();
-      if (waits) {
-        request.client().whenGone(() -> ended.complete(Done.DONE));
+      boolean shouldWait = needsEvents() && request.limits().maxWait().isPositive();
+      CompletableFuture<Done> disconnected = new CompletableFuture<>();
+      if (shouldWait) {
+        request.client().onDisconnect(() -> disconnected.complete(Done.DONE));
       }
-      while (isUnserved() && !ended.isDone() && refresh()) {
-        Reservation next =
-            waits
-                ? lines.await(queue, maxEvents, deadlineNanos, ended)
-                : lines.reserve(queue, 0, maxEvents, false);
-        if (next != null) {
+      while (needsEvents() && !disconnected.isDone() && refreshQueue()) {
+        Reservation reservation =
+            shouldWait
+                ? waitQueues.await(queue, maxEvents, deadlineNanos, disconnected)
+                : waitQueues.reserve(queue, 0, maxEvents, false);
+        if (reservation != null) {
           try {
-            work(next.partition(), List.of(), false);
+            submitWork(reservation.partition(), List.of(), false);
           } finally {
-            lines.free(next);
+            waitQueues.release(reservation);
           }
         }
-        // Another worker may have been quicker, or the log has a gap. That is worth another
-        // attempt.
-        long graceNanos = next == null ? 0 : TimeUnit.SECONDS.toNanos(1);
+        // A reservation yields no events if another worker took them first or the log has a gap. In
+        // that case, keep retrying for a short time past the deadline.
+        long graceNanos = reservation == null ? 0 : TimeUnit.SECONDS.toNanos(1);
         if (System.nanoTime() - deadlineNanos >= graceNanos) {
           return;
         }
       }
     }
 
-    private boolean isUnserved() {
-      return maxEvents > 0 && events.isEmpty() && refusal == null;
+    private boolean needsEvents() {
+      return maxEvents > 0 && events.isEmpty() && error == null;
     }
 
-    /** Returns whether the queue still exists, and can say whether it has events. */
-    private boolean refresh() {
-      Optional<ServedQueue> now = queue.current();
-      queue = now.orElse(queue);
-      if (now.isEmpty()) {
-        note(Queues.notFound(queue.queue().name()));
+    /**
+     * Reloads the queue's metadata. Returns false and saves the error if the queue was deleted or
+     * is unavailable.
+     */
+    private boolean refreshQueue() {
+      Optional<ServedQueue> current = queue.refresh();
+      queue = current.orElse(queue);
+      if (current.isEmpty()) {
+        unwrapOrSaveError(Queues.notFound(queue.queue().name()));
       } else if (queue.partitions().stream().noneMatch(QueuePartition::isReady)) {
-        note(queue.whenReady());
+        unwrapOrSaveError(queue.awaitReady());
       }
-      return refusal == null;
+      return error == null;
     }
 
-    private void work(QueuePartition partition, List<Ack> acks, boolean again) {
-      AckAndTake work = new AckAndTake(partition.rules(), request.lease(), reach, again, acks);
+    private void submitWork(QueuePartition partition, List<Ack> acks, boolean reuseLease) {
+      AckAndTake command =
+          new AckAndTake(partition.rules(), request.lease(), offsetsToLease, reuseLease, acks);
       Optional<AckAndTakeResult> result =
-          note(partition.work(work, request.scope() != LeaseScope.SESSION));
+          unwrapOrSaveError(partition.submitWork(command, request.scope() != LeaseScope.SESSION));
       if (result.isPresent()) {
-        acked.putIfAbsent(partition.key(), result.get());
+        ackResults.putIfAbsent(partition.key(), result.get());
         events =
-            note(reader.given(partition, result.get().delivered(), request.limits()))
+            unwrapOrSaveError(
+                    reader.readLeased(partition, result.get().delivered(), request.limits()))
                 .orElse(events);
         if (events.isEmpty() && !result.get().delivered().isEmpty()) {
-          reach = Math.max(maxEvents, Math.min(2 * reach, Lease.MOST_EVENTS));
+          offsetsToLease = Math.max(maxEvents, Math.min(2 * offsetsToLease, Lease.MAX_EVENTS));
         }
       }
     }
 
-    private <T> Optional<T> note(ServiceResult<T> answer) {
-      if (answer instanceof ServiceResult.Rejected<T>(ServiceError refused)) {
-        refusal = refused;
+    private <T> Optional<T> unwrapOrSaveError(ServiceResult<T> result) {
+      if (result instanceof ServiceResult.Rejected<T>(ServiceError cause)) {
+        error = cause;
       }
-      return answer instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
+      return result instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
     }
   }
 }

@@ -16,105 +16,123 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lines in which workers wait for events. Only the first in a line watches the partitions and
- * the clock. It reserves what it is about to take, and lets the next one in. So an event wakes one
- * worker, and not a thousand. Thread-safe.
+ * FIFO queues of workers that are waiting for events. Thread-safe.
  *
- * <p>A reservation is only a hint to other workers here. The replicated state decides.
+ * <p>To avoid a thundering herd, only the worker at the head of a wait queue monitors the
+ * partitions and the next due time. It reserves the events it is about to take and then wakes its
+ * successor.
+ *
+ * <p>A reservation is only a hint to other workers in this process. The replicated queue state
+ * determines which worker gets an event.
  */
 final class WorkerWaitQueues {
-  /** The longest sleep of the first in line, in case an entry commits after its sender has left. */
-  private static final long LOOK_EVERY_MS = 5000;
+  /**
+   * The maximum time the head worker sleeps between checks. This covers the wakeup that is missed
+   * if an entry commits after its proposer has stopped waiting.
+   */
+  private static final long MAX_POLL_INTERVAL_MS = 5000;
 
-  /** The lines by the queue and the partitions that their workers want. Guarded by this object. */
-  private final Map<List<?>, LinkedHashSet<Waiter>> lines = new HashMap<>();
+  /** The wait queues, keyed by queue id and requested partitions. Guarded by {@code this}. */
+  private final Map<List<?>, LinkedHashSet<Waiter>> waitQueues = new HashMap<>();
 
-  private final Map<QueueKey, Long> reserved = new ConcurrentHashMap<>();
+  private final Map<QueueKey, Long> reservedCounts = new ConcurrentHashMap<>();
 
-  /** Events of a partition that a worker is about to take. */
-  record Reservation(QueuePartition partition, long events) {}
+  /** The number of events that a worker is about to take from a partition. */
+  record Reservation(QueuePartition partition, long eventCount) {}
 
-  /** Has the first workers of a queue look again. They watch its id as if it were a topic's. */
+  /**
+   * Wakes the head workers of the partition's queue. They are registered under the queue's id as if
+   * it were a topic id.
+   */
   static void wake(QueuePartition partition) {
     partition.cluster().waiters().wake(partition.queue().id(), 0);
   }
 
   /**
-   * Reserves events in the first partition that has some, from the one with this index on.
+   * Reserves events in the first partition that has any due, scanning round-robin from {@code
+   * startIndex}.
    *
-   * @param isPolite whether to leave the events alone that others have reserved
+   * @param excludeReserved whether to exclude events that other workers have reserved
+   * @return null if no events are available or the queue is paused
    */
-  @Nullable Reservation reserve(ServedQueue queue, int index, int maxEvents, boolean isPolite) {
-    List<QueuePartition> all = queue.partitions();
-    var unreserved = queue.look(new QueueQuery.DueEvents(maxEvents));
-    for (int i = 0; i < all.size() && !queue.queue().settings().paused(); i++) {
-      QueuePartition partition = all.get(Math.floorMod((long) index + i, all.size()));
-      long others = isPolite ? reserved.getOrDefault(partition.key(), 0L) : 0;
-      Optional<Long> due =
-          others == 0
-              ? unreserved.apply(partition)
-              : partition.look(new QueueQuery.DueEvents(others + maxEvents));
-      long free = due.orElse(0L) - others;
-      if (free > 0) {
-        reserved.merge(partition.key(), free, Long::sum);
-        return new Reservation(partition, free);
+  @Nullable Reservation reserve(
+      ServedQueue queue, int startIndex, int maxEvents, boolean excludeReserved) {
+    List<QueuePartition> partitions = queue.partitions();
+    var dueCounts = queue.batchedQuery(new QueueQuery.DueEvents(maxEvents));
+    for (int i = 0; i < partitions.size() && !queue.queue().settings().paused(); i++) {
+      QueuePartition partition =
+          partitions.get(Math.floorMod((long) startIndex + i, partitions.size()));
+      long reservedByOthers =
+          excludeReserved ? reservedCounts.getOrDefault(partition.key(), 0L) : 0;
+      Optional<Long> dueCount =
+          reservedByOthers == 0
+              ? dueCounts.apply(partition)
+              : partition.query(new QueueQuery.DueEvents(reservedByOthers + maxEvents));
+      long available = dueCount.orElse(0L) - reservedByOthers;
+      if (available > 0) {
+        reservedCounts.merge(partition.key(), available, Long::sum);
+        return new Reservation(partition, available);
       }
     }
     return null;
   }
 
-  void free(Reservation done) {
-    reserved.computeIfPresent(
-        done.partition().key(), (_, all) -> all == done.events() ? null : all - done.events());
-    wake(done.partition());
+  void release(Reservation reservation) {
+    reservedCounts.computeIfPresent(
+        reservation.partition().key(),
+        (_, total) -> total == reservation.eventCount() ? null : total - reservation.eventCount());
+    wake(reservation.partition());
   }
 
   /**
-   * Waits in line for a reservation.
+   * Joins the wait queue and blocks until events can be reserved.
    *
-   * @param ended completes if the worker waits no longer
-   * @return null if the wait is over, or if the queue's partitions have changed
+   * @param deadlineNanos the deadline on the {@link System#nanoTime} scale
+   * @param cancelled completes to cancel the wait
+   * @return null on timeout or cancellation, or if the queue was deleted or its partitions changed
    */
   @Nullable Reservation await(
-      ServedQueue queue, int maxEvents, long deadlineNanos, CompletableFuture<?> ended)
+      ServedQueue queue, int maxEvents, long deadlineNanos, CompletableFuture<?> cancelled)
       throws InterruptedException {
-    List<?> keys = keysOf(queue);
-    Waiter turn = queue.cluster().waiters().register(List.of());
+    List<?> key = waitQueueKey(queue);
+    Waiter waiter = queue.cluster().waiters().register(List.of());
     try {
-      var _ = ended.thenRun(turn::wake);
-      while (!isFirst(keys, turn)) {
-        if (ended.isDone() || !turn.await(deadlineNanos - System.nanoTime())) {
+      var _ = cancelled.thenRun(waiter::wake);
+      while (!enqueueAndCheckHead(key, waiter)) {
+        if (cancelled.isDone() || !waiter.await(deadlineNanos - System.nanoTime())) {
           return null;
         }
       }
-      return watch(queue, maxEvents, deadlineNanos, ended);
+      return awaitDueEvents(queue, maxEvents, deadlineNanos, cancelled);
     } finally {
-      leave(keys, turn);
+      dequeue(key, waiter);
     }
   }
 
-  private @Nullable Reservation watch(
-      ServedQueue queue, int maxEvents, long deadlineNanos, CompletableFuture<?> ended)
+  private @Nullable Reservation awaitDueEvents(
+      ServedQueue queue, int maxEvents, long deadlineNanos, CompletableFuture<?> cancelled)
       throws InterruptedException {
     List<PartitionId> watched = new ArrayList<>(List.of(new PartitionId(queue.queue().id(), 0)));
     queue.partitions().forEach(partition -> watched.add(partition.id()));
     try (Waiter waiter = queue.cluster().waiters().register(watched)) {
-      var _ = ended.thenRun(waiter::wake);
-      while (!ended.isDone() && deadlineNanos - System.nanoTime() > 0) {
-        ServedQueue now = queue.current().orElse(null);
-        if (now == null || !keysOf(now).equals(keysOf(queue))) {
+      var _ = cancelled.thenRun(waiter::wake);
+      while (!cancelled.isDone() && deadlineNanos - System.nanoTime() > 0) {
+        ServedQueue current = queue.refresh().orElse(null);
+        if (current == null || !waitQueueKey(current).equals(waitQueueKey(queue))) {
           break;
         }
-        // In this order, an event that becomes due meanwhile is either reserved or ends the sleep.
+        // Compute the sleep time before reserving, so that an event that becomes due in between is
+        // either reserved or ends the sleep.
         long sleepMs =
-            now.partitions().stream()
-                .map(now.look(new QueueQuery.UntilDueMs()))
+            current.partitions().stream()
+                .map(current.batchedQuery(new QueueQuery.UntilDueMs()))
                 .flatMap(Optional::stream)
                 .filter(ms -> ms > 0)
-                .reduce(LOOK_EVERY_MS, Math::min);
-        Reservation found = reserve(now, ThreadLocalRandom.current().nextInt(), maxEvents, true);
-        if (found != null) {
-          return found;
+                .reduce(MAX_POLL_INTERVAL_MS, Math::min);
+        Reservation reservation =
+            reserve(current, ThreadLocalRandom.current().nextInt(), maxEvents, true);
+        if (reservation != null) {
+          return reservation;
         }
         waiter.await(Math.min(sleepMs * 1_000_000, deadlineNanos - System.nanoTime()));
       }
@@ -122,25 +140,25 @@ final class WorkerWaitQueues {
     }
   }
 
-  private static List<?> keysOf(ServedQueue queue) {
+  private static List<?> waitQueueKey(ServedQueue queue) {
     return List.of(
         queue.queue().id(), queue.partitions().stream().map(QueuePartition::key).toList());
   }
 
-  /** Joins the line, unless the worker is in it already. */
-  private synchronized boolean isFirst(List<?> keys, Waiter turn) {
-    LinkedHashSet<Waiter> line = lines.computeIfAbsent(keys, _ -> new LinkedHashSet<>());
-    line.add(turn);
-    return line.getFirst().equals(turn);
+  /** Adds the waiter to the wait queue if it is absent, and returns whether it is at the head. */
+  private synchronized boolean enqueueAndCheckHead(List<?> key, Waiter waiter) {
+    LinkedHashSet<Waiter> waitQueue = waitQueues.computeIfAbsent(key, _ -> new LinkedHashSet<>());
+    waitQueue.add(waiter);
+    return waitQueue.getFirst().equals(waiter);
   }
 
-  private synchronized void leave(List<?> keys, Waiter turn) {
-    LinkedHashSet<Waiter> line = lines.get(keys);
-    line.remove(turn);
-    if (line.isEmpty()) {
-      lines.remove(keys);
+  private synchronized void dequeue(List<?> key, Waiter waiter) {
+    LinkedHashSet<Waiter> waitQueue = waitQueues.get(key);
+    waitQueue.remove(waiter);
+    if (waitQueue.isEmpty()) {
+      waitQueues.remove(key);
     } else {
-      line.getFirst().wake();
+      waitQueue.getFirst().wake();
     }
   }
 }

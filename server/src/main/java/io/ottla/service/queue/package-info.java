@@ -1,7 +1,7 @@
 /**
- * The use cases of queues, for workers over HTTP, Kafka's share groups and webhooks alike. They run
- * on the caller's thread. They only choose a partition and submit a change: {@code QueueState}
- * decides who gets which event.
+ * Queue services, used by HTTP workers, Kafka share groups and webhooks. They run on the calling
+ * thread, and only select a partition and submit a command. The replicated {@code QueueState}
+ * assigns events to workers.
  */
 @NullMarked
 package io.ottla.service.queue;

@@ -5,23 +5,24 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The events that a search looks for: those that meet every condition that is present. Immutable.
+ * The criteria of a search. An event matches if it satisfies every criterion that is present.
+ * Immutable.
  *
- * @param key exactly this key; an empty key is a key
- * @param text the value contains these bytes; an event without a value never does
- * @param header the name of a header, or its name and value with a colon between them
- * @param value a condition for the value; an event without a value never meets it
- * @param sinceMs the earliest time of an event, inclusive, in milliseconds since the epoch
- * @param untilMs the latest time of an event, inclusive, in milliseconds since the epoch
+ * @param key the exact key; a zero-length key does not match a null key
+ * @param text bytes that the value must contain; a null value never matches
+ * @param header a header that the event must have, as {@code name} or {@code name:value}
+ * @param value a predicate on the value; a null value never matches
+ * @param sinceMs the minimum timestamp, inclusive, in milliseconds since the epoch
+ * @param untilMs the maximum timestamp, inclusive, in milliseconds since the epoch
  */
 public record EventFilter(
     Optional<ByteBuffer> key,
     Optional<ByteBuffer> text,
     Optional<String> header,
-    Optional<ValueTest> value,
+    Optional<ValuePredicate> value,
     OptionalLong sinceMs,
     OptionalLong untilMs) {
-  /** The filter that every event passes. */
+  /** The filter that matches every event. */
   public static final EventFilter NONE =
       new EventFilter(
           Optional.empty(),

@@ -2,5 +2,5 @@ package io.ottla.service.search;
 
 import io.ottla.storage.record.StoredRecord;
 
-/** An event that a search found, and the number of its partition. Immutable. */
+/** An event that matched a search, with its partition number. Immutable. */
 public record FoundEvent(int partition, StoredRecord event) {}

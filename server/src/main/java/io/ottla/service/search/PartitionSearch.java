@@ -16,73 +16,81 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Searches one partition backwards, piece by piece, and holds the events of the last piece until
- * they are taken. One owner at a time.
+ * Searches an offset range of one partition backwards, one chunk at a time, and buffers the matches
+ * of the last chunk until they are consumed. Not thread-safe.
  *
- * <p>The log can only be read forwards. So each piece begins at a guessed offset, and its size
- * shows how far back the next one may begin.
+ * <p>The log can only be read forwards, so each chunk starts at an estimated offset. The size of a
+ * chunk is used to estimate how many offsets the next one should span.
  */
 final class PartitionSearch {
-  /** The usual size of a piece. It takes a few milliseconds, after which others have their turn. */
-  private static final int PIECE_BYTES = 256 * 1024;
+  /**
+   * The target size of a chunk. Scanning this much takes a few milliseconds, after which the search
+   * yields.
+   */
+  private static final int TARGET_CHUNK_BYTES = 256 * 1024;
 
-  /** The size at which a piece is given up and a shorter one is read. */
-  private static final int MOST_PIECE_BYTES = 4 * PIECE_BYTES;
+  /** The size at which a read is abandoned and retried with a smaller offset range. */
+  private static final int MAX_CHUNK_BYTES = 4 * TARGET_CHUNK_BYTES;
 
-  private final SearchedBatches.SearchedPartition source;
+  private final SearchChunk.PartitionSource source;
   private final RecordFilter filter;
-  private final EventFilter wanted;
+  private final EventFilter criteria;
 
-  /** The events that were found and not taken yet, newest first. */
-  private final Deque<StoredRecord> held = new ArrayDeque<>();
+  /** The matches that have not been consumed yet, newest first. */
+  private final Deque<StoredRecord> buffered = new ArrayDeque<>();
 
-  private final boolean isLate;
-  private long heldBytes;
+  private final boolean isDeferred;
+  private long bufferedBytes;
 
-  /** The offset from which on all events are found; those below {@link #nextOffset} are held. */
-  private long searchedFrom;
+  /** The lowest offset scanned. All matches between it and {@link #nextOffset} are buffered. */
+  private long scannedFromOffset;
 
   private long startOffset;
-  private final long firstNextOffset;
+  private final long initialNextOffset;
   private long nextOffset;
-  private long newestMs;
-  private long stepOffsets = 1;
-  private boolean begun;
+  private long newestTimestampMs;
+  private long offsetsPerChunk = 1;
+  private boolean startOffsetResolved;
 
   /**
-   * Creates the search of the offsets {@code [fromOffset, nextOffset)}, as far as they exist.
+   * Creates a search of {@code [fromOffset, nextOffset)}, clamped to the partition's readable
+   * range.
    *
-   * @param isLate whether other ranges are to be searched first
+   * @param isDeferred whether this range is searched only after the other ranges; see {@link
+   *     SearchPlan}
    * @throws IOException if the replica does not have the partition
    */
   PartitionSearch(
-      SearchedBatches.SearchedPartition source,
-      EventFilter wanted,
+      SearchChunk.PartitionSource source,
+      EventFilter criteria,
       long fromOffset,
       long nextOffset,
-      boolean isLate)
+      boolean isDeferred)
       throws IOException {
     Range range = source.range();
-    this.isLate = isLate;
+    this.isDeferred = isDeferred;
     this.source = source;
-    this.wanted = wanted;
-    this.filter = new RecordFilter(wanted);
+    this.criteria = criteria;
+    this.filter = new RecordFilter(criteria);
     this.startOffset = Math.max(range.startOffset(), Math.min(fromOffset, range.endOffset()));
     this.nextOffset = Math.min(nextOffset, range.endOffset());
-    this.firstNextOffset = this.nextOffset;
-    this.searchedFrom = this.nextOffset;
-    this.newestMs = newestMs(source, this.nextOffset);
+    this.initialNextOffset = this.nextOffset;
+    this.scannedFromOffset = this.nextOffset;
+    this.newestTimestampMs = segmentMaxTimestampMs(source, this.nextOffset);
   }
 
-  /** Returns the time of the newest record in the segment that ends at or behind an offset. */
-  private static long newestMs(SearchedBatches.SearchedPartition source, long nextOffset) {
-    long newestMs = Long.MIN_VALUE;
+  /**
+   * Returns the maximum timestamp of the last non-empty segment that starts before the given
+   * offset, or {@code Long.MIN_VALUE} if there is none.
+   */
+  private static long segmentMaxTimestampMs(SearchChunk.PartitionSource source, long nextOffset) {
+    long maxTimestampMs = Long.MIN_VALUE;
     for (SegmentSummary segment : source.reader().segments(source.topicId(), source.partition())) {
       if (segment.baseOffset() < nextOffset && segment.sizeBytes() > 0) {
-        newestMs = segment.maxTimestampMs();
+        maxTimestampMs = segment.maxTimestampMs();
       }
     }
-    return newestMs;
+    return maxTimestampMs;
   }
 
   int partition() {
@@ -90,176 +98,192 @@ final class PartitionSearch {
   }
 
   /**
-   * Returns the time of the newest event that is held, or else the time before which the next one
-   * probably is.
+   * Returns the timestamp of the newest buffered event or, if there is none, an estimated upper
+   * bound for the next match. The estimate of a deferred range is {@code Long.MIN_VALUE}, so that
+   * it sorts last.
    */
-  long newestMs() {
-    return !held.isEmpty() ? held.getFirst().timestampMs() : isLate ? Long.MIN_VALUE : newestMs;
+  long newestTimestampMs() {
+    return !buffered.isEmpty()
+        ? buffered.getFirst().timestampMs()
+        : isDeferred ? Long.MIN_VALUE : newestTimestampMs;
   }
 
-  /** Returns whether other ranges are to be searched first. */
-  boolean isLate() {
-    return isLate;
+  /** Returns whether this range is searched only after the other ranges. */
+  boolean isDeferred() {
+    return isDeferred;
   }
 
-  /** Returns the first offset that is to be searched. */
+  /** Returns the start of the range to search, inclusive. */
   long startOffset() {
     return startOffset;
   }
 
-  /** Returns the offset below which events are still to be searched or taken. */
+  /**
+   * Returns the exclusive end of the offsets that remain to be searched or consumed, or 0 if none
+   * remain.
+   */
   long nextOffset() {
     return isDone() ? 0 : nextOffset;
   }
 
-  /** Returns the number of offsets that were searched, and whose events were taken. */
-  long searched() {
-    return firstNextOffset - nextOffset;
+  /** Returns the number of offsets that have been searched and whose matches have been consumed. */
+  long searchedOffsets() {
+    return initialNextOffset - nextOffset;
   }
 
-  /** Returns the number of offsets that are still to be searched or taken. */
-  long remaining() {
+  /** Returns the number of offsets that remain to be searched or consumed. */
+  long remainingOffsets() {
     return Math.max(0, nextOffset - startOffset);
   }
 
-  /** Returns whether there is nothing more to search or take. */
+  /** Returns whether the entire range has been searched and all matches have been consumed. */
   boolean isDone() {
-    return remaining() == 0;
+    return remainingOffsets() == 0;
   }
 
-  /** Returns whether an event is held. */
+  /** Returns whether an event is buffered. */
   boolean hasEvent() {
-    return !held.isEmpty();
+    return !buffered.isEmpty();
   }
 
-  /** Returns the newest event that is held. */
-  StoredRecord event() {
-    return held.getFirst();
+  /** Returns the newest buffered event without consuming it. */
+  StoredRecord peekEvent() {
+    return buffered.getFirst();
   }
 
-  /** Returns the size of the events that are held. */
-  long heldBytes() {
-    return heldBytes;
+  /** Returns the total size of the buffered events. */
+  long bufferedBytes() {
+    return bufferedBytes;
   }
 
-  /** Takes the newest event that is held. */
-  void takeEvent() {
-    StoredRecord taken = held.removeFirst();
-    heldBytes -= RecordCollector.sizeBytes(taken);
-    nextOffset = held.isEmpty() ? searchedFrom : taken.offset();
+  /** Consumes the newest buffered event. */
+  void removeEvent() {
+    StoredRecord event = buffered.removeFirst();
+    bufferedBytes -= RecordCollector.sizeBytes(event);
+    nextOffset = buffered.isEmpty() ? scannedFromOffset : event.offset();
   }
 
-  /** Forgets the events that are held, to make room. They are searched again. */
-  void forget() {
-    newestMs = newestMs();
-    held.clear();
-    heldBytes = 0;
-    stepOffsets = 1;
+  /** Discards the buffered events to free memory. Their offsets will be searched again. */
+  void evictBuffer() {
+    newestTimestampMs = newestTimestampMs();
+    buffered.clear();
+    bufferedBytes = 0;
+    offsetsPerChunk = 1;
   }
 
   /**
-   * Searches the next piece. Called when no event is held.
+   * Searches the next chunk. The buffer must be empty.
    *
-   * @param mostEvents the number of events to hold, at least 1
-   * @param mostBytes the size of the events to hold; one may exceed it
-   * @return the damage that was met
-   * @throws IOException if the replica cannot answer now
+   * @param maxEvents the maximum number of events to buffer, at least 1
+   * @param maxBytes the maximum total size of the buffered events; a single event may exceed it
+   * @return the corrupt ranges that were skipped
+   * @throws IOException if the replica is currently unreadable
    */
-  List<DamagedOffsets> searchPiece(int mostEvents, long mostBytes) throws IOException {
-    begin();
+  List<CorruptOffsetRange> searchChunk(int maxEvents, long maxBytes) throws IOException {
+    resolveStartOffset();
     Range range = source.range();
     startOffset = Math.max(startOffset, range.startOffset());
     if (isDone()) {
       return List.of();
     }
-    SearchedBatches piece = readPiece();
-    List<DamagedOffsets> damaged = new ArrayList<>(piece.damaged());
-    searchedFrom = piece.fromOffset();
-    for (int i = piece.batches().size() - 1; i >= 0 && searchedFrom == piece.fromOffset(); i--) {
-      RecordBatch batch = piece.batches().get(i);
-      if (held.size() >= mostEvents || heldBytes >= mostBytes) {
-        searchedFrom = batch.nextOffset();
+    SearchChunk chunk = readChunk();
+    List<CorruptOffsetRange> corruptRanges = new ArrayList<>(chunk.corruptRanges());
+    scannedFromOffset = chunk.fromOffset();
+    for (int i = chunk.batches().size() - 1;
+        i >= 0 && scannedFromOffset == chunk.fromOffset();
+        i--) {
+      RecordBatch batch = chunk.batches().get(i);
+      if (buffered.size() >= maxEvents || bufferedBytes >= maxBytes) {
+        scannedFromOffset = batch.nextOffset();
         break;
       }
-      newestMs = batch.baseTimestampMs();
+      newestTimestampMs = batch.baseTimestampMs();
       try {
-        search(batch, mostEvents, mostBytes);
+        searchBatch(batch, maxEvents, maxBytes);
       } catch (CorruptBatchException e) {
-        damaged.add(new DamagedOffsets(partition(), batch.baseOffset(), batch.nextOffset()));
+        corruptRanges.add(
+            new CorruptOffsetRange(partition(), batch.baseOffset(), batch.nextOffset()));
       }
     }
-    long covered = nextOffset - piece.fromOffset();
-    stepOffsets =
-        Math.clamp(covered * PIECE_BYTES / Math.max(1, piece.sizeBytes()), 1, 4 * covered);
-    nextOffset = held.isEmpty() ? searchedFrom : held.getFirst().offset() + 1;
-    return damaged;
+    long coveredOffsets = nextOffset - chunk.fromOffset();
+    offsetsPerChunk =
+        Math.clamp(
+            coveredOffsets * TARGET_CHUNK_BYTES / Math.max(1, chunk.sizeBytes()),
+            1,
+            4 * coveredOffsets);
+    nextOffset = buffered.isEmpty() ? scannedFromOffset : buffered.getFirst().offset() + 1;
+    return corruptRanges;
   }
 
-  /** Finds the first event that is new enough. All events before it are too old. */
-  private void begin() throws IOException {
-    if (begun || wanted.sinceMs().isEmpty()) {
+  /**
+   * On the first call, advances the start offset to the first event at or after the filter's
+   * minimum timestamp. No earlier event can match.
+   */
+  private void resolveStartOffset() throws IOException {
+    if (startOffsetResolved || criteria.sinceMs().isEmpty()) {
       return;
     }
-    begun = true;
+    startOffsetResolved = true;
     try {
       startOffset =
-          switch (source.firstSince(wanted.sinceMs().getAsLong())) {
+          switch (source.offsetForTimestamp(criteria.sinceMs().getAsLong())) {
             case OffsetLookup.Found(long offset, _, _) -> Math.max(startOffset, offset);
             case OffsetLookup.NotFound(long endOffset) -> Math.max(startOffset, endOffset);
             case OffsetLookup.NoSuchPartition() ->
-                throw new IOException("the partition is not here");
+                throw new IOException("partition not found on this replica");
           };
     } catch (CorruptBatchException e) {
-      // The search itself passes over damage, and every event's time is checked.
+      // The lookup is only an optimization: the scan skips corrupt batches and checks the timestamp
+      // of every event.
     }
   }
 
-  private SearchedBatches readPiece() throws IOException {
+  private SearchChunk readChunk() throws IOException {
     while (true) {
-      long fromOffset = Math.max(startOffset, nextOffset - stepOffsets);
-      int mostBytes = nextOffset - fromOffset == 1 ? Integer.MAX_VALUE : MOST_PIECE_BYTES;
-      Optional<SearchedBatches> piece =
-          SearchedBatches.read(source, fromOffset, nextOffset, mostBytes);
-      if (piece.isPresent()) {
-        return piece.get();
+      long fromOffset = Math.max(startOffset, nextOffset - offsetsPerChunk);
+      int maxBytes = nextOffset - fromOffset == 1 ? Integer.MAX_VALUE : MAX_CHUNK_BYTES;
+      Optional<SearchChunk> chunk = SearchChunk.read(source, fromOffset, nextOffset, maxBytes);
+      if (chunk.isPresent()) {
+        return chunk.get();
       }
-      stepOffsets = Math.max(1, (nextOffset - fromOffset) / 8);
+      offsetsPerChunk = Math.max(1, (nextOffset - fromOffset) / 8);
     }
   }
 
   /**
-   * Adds the batch's events to those that are held. If there is no room for all, the newest ones
-   * are held, and {@link #searchedFrom} moves to them.
+   * Buffers the batch's matching events. If they exceed the limits, keeps only the newest and
+   * raises {@link #scannedFromOffset} past the dropped ones.
    */
-  private void search(RecordBatch batch, int mostEvents, long mostBytes)
+  private void searchBatch(RecordBatch batch, int maxEvents, long maxBytes)
       throws CorruptBatchException {
-    if (!filter.mayPass(batch)) {
+    if (!filter.mayMatch(batch)) {
       return;
     }
     RecordScanner records = batch.scanner();
-    if (!filter.mayPass(records)) {
+    if (!filter.mayMatch(records)) {
       return;
     }
-    Deque<StoredRecord> found = new ArrayDeque<>();
-    long foundBytes = 0;
+    Deque<StoredRecord> matches = new ArrayDeque<>();
+    long matchBytes = 0;
     while (records.next()) {
       if (records.offset() >= startOffset
           && records.offset() < nextOffset
-          && filter.passes(records)) {
+          && filter.matches(records)) {
         StoredRecord event = records.copyRecord();
-        found.addLast(event);
-        foundBytes += RecordCollector.sizeBytes(event);
-        while (found.size() + held.size() > 1
-            && (found.size() + held.size() > mostEvents || foundBytes + heldBytes > mostBytes)) {
-          StoredRecord dropped = found.removeFirst();
-          foundBytes -= RecordCollector.sizeBytes(dropped);
-          searchedFrom = dropped.offset() + 1;
+        matches.addLast(event);
+        matchBytes += RecordCollector.sizeBytes(event);
+        while (matches.size() + buffered.size() > 1
+            && (matches.size() + buffered.size() > maxEvents
+                || matchBytes + bufferedBytes > maxBytes)) {
+          StoredRecord dropped = matches.removeFirst();
+          matchBytes -= RecordCollector.sizeBytes(dropped);
+          scannedFromOffset = dropped.offset() + 1;
         }
       }
     }
-    while (!found.isEmpty()) {
-      held.addLast(found.removeLast());
+    while (!matches.isEmpty()) {
+      buffered.addLast(matches.removeLast());
     }
-    heldBytes += foundBytes;
+    bufferedBytes += matchBytes;
   }
 }

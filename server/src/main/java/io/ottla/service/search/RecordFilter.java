@@ -11,49 +11,50 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Applies an {@link EventFilter} to records in their batch. Wanted bytes are first looked for in
- * all records of a batch at once, as most batches do not have them. Immutable.
+ * Evaluates an {@link EventFilter} against records in place in their batch. Few batches contain a
+ * match, so the byte patterns are first searched for in the entire batch, before individual records
+ * are parsed. Immutable.
  */
 final class RecordFilter {
   private final EventFilter filter;
   private final Optional<BytePattern> key;
   private final Optional<BytePattern> text;
 
-  /** The bytes that every record with such a header has. */
-  private final Optional<BytePattern> headerStart;
+  /** The header filter up to its first colon. Every matching record contains these bytes. */
+  private final Optional<BytePattern> headerPrefix;
 
   RecordFilter(EventFilter filter) {
     this.filter = filter;
     this.key = filter.key().map(BytePattern::new);
     this.text = filter.text().map(BytePattern::new);
-    this.headerStart = filter.header().map(RecordFilter::startOf);
+    this.headerPrefix = filter.header().map(RecordFilter::prefixOf);
   }
 
-  private static BytePattern startOf(String header) {
+  private static BytePattern prefixOf(String header) {
     int colon = header.indexOf(':');
     String name = colon < 0 ? header : header.substring(0, colon);
     return new BytePattern(ByteBuffer.wrap(name.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** Returns whether the batch may have a record that passes, by its header alone. */
-  boolean mayPass(RecordBatch batch) {
+  /** Returns false if the batch header rules out any match. */
+  boolean mayMatch(RecordBatch batch) {
     return !batch.isControl()
         && batch.recordCount() > 0
         && (filter.sinceMs().isEmpty() || batch.maxTimestampMs() >= filter.sinceMs().getAsLong());
   }
 
-  /** Returns whether one of the records may pass, by the bytes of all of them. */
-  boolean mayPass(RecordScanner records) {
-    return isAmong(key, records) && isAmong(text, records) && isAmong(headerStart, records);
+  /** Returns false if a required byte pattern occurs nowhere in the batch's records. */
+  boolean mayMatch(RecordScanner records) {
+    return occursIn(key, records) && occursIn(text, records) && occursIn(headerPrefix, records);
   }
 
-  private static boolean isAmong(Optional<BytePattern> wanted, RecordScanner records) {
-    return wanted.isEmpty()
-        || wanted.get().isIn(records.array(), records.recordsStart(), records.recordsEnd());
+  private static boolean occursIn(Optional<BytePattern> pattern, RecordScanner records) {
+    return pattern.isEmpty()
+        || pattern.get().occursIn(records.array(), records.recordsStart(), records.recordsEnd());
   }
 
-  /** Returns whether the present record passes. */
-  boolean passes(RecordScanner record) throws CorruptBatchException {
+  /** Returns whether the scan's current record matches the filter. */
+  boolean matches(RecordScanner record) throws CorruptBatchException {
     byte[] bytes = record.array();
     if (filter.sinceMs().isPresent() && record.timestampMs() < filter.sinceMs().getAsLong()) {
       return false;
@@ -62,11 +63,13 @@ final class RecordFilter {
       return false;
     }
     if (key.isPresent()
-        && !(record.hasKey() && key.get().isAll(bytes, record.keyStart(), record.keyEnd()))) {
+        && !(record.hasKey()
+            && key.get().matchesExactly(bytes, record.keyStart(), record.keyEnd()))) {
       return false;
     }
     if (text.isPresent()
-        && !(record.hasValue() && text.get().isIn(bytes, record.valueStart(), record.valueEnd()))) {
+        && !(record.hasValue()
+            && text.get().occursIn(bytes, record.valueStart(), record.valueEnd()))) {
       return false;
     }
     if (filter.header().isPresent() && !hasHeader(record.recordHeaders(), filter.header().get())) {
@@ -74,21 +77,24 @@ final class RecordFilter {
     }
     return filter.value().isEmpty()
         || (record.hasValue()
-            && filter.value().get().holds(bytes, record.valueStart(), record.valueEnd()));
+            && filter.value().get().matches(bytes, record.valueStart(), record.valueEnd()));
   }
 
-  /** Returns whether a header has this name, or this name and value. Names may have colons. */
-  private static boolean hasHeader(List<Header> headers, String wanted) {
+  /**
+   * Returns whether any header matches {@code name} or {@code name:value}. Header names may
+   * themselves contain colons.
+   */
+  private static boolean hasHeader(List<Header> headers, String expected) {
     for (Header header : headers) {
       String name = header.name();
-      if (wanted.equals(name)) {
+      if (expected.equals(name)) {
         return true;
       }
       if (header.value() != null
-          && wanted.startsWith(name)
-          && wanted.startsWith(":", name.length())
+          && expected.startsWith(name)
+          && expected.startsWith(":", name.length())
           && Arrays.equals(
-              wanted.substring(name.length() + 1).getBytes(StandardCharsets.UTF_8),
+              expected.substring(name.length() + 1).getBytes(StandardCharsets.UTF_8),
               header.value())) {
         return true;
       }
@@ -97,43 +103,50 @@ final class RecordFilter {
   }
 
   /**
-   * Finds bytes within other bytes. Source: R. N. Horspool, "Practical fast searching in strings",
-   * 1980. Immutable.
+   * Substring search on bytes with the Boyer-Moore-Horspool algorithm (R. N. Horspool, "Practical
+   * fast searching in strings", 1980). Immutable.
    */
   private static final class BytePattern {
-    private final byte[] wanted;
+    private final byte[] pattern;
 
-    /** How far the pattern may move on, by the byte that stands under the pattern's last byte. */
-    private final int[] steps = new int[256];
+    /**
+     * The bad-character shift table, indexed by the input byte that is aligned with the pattern's
+     * last byte.
+     */
+    private final int[] shifts = new int[256];
 
-    BytePattern(ByteBuffer wanted) {
-      this.wanted = new byte[wanted.remaining()];
-      wanted.get(wanted.position(), this.wanted);
-      Arrays.fill(steps, this.wanted.length);
-      for (int i = 0; i < this.wanted.length - 1; i++) {
-        steps[this.wanted[i] & 0xff] = this.wanted.length - 1 - i;
+    BytePattern(ByteBuffer pattern) {
+      this.pattern = new byte[pattern.remaining()];
+      pattern.get(pattern.position(), this.pattern);
+      Arrays.fill(shifts, this.pattern.length);
+      for (int i = 0; i < this.pattern.length - 1; i++) {
+        shifts[this.pattern[i] & 0xff] = this.pattern.length - 1 - i;
       }
     }
 
-    /** Returns whether {@code bytes[from, to)} are exactly the wanted bytes. */
-    boolean isAll(byte[] bytes, int from, int to) {
-      return Arrays.equals(bytes, from, to, wanted, 0, wanted.length);
+    /** Returns whether {@code bytes[from, to)} equals the pattern. */
+    boolean matchesExactly(byte[] bytes, int from, int to) {
+      return Arrays.equals(bytes, from, to, pattern, 0, pattern.length);
     }
 
-    /** Returns whether {@code bytes[from, to)} contain the wanted bytes. No bytes are in any. */
-    boolean isIn(byte[] bytes, int from, int to) {
-      int last = wanted.length - 1;
+    /**
+     * Returns whether {@code bytes[from, to)} contains the pattern. An empty pattern always
+     * matches.
+     */
+    boolean occursIn(byte[] bytes, int from, int to) {
+      int last = pattern.length - 1;
       if (last < 0) {
         return true;
       }
-      byte lastWanted = wanted[last];
-      int at = from + last;
-      while (at < to) {
-        byte here = bytes[at];
-        if (here == lastWanted && Arrays.equals(bytes, at - last, at, wanted, 0, last)) {
+      byte lastByte = pattern[last];
+      int position = from + last;
+      while (position < to) {
+        byte current = bytes[position];
+        if (current == lastByte
+            && Arrays.equals(bytes, position - last, position, pattern, 0, last)) {
           return true;
         }
-        at += steps[here & 0xff];
+        position += shifts[current & 0xff];
       }
       return false;
     }

@@ -13,34 +13,34 @@ import java.util.UUID;
 import java.util.zip.CRC32C;
 
 /**
- * Where a search goes on.
+ * The position at which a search resumes. Immutable.
  *
  * <pre>{@code
- * byte version = 1 | 16 bytes topic id | int filterCode
- * varints: the first offset, then the distance of each offset from the one before | int crc32c
+ * byte version = 1 | 16 bytes topic id | int filterHash
+ * varints: the first offset, then each offset as a delta from the previous one | int crc32c
  * }</pre>
  *
- * in base64url without padding. The checksum finds garbled cursors, but it is no signature. So the
- * content is checked like any other input. Immutable.
+ * <p>The bytes are encoded as base64url without padding. The checksum detects accidental corruption
+ * but is not a signature, so the content is validated as untrusted input.
  *
- * @param filterCode tells whether the search still has the same filters
- * @param offsets those of a {@link SearchPlan}, none negative
+ * @param filterHash a hash of the filters, used to detect that they changed between requests
+ * @param offsets the non-negative offsets returned by {@link SearchPlan#offsets}
  */
-record SearchCursor(UUID topicId, int filterCode, List<Long> offsets) {
+record SearchCursor(UUID topicId, int filterHash, List<Long> offsets) {
   private static final byte VERSION = 1;
-  private static final int HEAD_BYTES = 1 + 16 + Integer.BYTES;
-  private static final int LONGEST_VARINT_BYTES = 10;
+  private static final int HEADER_BYTES = 1 + 16 + Integer.BYTES;
+  private static final int MAX_VARINT_BYTES = 10;
 
   SearchCursor {
     offsets = List.copyOf(offsets);
   }
 
-  /** Returns the cursor as text: letters, digits, {@code -} and {@code _}. */
+  /** Encodes the cursor as a URL-safe string of letters, digits, {@code -} and {@code _}. */
   String encode() {
-    int mostBytes = HEAD_BYTES + LONGEST_VARINT_BYTES * offsets.size() + Integer.BYTES;
-    ByteBuffer out = ByteBuffer.allocate(mostBytes).put(VERSION);
+    int maxBytes = HEADER_BYTES + MAX_VARINT_BYTES * offsets.size() + Integer.BYTES;
+    ByteBuffer out = ByteBuffer.allocate(maxBytes).put(VERSION);
     out.putLong(topicId.getMostSignificantBits()).putLong(topicId.getLeastSignificantBits());
-    out.putInt(filterCode);
+    out.putInt(filterHash);
     long previous = 0;
     for (long offset : offsets) {
       out.position(Varint.put(out.array(), out.position(), offset - previous));
@@ -52,12 +52,12 @@ record SearchCursor(UUID topicId, int filterCode, List<Long> offsets) {
         .encodeToString(Arrays.copyOf(out.array(), out.position()));
   }
 
-  /** Reads a cursor from text; empty if the text is not a valid cursor. */
+  /** Decodes a cursor, or returns empty if the text is not a valid cursor. */
   static Optional<SearchCursor> decode(String text) {
     try {
       byte[] bytes = Base64.getUrlDecoder().decode(text);
       int contentBytes = bytes.length - Integer.BYTES;
-      if (contentBytes < HEAD_BYTES
+      if (contentBytes < HEADER_BYTES
           || ByteBuffer.wrap(bytes).getInt(contentBytes) != checksum(bytes, contentBytes)) {
         return Optional.empty();
       }
@@ -66,7 +66,7 @@ record SearchCursor(UUID topicId, int filterCode, List<Long> offsets) {
         return Optional.empty();
       }
       UUID topicId = new UUID(in.getLong(), in.getLong());
-      int filterCode = in.getInt();
+      int filterHash = in.getInt();
       List<Long> offsets = new ArrayList<>();
       long offset = 0;
       while (in.hasRemaining()) {
@@ -76,7 +76,7 @@ record SearchCursor(UUID topicId, int filterCode, List<Long> offsets) {
         }
         offsets.add(offset);
       }
-      return Optional.of(new SearchCursor(topicId, filterCode, offsets));
+      return Optional.of(new SearchCursor(topicId, filterHash, offsets));
     } catch (IllegalArgumentException | BufferUnderflowException | CorruptBatchException e) {
       return Optional.empty();
     }

@@ -19,46 +19,53 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Searches the events of a topic, from the newest to the oldest. One request works for about a
- * second, and its answer says where the next one goes on. Thread-safe.
+ * Searches a topic's events from newest to oldest. Each request scans for up to about a second and
+ * returns a cursor from which the next request resumes. Thread-safe.
  *
- * <p>Each piece of a log is read and decompressed for the search alone. An event may be in any
- * partition, whatever its key, as publishers may name the partition. So a key spares no partition.
+ * <p>Every search reads and decompresses the log itself. A key filter does not narrow the set of
+ * partitions, because producers can choose a partition explicitly, regardless of the key.
  */
 public final class SearchEvents {
-  /** The time after which a request begins no further piece. */
-  private static final long MOST_NANOS = Duration.ofMillis(900).toNanos();
+  /** The time after which a request starts no further chunk. */
+  private static final long TIME_BUDGET_NANOS = Duration.ofMillis(900).toNanos();
 
   private final TopicDirectory directory;
   private final TopicTraffic traffic;
 
   /**
-   * @param traffic counts the events that are found
+   * Creates the service.
+   *
+   * @param traffic counts the events that searches return
    */
   public SearchEvents(TopicDirectory directory, TopicTraffic traffic) {
     this.directory = directory;
     this.traffic = traffic;
   }
 
-  /** Begins a search, or goes on with it. */
+  /**
+   * Starts a search, or resumes it if the request has a cursor. Blocks while scanning.
+   *
+   * @return a page of matches, or an error if the topic, partition or cursor is invalid or a
+   *     partition is unavailable
+   */
   public ServiceResult<SearchResult> search(SearchRequest request) {
     return directory
         .topic(request.cluster(), request.topic())
         .then(
-            found -> {
+            topicRef -> {
               Optional<SearchCursor> cursor = request.cursor().flatMap(SearchCursor::decode);
-              Optional<ServiceError> refusal = refusal(found.topic(), request, cursor);
-              return refusal.isPresent()
-                  ? ServiceResult.rejected(refusal.get())
-                  : search(found, request, cursor);
+              Optional<ServiceError> error = validate(topicRef.topic(), request, cursor);
+              return error.isPresent()
+                  ? ServiceResult.rejected(error.get())
+                  : search(topicRef, request, cursor);
             });
   }
 
-  private static Optional<ServiceError> refusal(
+  private static Optional<ServiceError> validate(
       Topic topic, SearchRequest request, Optional<SearchCursor> cursor) {
     if (request.partition().isPresent()) {
       Optional<ServiceError> outOfRange =
-          ConsumerLookup.outOfRange(topic, request.partition().getAsInt());
+          ConsumerLookup.validatePartition(topic, request.partition().getAsInt());
       if (outOfRange.isPresent()) {
         return outOfRange;
       }
@@ -68,95 +75,104 @@ public final class SearchEvents {
     }
     if (cursor.isEmpty()) {
       return Optional.of(
-          ServiceError.invalid("cursor", "the cursor is not from the answer to a search"));
+          ServiceError.invalid(
+              "cursor", "the cursor is invalid: use the cursor from a search response"));
     }
     if (!cursor.get().topicId().equals(topic.id())) {
       return Optional.of(
           ServiceError.of(
                   ErrorCode.TOPIC_NOT_FOUND,
-                  "the cursor is of another topic, or topic %s was made again: search anew"
+                  ("the cursor belongs to another topic, or topic %s was recreated: start a new"
+                          + " search")
                       .formatted(topic.name()))
               .inField("cursor"));
     }
-    return cursor.get().filterCode() == request.filterCode()
-            && isOfPartitions(cursor.get(), topic, request)
+    return cursor.get().filterHash() == request.filterHash()
+            && hasValidPartitionCount(cursor.get(), topic, request)
         ? Optional.empty()
         : Optional.of(
             ServiceError.invalid(
-                "cursor", "the cursor is of a search with other filters: search anew"));
+                "cursor",
+                "the cursor belongs to a search with different filters: start a new search"));
   }
 
-  private static boolean isOfPartitions(SearchCursor cursor, Topic topic, SearchRequest request) {
-    int each = SearchPlan.offsetsPerPartition(request.filter());
-    int partitions = cursor.offsets().size() / each;
-    return cursor.offsets().size() % each == 0
+  private static boolean hasValidPartitionCount(
+      SearchCursor cursor, Topic topic, SearchRequest request) {
+    int offsetsPerPartition = SearchPlan.offsetsPerPartition(request.filter());
+    int partitions = cursor.offsets().size() / offsetsPerPartition;
+    return cursor.offsets().size() % offsetsPerPartition == 0
         && partitions >= 1
         && partitions <= (request.partition().isPresent() ? 1 : topic.partitions());
   }
 
   private ServiceResult<SearchResult> search(
-      TopicRef found, SearchRequest request, Optional<SearchCursor> cursor) {
-    Topic topic = found.topic();
-    int first = request.partition().orElse(0);
-    int count =
+      TopicRef topicRef, SearchRequest request, Optional<SearchCursor> cursor) {
+    Topic topic = topicRef.topic();
+    int firstPartition = request.partition().orElse(0);
+    int partitionCount =
         cursor
-            .map(last -> last.offsets().size() / SearchPlan.offsetsPerPartition(request.filter()))
+            .map(
+                previous ->
+                    previous.offsets().size() / SearchPlan.offsetsPerPartition(request.filter()))
             .orElse(request.partition().isPresent() ? 1 : topic.partitions());
-    List<SearchedBatches.SearchedPartition> partitions = new ArrayList<>();
+    List<SearchChunk.PartitionSource> partitions = new ArrayList<>();
     boolean fromLeaders = true;
-    for (int partition = first; partition < first + count; partition++) {
-      DataGroup group = found.cluster().dataGroup(topic, partition);
+    for (int partition = firstPartition; partition < firstPartition + partitionCount; partition++) {
+      DataGroup group = topicRef.cluster().dataGroup(topic, partition);
       Optional<PartitionReader> leader = group.leaderReader();
       fromLeaders &= leader.isPresent();
       Optional<PartitionReader> reader = leader.or(group::mostRecentReader);
       if (reader.isEmpty()) {
-        return ServiceResult.rejected(unreadable(found));
+        return ServiceResult.rejected(unavailableError(topicRef));
       }
-      partitions.add(new SearchedBatches.SearchedPartition(reader.get(), topic.id(), partition));
+      partitions.add(new SearchChunk.PartitionSource(reader.get(), topic.id(), partition));
     }
     try {
       SearchPlan plan =
           cursor.isPresent()
               ? SearchPlan.resume(partitions, request.filter(), cursor.get().offsets())
-              : SearchPlan.begin(partitions, request.filter());
+              : SearchPlan.create(partitions, request.filter());
       return ServiceResult.ok(run(topic, request, plan, fromLeaders));
     } catch (IOException e) {
-      return ServiceResult.rejected(unreadable(found));
+      return ServiceResult.rejected(unavailableError(topicRef));
     }
   }
 
   private SearchResult run(Topic topic, SearchRequest request, SearchPlan plan, boolean fromLeaders)
       throws IOException {
-    TopicSearch search = new TopicSearch(plan.searches(), request.maxEvents(), MOST_NANOS);
+    TopicSearch search = new TopicSearch(plan.searches(), request.maxEvents(), TIME_BUDGET_NANOS);
     try {
       search.run();
     } catch (IOException e) {
-      if (search.searched() == 0) {
+      if (search.searchedOffsets() == 0) {
         throw e;
       }
     }
     if (!search.events().isEmpty()) {
       traffic.add(topic.id(), search.events().size(), search.eventBytes());
     }
-    long remaining = search.remaining();
+    long remaining = search.remainingOffsets();
     return new SearchResult(
         topic.name(),
         search.events(),
-        search.searched(),
+        search.searchedOffsets(),
         remaining,
         remaining == 0
             ? Optional.empty()
             : Optional.of(
-                new SearchCursor(topic.id(), request.filterCode(), plan.offsets()).encode()),
-        search.damaged(),
+                new SearchCursor(topic.id(), request.filterHash(), plan.offsets()).encode()),
+        search.corruptRanges(),
         fromLeaders);
   }
 
-  /** Returns the refusal for a topic of which a partition cannot be read now. */
-  private ServiceError unreadable(TopicRef found) {
-    Topic topic = found.topic();
-    return DeletionChecks.cluster(directory, found.cluster())
-        .or(() -> DeletionChecks.topic(found.cluster(), topic.id(), topic.name()))
+  /**
+   * Returns the error for an unreadable partition: either its cluster or topic was deleted, or it
+   * has no leader.
+   */
+  private ServiceError unavailableError(TopicRef topicRef) {
+    Topic topic = topicRef.topic();
+    return DeletionChecks.checkCluster(directory, topicRef.cluster())
+        .or(() -> DeletionChecks.checkTopic(topicRef.cluster(), topic.id(), topic.name()))
         .orElseGet(() -> CoordinatorErrors.noLeader("a partition of topic " + topic.name()));
   }
 }

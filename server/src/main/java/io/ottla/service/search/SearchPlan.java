@@ -7,33 +7,37 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The ranges of offsets that a search covers, and how far it has come in them. One owner.
+ * The offset ranges that a search covers, and its progress in each. Not thread-safe.
  *
- * <p>A search with a latest time begins in each partition before the first event that is too new.
- * Nearly all events that are wanted lie there. What lies behind is searched last, as events with an
- * older time may have been published later.
+ * <p>If the filter has a maximum timestamp, each partition is split at the first event that exceeds
+ * it. Nearly all matches precede that event, so that range is searched first. The rest is a
+ * <em>deferred range</em>, which is searched last. It cannot be skipped, because events may be
+ * published out of timestamp order.
  */
 final class SearchPlan {
   private final List<PartitionSearch> searches = new ArrayList<>();
-  private final boolean hasLate;
+  private final boolean hasDeferredRanges;
 
-  private SearchPlan(boolean hasLate) {
-    this.hasLate = hasLate;
+  private SearchPlan(boolean hasDeferredRanges) {
+    this.hasDeferredRanges = hasDeferredRanges;
   }
 
-  /** Returns the number of offsets that a cursor has for each partition. */
+  /**
+   * Returns the number of offsets that a cursor stores per partition: the search position, plus the
+   * bounds of the deferred range if there is one.
+   */
   static int offsetsPerPartition(EventFilter filter) {
     return filter.untilMs().isPresent() ? 3 : 1;
   }
 
-  /** Begins at the present ends of all partitions. */
-  static SearchPlan begin(List<SearchedBatches.SearchedPartition> partitions, EventFilter filter)
+  /** Creates a plan that starts at the current end of each partition. */
+  static SearchPlan create(List<SearchChunk.PartitionSource> partitions, EventFilter filter)
       throws IOException {
     SearchPlan plan = new SearchPlan(filter.untilMs().isPresent());
-    for (SearchedBatches.SearchedPartition partition : partitions) {
-      if (plan.hasLate) {
-        long lateFrom = firstAfter(partition, filter.untilMs().getAsLong());
-        plan.add(partition, filter, lateFrom, lateFrom, Long.MAX_VALUE);
+    for (SearchChunk.PartitionSource partition : partitions) {
+      if (plan.hasDeferredRanges) {
+        long deferredStart = firstOffsetAfter(partition, filter.untilMs().getAsLong());
+        plan.addRanges(partition, filter, deferredStart, deferredStart, Long.MAX_VALUE);
       } else {
         plan.searches.add(new PartitionSearch(partition, filter, 0, Long.MAX_VALUE, false));
       }
@@ -42,17 +46,18 @@ final class SearchPlan {
   }
 
   /**
-   * Goes on where an earlier plan came to.
+   * Creates a plan that resumes an earlier one.
    *
-   * @param offsets the result of {@link #offsets}, or anything else of the same length
+   * @param offsets the result of {@link #offsets}; other values are safe as long as the length is
+   *     the same
    */
   static SearchPlan resume(
-      List<SearchedBatches.SearchedPartition> partitions, EventFilter filter, List<Long> offsets)
+      List<SearchChunk.PartitionSource> partitions, EventFilter filter, List<Long> offsets)
       throws IOException {
     SearchPlan plan = new SearchPlan(filter.untilMs().isPresent());
     for (int i = 0; i < partitions.size(); i++) {
-      if (plan.hasLate) {
-        plan.add(
+      if (plan.hasDeferredRanges) {
+        plan.addRanges(
             partitions.get(i),
             filter,
             offsets.get(3 * i),
@@ -65,41 +70,46 @@ final class SearchPlan {
     return plan;
   }
 
-  private void add(
-      SearchedBatches.SearchedPartition partition,
+  private void addRanges(
+      SearchChunk.PartitionSource partition,
       EventFilter filter,
       long nextOffset,
-      long lateFrom,
-      long lateNext)
+      long deferredStart,
+      long deferredEnd)
       throws IOException {
     searches.add(new PartitionSearch(partition, filter, 0, nextOffset, false));
-    searches.add(new PartitionSearch(partition, filter, lateFrom, lateNext, true));
+    searches.add(new PartitionSearch(partition, filter, deferredStart, deferredEnd, true));
   }
 
-  /** Returns the offset of the first event after a time, or the partition's end. */
-  private static long firstAfter(SearchedBatches.SearchedPartition partition, long timestampMs)
+  /**
+   * Returns the offset of the first event after the timestamp, or the partition's end offset if
+   * there is none.
+   */
+  private static long firstOffsetAfter(SearchChunk.PartitionSource partition, long timestampMs)
       throws IOException {
     try {
-      return switch (partition.firstSince(timestampMs + 1)) {
+      return switch (partition.offsetForTimestamp(timestampMs + 1)) {
         case OffsetLookup.Found(long offset, _, _) -> offset;
         case OffsetLookup.NotFound(long endOffset) -> endOffset;
-        case OffsetLookup.NoSuchPartition() -> throw new IOException("the partition is not here");
+        case OffsetLookup.NoSuchPartition() ->
+            throw new IOException("partition not found on this replica");
       };
     } catch (CorruptBatchException e) {
-      return Long.MAX_VALUE; // everything is searched from the end, and damage is passed over
+      // Fall back to searching the entire partition from its end, which skips corrupt batches.
+      return Long.MAX_VALUE;
     }
   }
 
-  /** Returns the searches of all ranges. */
+  /** Returns one search per offset range. */
   List<PartitionSearch> searches() {
     return searches;
   }
 
-  /** Returns how far the search has come, for its next request. */
+  /** Returns the progress of all ranges, in the layout that {@link #resume} expects. */
   List<Long> offsets() {
     List<Long> offsets = new ArrayList<>();
     for (PartitionSearch search : searches) {
-      if (search.isLate()) {
+      if (search.isDeferred()) {
         offsets.add(search.startOffset());
       }
       offsets.add(search.nextOffset());

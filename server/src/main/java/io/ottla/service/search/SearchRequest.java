@@ -4,18 +4,18 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A request to search a topic, or to go on with a search.
+ * A request to start or resume a search of a topic.
  *
- * @param partition the only partition to search; empty for all
- * @param filterCode a number that differs, most probably, between searches with different filters
- * @param maxEvents the maximum number of events, at least 1
- * @param cursor the cursor of the search's last answer; empty to begin with the newest events
+ * @param partition the partition to search, or empty for all partitions
+ * @param filterHash a hash of the filters, used to reject a cursor from a different search
+ * @param maxEvents the maximum number of events to return, at least 1
+ * @param cursor the cursor from the previous response, or empty to start at the newest events
  */
 public record SearchRequest(
     Optional<String> cluster,
     String topic,
     OptionalInt partition,
     EventFilter filter,
-    int filterCode,
+    int filterHash,
     int maxEvents,
     Optional<String> cursor) {}

@@ -4,15 +4,16 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * What a search found within its time. Immutable.
+ * One page of search results. Immutable.
  *
- * @param events the newest first, as far as the order of their partitions allows; perhaps none
- * @param searchedOffsets the number of offsets that this answer has covered
- * @param remainingOffsets the number of offsets that are still to be searched
- * @param cursor where the search goes on; empty if everything was searched
- * @param damaged the offsets that could not be searched
- * @param fromLeaders false if a partition had no leader, and its most advanced sure replica was
- *     searched
+ * @param events the matches, possibly none; in descending offset order within a partition's range,
+ *     and merged across ranges by timestamp, newest first
+ * @param searchedOffsets the number of offsets that this page covers
+ * @param remainingOffsets the number of offsets that remain to be searched
+ * @param cursor the cursor for the next page, or empty if the search is complete
+ * @param corruptRanges the offsets that were skipped because they are corrupt
+ * @param fromLeaders false if a partition had no leader, so that its most up-to-date verified
+ *     replica was searched instead
  */
 public record SearchResult(
     String topic,
@@ -20,5 +21,5 @@ public record SearchResult(
     long searchedOffsets,
     long remainingOffsets,
     Optional<String> cursor,
-    List<DamagedOffsets> damaged,
+    List<CorruptOffsetRange> corruptRanges,
     boolean fromLeaders) {}

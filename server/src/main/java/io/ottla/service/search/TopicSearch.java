@@ -9,159 +9,174 @@ import java.util.List;
 import java.util.PriorityQueue;
 
 /**
- * Searches several partitions at once, from the newest events to the oldest. The next event is
- * taken, or the next piece searched, in the partition whose events are the newest. One owner; used
- * once.
+ * Merges the searches of several partitions, newest event first. Each step collects an event from,
+ * or scans the next chunk of, the partition with the newest timestamp. Single-use and not
+ * thread-safe.
  */
 final class TopicSearch {
-  /** The size of an answer's events; a single one may exceed it. */
-  private static final long MOST_BYTES = 1024 * 1024;
+  /** The maximum total size of the events in a result. A single event may exceed it. */
+  private static final long MAX_RESULT_BYTES = 1024 * 1024;
 
-  /** The size of the events that partitions hold until their turn. */
-  private static final long MOST_HELD_BYTES = 8 * MOST_BYTES;
+  /** The maximum total size of the events buffered across all partitions. */
+  private static final long MAX_BUFFERED_BYTES = 8 * MAX_RESULT_BYTES;
 
-  /** The number of damaged places after which an answer is given. */
-  private static final int MOST_DAMAGED = 1_000;
+  /** The number of corrupt ranges after which the search returns early. */
+  private static final int MAX_CORRUPT_RANGES = 1_000;
 
   private static final Comparator<PartitionSearch> NEWEST_FIRST =
-      Comparator.comparingLong(PartitionSearch::newestMs)
+      Comparator.comparingLong(PartitionSearch::newestTimestampMs)
           .reversed()
           .thenComparingInt(PartitionSearch::partition);
 
   private final List<PartitionSearch> partitions;
   private final int maxEvents;
-  private final long mostNanos;
+  private final long timeBudgetNanos;
 
-  /** The partitions with something left to take or search. */
-  private final PriorityQueue<PartitionSearch> open = new PriorityQueue<>(NEWEST_FIRST);
+  /** The partitions that still have buffered events or unsearched offsets. */
+  private final PriorityQueue<PartitionSearch> unfinished = new PriorityQueue<>(NEWEST_FIRST);
 
   private final List<FoundEvent> events = new ArrayList<>();
-  private final List<DamagedOffsets> damaged = new ArrayList<>();
+  private final List<CorruptOffsetRange> corruptRanges = new ArrayList<>();
   private long eventBytes;
   private boolean isFull;
 
   /**
-   * @param mostNanos the time after which no further piece is begun
+   * Creates a search over the given partition ranges.
+   *
+   * @param timeBudgetNanos the time after which no further chunk is started
    */
-  TopicSearch(List<PartitionSearch> partitions, int maxEvents, long mostNanos) {
-    this.mostNanos = mostNanos;
+  TopicSearch(List<PartitionSearch> partitions, int maxEvents, long timeBudgetNanos) {
+    this.timeBudgetNanos = timeBudgetNanos;
     this.partitions = partitions;
     this.maxEvents = maxEvents;
-    partitions.forEach(this::addIfOpen);
+    partitions.forEach(this::enqueueIfUnfinished);
   }
 
-  private void addIfOpen(PartitionSearch partition) {
+  private void enqueueIfUnfinished(PartitionSearch partition) {
     if (!partition.isDone()) {
-      open.add(partition);
+      unfinished.add(partition);
     }
   }
 
-  /** Returns the events that were found, the newest first. */
+  /** Returns the matching events, newest first. */
   List<FoundEvent> events() {
     return events;
   }
 
-  /** Returns the size of the events' keys, values and headers. */
+  /** Returns the total size of the matching events' keys, values and headers. */
   long eventBytes() {
     return eventBytes;
   }
 
-  /** Returns the damage that was met. */
-  List<DamagedOffsets> damaged() {
-    return damaged;
-  }
-
-  /** Returns the number of offsets that were searched, and whose events were taken. */
-  long searched() {
-    return partitions.stream().mapToLong(PartitionSearch::searched).sum();
-  }
-
-  /** Returns the number of offsets that are still to be searched. */
-  long remaining() {
-    return partitions.stream().mapToLong(PartitionSearch::remaining).sum();
+  /** Returns the corrupt ranges that were skipped. */
+  List<CorruptOffsetRange> corruptRanges() {
+    return corruptRanges;
   }
 
   /**
-   * Searches until there are enough events, everything is searched, or the time is over. At least
-   * one piece is searched.
+   * Returns the number of offsets that have been searched and whose matches have been collected.
+   */
+  long searchedOffsets() {
+    return partitions.stream().mapToLong(PartitionSearch::searchedOffsets).sum();
+  }
+
+  /** Returns the number of offsets that remain to be searched. */
+  long remainingOffsets() {
+    return partitions.stream().mapToLong(PartitionSearch::remainingOffsets).sum();
+  }
+
+  /**
+   * Searches until the result is full, all offsets are covered or the time budget is spent. Scans
+   * at least one chunk, if any remain.
    *
-   * @throws IOException if a replica cannot answer now; what was found until then is kept
+   * @throws IOException if a replica is currently unreadable; the events collected so far remain
+   *     available
    */
   void run() throws IOException {
     long startNanos = System.nanoTime();
-    takeNewest();
+    collectNewest();
     do {
-      searchNewest();
-      takeNewest();
+      searchNextChunk();
+      collectNewest();
     } while (!isFull
-        && !open.isEmpty()
-        && damaged.size() < MOST_DAMAGED
-        && System.nanoTime() - startNanos < mostNanos);
-    if (searched() == 0) {
-      takeHeld();
+        && !unfinished.isEmpty()
+        && corruptRanges.size() < MAX_CORRUPT_RANGES
+        && System.nanoTime() - startNanos < timeBudgetNanos);
+    if (searchedOffsets() == 0) {
+      collectBuffered();
     }
   }
 
-  /** Takes events as long as no partition that is still to be searched may have newer ones. */
-  private void takeNewest() {
-    while (!isFull && !open.isEmpty() && open.element().hasEvent()) {
-      PartitionSearch newest = open.remove();
-      StoredRecord event = newest.event();
+  /**
+   * Moves buffered events to the result until the next event could come from a chunk that has not
+   * been scanned yet.
+   */
+  private void collectNewest() {
+    while (!isFull && !unfinished.isEmpty() && unfinished.element().hasEvent()) {
+      PartitionSearch newest = unfinished.remove();
+      StoredRecord event = newest.peekEvent();
       long sizeBytes = RecordCollector.sizeBytes(event);
-      if (events.isEmpty() || eventBytes + sizeBytes <= MOST_BYTES) {
-        newest.takeEvent();
+      if (events.isEmpty() || eventBytes + sizeBytes <= MAX_RESULT_BYTES) {
+        newest.removeEvent();
         events.add(new FoundEvent(newest.partition(), event));
         eventBytes += sizeBytes;
         isFull = events.size() >= maxEvents;
       } else {
         isFull = true;
       }
-      addIfOpen(newest);
+      enqueueIfUnfinished(newest);
     }
   }
 
   /**
-   * Takes the events that are held, although there may be newer ones. Without this, a search of so
-   * many partitions that the time is too short for one piece of each would never advance.
+   * Collects the buffered events even though unscanned chunks may contain newer ones. This
+   * guarantees progress when there are too many partitions to scan one chunk of each within the
+   * time budget.
    */
-  private void takeHeld() {
-    takeNewest();
-    while (!isFull && !open.isEmpty()) {
-      open.remove();
-      takeNewest();
+  private void collectBuffered() {
+    collectNewest();
+    while (!isFull && !unfinished.isEmpty()) {
+      unfinished.remove();
+      collectNewest();
     }
   }
 
-  private void searchNewest() throws IOException {
-    if (open.isEmpty()) {
+  private void searchNextChunk() throws IOException {
+    if (unfinished.isEmpty()) {
       return;
     }
-    PartitionSearch newest = open.remove();
-    damaged.addAll(newest.searchPiece(maxEvents - events.size(), MOST_BYTES));
-    addIfOpen(newest);
-    makeRoom();
-    giveWay();
+    PartitionSearch newest = unfinished.remove();
+    corruptRanges.addAll(newest.searchChunk(maxEvents - events.size(), MAX_RESULT_BYTES));
+    enqueueIfUnfinished(newest);
+    enforceBufferLimit();
+    yieldIfVirtual();
   }
 
-  /** Forgets the oldest of the events that are held if they take too much memory. */
-  private void makeRoom() {
-    long heldBytes = 0;
-    for (PartitionSearch partition : open) {
-      heldBytes += partition.heldBytes();
+  /**
+   * Evicts the buffers with the oldest events until the total is within {@link
+   * #MAX_BUFFERED_BYTES}.
+   */
+  private void enforceBufferLimit() {
+    long bufferedBytes = 0;
+    for (PartitionSearch partition : unfinished) {
+      bufferedBytes += partition.bufferedBytes();
     }
-    while (heldBytes > MOST_HELD_BYTES) {
+    while (bufferedBytes > MAX_BUFFERED_BYTES) {
       PartitionSearch oldest =
-          open.stream().filter(PartitionSearch::hasEvent).max(NEWEST_FIRST).orElseThrow();
-      heldBytes -= oldest.heldBytes();
-      open.remove(oldest);
-      oldest.forget();
-      open.add(oldest);
+          unfinished.stream().filter(PartitionSearch::hasEvent).max(NEWEST_FIRST).orElseThrow();
+      bufferedBytes -= oldest.bufferedBytes();
+      unfinished.remove(oldest);
+      oldest.evictBuffer();
+      unfinished.add(oldest);
     }
   }
 
-  /** Lets other requests run, as a virtual thread keeps its processor until it waits. */
+  /**
+   * Lets other requests run. A virtual thread is not preempted and would otherwise occupy its
+   * carrier thread until it blocks.
+   */
   @SuppressWarnings("ThreadPriorityCheck")
-  private static void giveWay() {
+  private static void yieldIfVirtual() {
     if (Thread.currentThread().isVirtual()) {
       Thread.yield();
     }

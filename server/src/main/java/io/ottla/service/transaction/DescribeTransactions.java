@@ -9,24 +9,37 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Tells which of Kafka's transactions are open, and where readers wait for them. Groups without a
- * leader are left out. Thread-safe.
+ * Lists the open Kafka transactions and the partitions whose last stable offset they hold back.
+ * Data groups without a leader are omitted. Thread-safe.
  */
 public record DescribeTransactions(TopicDirectory directory) {
-  /** An open transaction, with those of its partitions that the caller may see. */
-  public record TransactionDescription(TransactionalId id, List<HeldPartition> partitions) {}
+  /** An open transaction, with only those partitions that the principal is authorized to see. */
+  public record TransactionDescription(TransactionalId id, List<BlockedPartition> partitions) {}
 
-  /** A partition whose readers cannot pass this offset yet. */
-  public record HeldPartition(String topic, int partition, long firstOffset) {}
+  /**
+   * A partition in which an open transaction keeps {@code read_committed} consumers from advancing.
+   *
+   * @param firstOffset the transaction's first offset in the partition
+   */
+  public record BlockedPartition(String topic, int partition, long firstOffset) {}
 
-  /** Returns whether the caller may see an id, whatever it writes to. */
-  public boolean shows(ServingCluster cluster, String name) {
+  /**
+   * Returns whether the principal may see the transactional id regardless of the topics it writes
+   * to.
+   */
+  public boolean canDescribe(ServingCluster cluster, String transactionalId) {
     return directory.authorization().isUnlimited()
-        || directory.authorization().permissions().allowsTransactionalId(cluster.name(), name);
+        || directory
+            .authorization()
+            .permissions()
+            .allowsTransactionalId(cluster.name(), transactionalId);
   }
 
-  /** Returns the open transactions whose ids or topics the caller may see, the oldest first. */
-  public List<TransactionDescription> open(ServingCluster cluster) {
+  /**
+   * Returns the open transactions, oldest first. Includes a transaction if the principal may see
+   * its id or at least one of its topics.
+   */
+  public List<TransactionDescription> listOpen(ServingCluster cluster) {
     List<TransactionReport> reports =
         cluster.dataGroups().stream()
             .filter(_ -> cluster.transactionsEnabled())
@@ -38,19 +51,26 @@ public record DescribeTransactions(TopicDirectory directory) {
         .map(
             id ->
                 new TransactionDescription(
-                    id, partitions(cluster, reports, id.producer().producerId())))
-        .filter(one -> !one.partitions().isEmpty() || shows(cluster, one.id().name()))
+                    id, blockedPartitions(cluster, reports, id.producer().producerId())))
+        .filter(
+            description ->
+                !description.partitions().isEmpty()
+                    || canDescribe(cluster, description.id().name()))
         .toList();
   }
 
-  public List<TransactionDescription> open(String cluster) {
+  /**
+   * Returns the visible open transactions of the named cluster, or an empty list if there is no
+   * such cluster.
+   */
+  public List<TransactionDescription> listOpen(String cluster) {
     return directory.clusters().stream()
-        .filter(one -> one.name().equals(cluster))
-        .flatMap(one -> open(one).stream())
+        .filter(candidate -> candidate.name().equals(cluster))
+        .flatMap(match -> listOpen(match).stream())
         .toList();
   }
 
-  private List<HeldPartition> partitions(
+  private List<BlockedPartition> blockedPartitions(
       ServingCluster cluster, List<TransactionReport> reports, long producerId) {
     return reports.stream()
         .flatMap(report -> report.firstWrites().getOrDefault(producerId, List.of()).stream())
@@ -61,11 +81,13 @@ public record DescribeTransactions(TopicDirectory directory) {
                     .view()
                     .topic(write.topicId())
                     .map(
-                        topic -> new HeldPartition(topic.name(), write.partition(), write.offset()))
+                        topic ->
+                            new BlockedPartition(topic.name(), write.partition(), write.offset()))
                     .stream())
-        .filter(held -> directory.authorization().allowsTopic(cluster.name(), held.topic()))
+        .filter(blocked -> directory.authorization().allowsTopic(cluster.name(), blocked.topic()))
         .sorted(
-            Comparator.comparing(HeldPartition::topic).thenComparingInt(HeldPartition::partition))
+            Comparator.comparing(BlockedPartition::topic)
+                .thenComparingInt(BlockedPartition::partition))
         .toList();
   }
 }

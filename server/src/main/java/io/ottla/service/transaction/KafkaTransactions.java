@@ -24,33 +24,35 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The transactions of Kafka's producers, for one caller. Applying decides each step, so nothing
- * here needs a lock or a term. Thread-safe.
+ * Handles the transaction requests of Kafka producers on behalf of one principal. The state machine
+ * validates each step when it applies it, so this class needs neither locks nor term checks.
+ * Thread-safe.
  */
-public record KafkaTransactions(Permissions caller, TransactionCoordinators homes) {
-  /** The longest time-out of a transaction, which is Flink's default. */
-  public static final int LONGEST_TIMEOUT_MS = 3_600_000;
+public record KafkaTransactions(Permissions permissions, TransactionCoordinators coordinators) {
+  /** The maximum transaction timeout: one hour, which is Flink's default. */
+  public static final int MAX_TIMEOUT_MS = 3_600_000;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * Gives the id to a producer. Answers once the transaction before has ended in all groups, or
-   * after five seconds.
+   * Assigns the transactional id to a producer with a new epoch (InitProducerId). Then blocks for
+   * up to five seconds until the id's previous transaction has ended in all participant groups.
    */
-  public ServiceResult<TransactionOutcome> enter(
-      ServingCluster cluster, String name, InitProducer enter) {
-    return home(cluster, name).then(coordinator -> initProducer(coordinator, name, enter));
+  public ServiceResult<TransactionOutcome> initProducer(
+      ServingCluster cluster, String transactionalId, InitProducer step) {
+    return authorizedCoordinator(cluster, transactionalId)
+        .then(coordinator -> initProducer(coordinator, transactionalId, step));
   }
 
   private static ServiceResult<TransactionOutcome> initProducer(
-      TransactionCoordinator coordinator, String name, InitProducer enter) {
+      TransactionCoordinator coordinator, String name, InitProducer step) {
     ServiceResult<TransactionOutcome> result =
         coordinator
             .state()
             .then(state -> checkCapacity(coordinator, state, name))
-            .then(_ -> coordinator.step(name, enter));
+            .then(_ -> coordinator.submitStep(name, step));
     if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome applied)) {
-      var _ = isKept(coordinator, applied);
+      var _ = awaitDelivery(coordinator, applied);
     }
     return result;
   }
@@ -61,55 +63,80 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
       return ServiceResult.ok(Done.DONE);
     }
     return ServiceResult.rejected(
-        ErrorCode.OVERLOADED, "there is no memory for one more transactional id");
+        ErrorCode.OVERLOADED, "not enough memory for another transactional id");
   }
 
-  public ServiceResult<TransactionOutcome> join(
-      ServingCluster cluster, String name, AddParticipants join) {
-    return home(cluster, name).then(home -> home.step(name, join));
+  /** Adds data groups as participants of the producer's transaction. */
+  public ServiceResult<TransactionOutcome> addParticipants(
+      ServingCluster cluster, String transactionalId, AddParticipants step) {
+    return authorizedCoordinator(cluster, transactionalId)
+        .then(coordinator -> coordinator.submitStep(transactionalId, step));
   }
 
-  /** Commits or aborts. The verdict is {@code BUSY} until all groups show the outcome. */
-  public ServiceResult<TransactionOutcome> finish(
-      ServingCluster cluster, String name, EndTxn finish) {
-    return home(cluster, name).then(coordinator -> endTransaction(coordinator, name, finish));
+  /**
+   * Commits or aborts the transaction (EndTxn). The result is {@code BUSY} if the participant
+   * groups have not all applied the outcome within five seconds.
+   */
+  public ServiceResult<TransactionOutcome> endTransaction(
+      ServingCluster cluster, String transactionalId, EndTxn step) {
+    return authorizedCoordinator(cluster, transactionalId)
+        .then(coordinator -> endTransaction(coordinator, transactionalId, step));
   }
 
   private static ServiceResult<TransactionOutcome> endTransaction(
-      TransactionCoordinator coordinator, String name, EndTxn finish) {
+      TransactionCoordinator coordinator, String name, EndTxn step) {
     return coordinator
-        .step(name, finish)
+        .submitStep(name, step)
         .map(
             result ->
-                isKept(coordinator, result)
+                awaitDelivery(coordinator, result)
                     ? result
                     : new TransactionOutcome(TransactionResult.BUSY));
   }
 
-  private static boolean isKept(TransactionCoordinator home, TransactionOutcome ruled) {
+  /**
+   * If the step succeeded, waits for the participant groups to apply their outbox entries. Returns
+   * false only if that wait fails.
+   */
+  private static boolean awaitDelivery(
+      TransactionCoordinator coordinator, TransactionOutcome outcome) {
     boolean hasEnded =
-        ruled.result() == TransactionResult.DONE || ruled.result() == TransactionResult.DUPLICATE;
+        outcome.result() == TransactionResult.DONE
+            || outcome.result() == TransactionResult.DUPLICATE;
     return !hasEnded
-        || home.keep(
-            ruled.id().orElseThrow().participantGroups(), System.nanoTime() + PATIENCE.toNanos());
+        || coordinator.deliverOutbox(
+            outcome.id().orElseThrow().participantGroups(),
+            System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
   }
-
-  /** The leave to write under the number of a transaction, if the verdict is {@code DONE}. */
-  public record WriteLeave(TransactionResult verdict, long number) {}
 
   /**
-   * Returns the number under which a producer may write to a data group, which joins first if it
-   * has to. An outdated number does no harm, as the group's fence refuses it.
+   * Permission to write as part of a transaction.
    *
-   * @param mayBegin whether a write begins a transaction (KIP-890)
+   * @param result {@code DONE} if the write is permitted, otherwise the reason it is not
+   * @param transactionNumber the transaction number to attach to the write
    */
-  public ServiceResult<WriteLeave> write(
-      ServingCluster cluster, String name, ProducerKey producer, int group, boolean mayBegin) {
-    return home(cluster, name)
-        .then(coordinator -> joinIfNeeded(cluster, coordinator, name, producer, group, mayBegin));
+  public record WritePermit(TransactionResult result, long transactionNumber) {}
+
+  /**
+   * Returns the transaction number under which a producer may write to a data group, first adding
+   * the group as a participant if necessary. A stale number is safe, because the group fences such
+   * writes.
+   *
+   * @param mayBegin whether a write implicitly begins a transaction (KIP-890)
+   */
+  public ServiceResult<WritePermit> acquireWritePermit(
+      ServingCluster cluster,
+      String transactionalId,
+      ProducerKey producer,
+      int group,
+      boolean mayBegin) {
+    return authorizedCoordinator(cluster, transactionalId)
+        .then(
+            coordinator ->
+                joinIfNeeded(cluster, coordinator, transactionalId, producer, group, mayBegin));
   }
 
-  private static ServiceResult<WriteLeave> joinIfNeeded(
+  private static ServiceResult<WritePermit> joinIfNeeded(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
       String name,
@@ -124,26 +151,30 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
                 leader -> leader.transactions().openTransactions().find(producer.producerId()));
     if (open.isPresent() && open.get().producer().equals(producer)) {
       return ServiceResult.ok(
-          new WriteLeave(TransactionResult.DONE, open.get().transactionNumber()));
+          new WritePermit(TransactionResult.DONE, open.get().transactionNumber()));
     }
     Optional<TransactionalId> id = coordinator.find(name);
     if (id.isPresent() && id.get().allowsWrite(producer, group)) {
-      return ServiceResult.ok(new WriteLeave(TransactionResult.DONE, id.get().transactionNumber()));
+      return ServiceResult.ok(
+          new WritePermit(TransactionResult.DONE, id.get().transactionNumber()));
     }
     return coordinator
-        .step(name, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin))
+        .submitStep(name, new AddParticipants(producer, new TreeSet<>(Set.of(group)), mayBegin))
         .map(
             result ->
-                new WriteLeave(
+                new WritePermit(
                     result.result(),
                     result.id().map(TransactionalId::transactionNumber).orElse(0L)));
   }
 
-  /** Aborts an open transaction for an operator, and fences its producer. */
-  public ServiceResult<Done> abort(ServingCluster cluster, String name) {
-    TransactionCoordinator home = homes.of(cluster, name);
-    return LeaderRetry.call(cluster, () -> forceAbort(home, name))
-        .then(result -> awaitAbort(home, name, result));
+  /**
+   * Aborts an open transaction at an operator's request and fences its producer. Fails with {@code
+   * TRANSACTION_NOT_FOUND} if the id has no open transaction.
+   */
+  public ServiceResult<Done> abort(ServingCluster cluster, String transactionalId) {
+    TransactionCoordinator coordinator = coordinators.coordinatorFor(cluster, transactionalId);
+    return LeaderRetry.call(cluster, () -> forceAbort(coordinator, transactionalId))
+        .then(result -> awaitAbort(coordinator, transactionalId, result));
   }
 
   private static ServiceResult<TransactionOutcome> forceAbort(
@@ -154,13 +185,14 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
         .then(
             id ->
                 id.isPresent()
-                    ? coordinator.step(name, new ForceAbort(id.get().transactionNumber(), false))
+                    ? coordinator.submitStep(
+                        name, new ForceAbort(id.get().transactionNumber(), false))
                     : ServiceResult.ok(new TransactionOutcome(TransactionResult.NOT_OPEN)));
   }
 
   private static ServiceResult<Done> awaitAbort(
       TransactionCoordinator coordinator, String name, TransactionOutcome result) {
-    var _ = isKept(coordinator, result);
+    var _ = awaitDelivery(coordinator, result);
     if (result.result() != TransactionResult.DONE) {
       return ServiceResult.rejected(
           ErrorCode.TRANSACTION_NOT_FOUND,
@@ -169,18 +201,19 @@ public record KafkaTransactions(Permissions caller, TransactionCoordinators home
     return ServiceResult.ok(Done.DONE);
   }
 
-  private ServiceResult<TransactionCoordinator> home(ServingCluster cluster, String name) {
-    if (!caller.allowsTransactionalId(cluster.name(), name)) {
+  private ServiceResult<TransactionCoordinator> authorizedCoordinator(
+      ServingCluster cluster, String transactionalId) {
+    if (!permissions.allowsTransactionalId(cluster.name(), transactionalId)) {
       return ServiceResult.rejected(
-          ErrorCode.FORBIDDEN, "your rights do not include this transactional id");
+          ErrorCode.FORBIDDEN, "you do not have permission to use this transactional id");
     }
-    if (!Names.isLabel(name)) {
+    if (!Names.isLabel(transactionalId)) {
       return ServiceResult.rejected(
-          ErrorCode.INVALID_REQUEST, "a transactional id has 1 to 249 printable characters");
+          ErrorCode.INVALID_REQUEST, "a transactional id must have 1 to 249 printable characters");
     }
     return cluster
         .enableTransactions()
         .<ServiceResult<TransactionCoordinator>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(homes.of(cluster, name)));
+        .orElseGet(() -> ServiceResult.ok(coordinators.coordinatorFor(cluster, transactionalId)));
   }
 }

@@ -18,25 +18,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Aborts the transactions whose end will never come, since {@code ottla recover} has taken a group
- * back. Stateless.
+ * Aborts transactions that are open in a participant group but will never be ended by their
+ * coordinator, because {@code ottla recover} rolled a data group back. Stateless.
  *
- * <p>Always true: an abort from here follows the real end, if there is one, and then changes
- * nothing. A home opens a transaction before its first write. So if no home has it open any more,
- * its end is among what was owed by then.
+ * <p>Invariant: if a transaction does have a regular end marker, the abort is ordered after it and
+ * has no effect. A coordinator opens a transaction before its first write. So if no coordinator
+ * still has it open, any end marker has already been added to an outbox, and all outboxes are
+ * flushed before aborting.
  */
-record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators homes) {
+record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators coordinators) {
   private static final Logger LOG = LoggerFactory.getLogger(OrphanedTransactions.class);
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(5);
 
   private record GroupLeader(DataGroup group, long term, DataGroupTransactions state) {}
 
   /**
-   * Returns whether none is left. That needs all leaders in this process, as they are after a
-   * recovery.
+   * Aborts all orphaned transactions. Requires all data group leaders to be in this process, as
+   * they are after a recovery.
+   *
+   * @return true if no orphans remain
    */
   boolean abortAll() {
-    List<GroupLeader> leaders = leaders();
+    List<GroupLeader> leaders = localLeaders();
     if (leaders.size() < cluster.dataGroups().size()) {
       return false;
     }
@@ -50,7 +53,8 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
               open ->
                   aborts
                       .computeIfAbsent(
-                          abort(open.producer(), open.transactionNumber()), _ -> new ArrayList<>())
+                          abortCommand(open.producer(), open.transactionNumber()),
+                          _ -> new ArrayList<>())
                       .add(leader.group()));
     }
     for (GroupLeader leader : leaders) {
@@ -58,14 +62,15 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
           .state()
           .table()
           .withOpenTransaction()
-          .forEach(id -> aborts.remove(abort(id.producer(), id.transactionNumber())));
+          .forEach(id -> aborts.remove(abortCommand(id.producer(), id.transactionNumber())));
     }
     return aborts.isEmpty()
-        || (leaders.stream().allMatch(this::keepsAll)
-            && aborts.entrySet().stream().allMatch(one -> submit(one.getKey(), one.getValue())));
+        || (leaders.stream().allMatch(this::flushOutbox)
+            && aborts.entrySet().stream()
+                .allMatch(entry -> submitAbort(entry.getKey(), entry.getValue())));
   }
 
-  private List<GroupLeader> leaders() {
+  private List<GroupLeader> localLeaders() {
     List<GroupLeader> leaders = new ArrayList<>();
     for (DataGroup group : cluster.dataGroups()) {
       Optional<Leadership> leader = group.leader();
@@ -73,32 +78,34 @@ record OrphanedTransactions(ServingCluster cluster, TransactionCoordinators home
           .localLeader()
           .filter(_ -> leader.isPresent() && leader.equals(group.leader()))
           .ifPresent(
-              led ->
+              replica ->
                   leaders.add(
-                      new GroupLeader(group, leader.orElseThrow().term(), led.transactions())));
+                      new GroupLeader(group, leader.orElseThrow().term(), replica.transactions())));
     }
     return leaders;
   }
 
   /**
-   * The empty entry proves that the leader's state was not stale, and that no step was half
-   * applied.
+   * Delivers the leader's entire outbox and returns whether that succeeded. First commits an empty
+   * entry in the same term, to confirm that the state read earlier was not stale and that no step
+   * is partially applied.
    */
-  private boolean keepsAll(GroupLeader leader) {
-    List<Integer> all = cluster.dataGroups().stream().map(DataGroup::number).toList();
+  private boolean flushOutbox(GroupLeader leader) {
+    List<Integer> groupNumbers = cluster.dataGroups().stream().map(DataGroup::number).toList();
     return leader.group().accumulator().submitInTerm(leader.term(), List.of())
             instanceof ProposalOutcome.Applied
-        && homes.of(cluster, leader.group()).keep(all, System.nanoTime() + PATIENCE.toNanos());
+        && coordinators
+            .coordinatorFor(cluster, leader.group())
+            .deliverOutbox(groupNumbers, System.nanoTime() + DELIVERY_TIMEOUT.toNanos());
   }
 
-  private static EndTransaction abort(ProducerKey producer, long number) {
-    return new EndTransaction(producer.producerId(), number, false);
+  private static EndTransaction abortCommand(ProducerKey producer, long transactionNumber) {
+    return new EndTransaction(producer.producerId(), transactionNumber, false);
   }
 
-  private boolean submit(EndTransaction abort, List<DataGroup> groups) {
+  private boolean submitAbort(EndTransaction abort, List<DataGroup> groups) {
     LOG.warn(
-        "transaction without a coordinator is aborted, unless it has just ended: cluster={}"
-            + " producer={}",
+        "aborting orphaned transaction, unless it has just ended: cluster={} producer={}",
         cluster.name(),
         abort.producerId());
     return groups.stream().allMatch(group -> group.submit(abort).equals(CommandResult.DONE));

@@ -18,104 +18,118 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 
 /**
- * Sends one data group what one home owes to it, while that home is led here. Thread-safe.
+ * Delivers a transaction coordinator's outbox to one participant group, in order. Runs on the
+ * coordinator's leader. Delivery is at least once; the participant deduplicates. Thread-safe.
  *
- * <p>Always true: a part is sent together with all older ones that the group has not confirmed. So
- * no part overtakes another, even if two leaders send at once.
+ * <p>Invariant: a transaction part is sent together with all earlier parts that the participant has
+ * not acknowledged. Parts are therefore never reordered, even if two leaders send concurrently.
  */
 final class OutboxSender {
-  private static final int ENTRY_BYTES = 1 << 20;
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final int MAX_BATCH_BYTES = 1 << 20;
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
   private final ServingCluster cluster;
-  private final DataGroup home;
-  private final int group;
+  private final DataGroup coordinatorGroup;
+  private final int participant;
 
   /**
-   * The numbers that somebody waits for. A thread sends while there are any. The monitor guards
-   * them, and nobody is woken under it.
+   * The pending futures, keyed by the part they wait for. The sender thread runs while this map is
+   * not empty. Guarded by {@code this}; futures are completed outside the lock.
    */
-  private final NavigableMap<PartSequence, CompletableFuture<Boolean>> wanted = new TreeMap<>();
+  private final NavigableMap<PartSequence, CompletableFuture<Boolean>> waiters = new TreeMap<>();
 
-  /** What the group has confirmed to this keeper. Only the sending thread writes it. */
-  private volatile PartSequence kept = PartSequence.NONE;
+  /**
+   * The last part that the participant has acknowledged to this sender. Written only by the sender
+   * thread.
+   */
+  private volatile PartSequence lastDelivered = PartSequence.NONE;
 
-  OutboxSender(ServingCluster cluster, DataGroup home, int group) {
+  OutboxSender(ServingCluster cluster, DataGroup coordinatorGroup, int participant) {
     this.cluster = cluster;
-    this.home = home;
-    this.group = group;
+    this.coordinatorGroup = coordinatorGroup;
+    this.participant = participant;
   }
 
   /**
-   * Has all parts up to this number sent, and never blocks. The result is true once the group has
-   * them, and false if the home is led elsewhere.
+   * Requests delivery of all parts up to and including {@code upTo}. Does not block.
+   *
+   * @return a future that completes with true once the participant has applied the parts, or with
+   *     false if the coordinator's leader is no longer local
    */
   synchronized Future<Boolean> send(PartSequence upTo) {
-    if (kept.compareTo(upTo) >= 0) {
+    if (lastDelivered.compareTo(upTo) >= 0) {
       return CompletableFuture.completedFuture(true);
     }
-    if (wanted.isEmpty()) {
-      Loop.create(Thread.ofVirtual(), "promises-" + home.number() + "-" + group, this::turn)
+    if (waiters.isEmpty()) {
+      Loop.create(
+              Thread.ofVirtual(),
+              "outbox-sender-" + coordinatorGroup.number() + "-" + participant,
+              this::runOnce)
           .start();
     }
-    return wanted.computeIfAbsent(upTo, _ -> new CompletableFuture<>());
+    return waiters.computeIfAbsent(upTo, _ -> new CompletableFuture<>());
   }
 
-  private boolean turn() throws InterruptedException {
+  /** Sends one batch of parts, and returns whether the sender thread should continue. */
+  private boolean runOnce() throws InterruptedException {
     PartSequence upTo;
     synchronized (this) {
-      upTo = wanted.lastKey();
+      upTo = waiters.lastKey();
     }
-    TransactionOutbox promises =
-        home.localLeader().map(led -> led.transactions().outbox()).orElse(null);
-    if (promises == null) {
-      return answer(upTo, false);
+    TransactionOutbox outbox =
+        coordinatorGroup.localLeader().map(leader -> leader.transactions().outbox()).orElse(null);
+    if (outbox == null) {
+      return completeWaiters(upTo, false);
     }
-    List<OutboxEntry> parts = promises.pendingFor(group, kept, ENTRY_BYTES);
+    List<OutboxEntry> parts = outbox.pendingFor(participant, lastDelivered, MAX_BATCH_BYTES);
     if (parts.isEmpty()) {
-      return answer(upTo, true); // another leader has sent and struck them
+      // Another leader has already delivered the parts and removed them from the outbox.
+      return completeWaiters(upTo, true);
     }
-    if (group > cluster.dataGroups().size()
+    if (participant > cluster.dataGroups().size()
         || !cluster
-            .dataGroup(group)
-            .submit(new ApplyParts(home.number(), parts))
+            .dataGroup(participant)
+            .submit(new ApplyParts(coordinatorGroup.number(), parts))
             .equals(CommandResult.DONE)) {
-      Thread.sleep(PAUSE);
+      Thread.sleep(RETRY_BACKOFF);
       return true;
     }
-    kept = parts.getLast().sequence();
-    if (promises.pendingBytes() > ENTRY_BYTES || promises.hasPendingForwards()) {
-      strike(kept);
+    lastDelivered = parts.getLast().sequence();
+    if (outbox.pendingBytes() > MAX_BATCH_BYTES || outbox.hasPendingForwards()) {
+      trimOutbox(lastDelivered);
     }
-    return answer(kept, true);
+    return completeWaiters(lastDelivered, true);
   }
 
-  /** Ends the waits up to this number. Returns whether others are left. */
-  private boolean answer(PartSequence upTo, boolean isKept) {
-    List<CompletableFuture<Boolean>> ended;
-    boolean goesOn;
+  /** Completes the futures up to and including {@code upTo}, and returns whether any remain. */
+  private boolean completeWaiters(PartSequence upTo, boolean delivered) {
+    List<CompletableFuture<Boolean>> futures;
+    boolean hasWaiters;
     synchronized (this) {
-      ended = List.copyOf(wanted.headMap(upTo, true).values());
-      wanted.headMap(upTo, true).clear();
-      goesOn = !wanted.isEmpty();
+      futures = List.copyOf(waiters.headMap(upTo, true).values());
+      waiters.headMap(upTo, true).clear();
+      hasWaiters = !waiters.isEmpty();
     }
-    ended.forEach(one -> one.complete(isKept));
-    return goesOn;
+    futures.forEach(future -> future.complete(delivered));
+    return hasWaiters;
   }
 
   /**
-   * Tells the home what is kept, if it still owes some of that. No request waits for this, so a
-   * timer does it.
+   * Proposes removing the delivered parts from the outbox, if it still contains any. No request
+   * depends on this, so it runs from the timer.
    */
-  void strikeKept(TransactionOutbox promises) {
-    PartSequence upTo = kept;
-    if (promises.pendingFor(group, PartSequence.NONE, 0).stream()
+  void trimDelivered(TransactionOutbox outbox) {
+    PartSequence upTo = lastDelivered;
+    if (outbox.pendingFor(participant, PartSequence.NONE, 0).stream()
         .anyMatch(oldest -> oldest.sequence().compareTo(upTo) <= 0)) {
-      strike(upTo);
+      trimOutbox(upTo);
     }
   }
 
-  private void strike(PartSequence upTo) {
-    var _ = home.accumulator().submit(List.of(OfTransaction.of(new AcknowledgeParts(group, upTo))));
+  private void trimOutbox(PartSequence upTo) {
+    var _ =
+        coordinatorGroup
+            .accumulator()
+            .submit(List.of(OfTransaction.of(new AcknowledgeParts(participant, upTo))));
   }
 }

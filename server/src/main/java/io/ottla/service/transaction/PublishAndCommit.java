@@ -13,7 +13,7 @@ import io.ottla.service.consumer.offset.CommitOffsets;
 import io.ottla.service.consumer.offset.CommitOffsets.PlannedCommit;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
@@ -49,41 +49,47 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Publishes events to any topics of a cluster, and finishes what they were made from: all of it or
- * nothing. Thread-safe.
+ * Implements HTTP transactions: atomically publishes events to any topics of a cluster and,
+ * optionally, commits the input offsets or acknowledges the input queue events. Thread-safe.
  *
- * <p>The home is the data group that can tell a repetition: that of the consumer, of the leased
- * events, or of the producer. The request is answered at its leader's node.
+ * <p>The coordinator is the data group that can detect a duplicate request: the group that stores
+ * the consumer, the leased events or the producer. The request is handled on the node of that
+ * group's leader.
  */
 public final class PublishAndCommit {
-  private static final long MOST_OWED_BYTES = 4 << 20;
+  private static final long MAX_OUTBOX_BYTES = 4 << 20;
 
-  /** The most bytes of a commit's record without metadata, and of each character of that. */
-  private static final int COMMIT_BYTES = 1500;
+  /** An upper bound on the size of an offset commit record, excluding its metadata. */
+  private static final int MAX_OFFSET_RECORD_BYTES = 1500;
 
-  private static final int ESCAPE_BYTES = 6;
+  /** An upper bound on the size of one metadata character after JSON escaping. */
+  private static final int MAX_BYTES_PER_CHAR = 6;
 
   private final TopicDirectory directory;
   private final ProduceEvents produce;
   private final CommitOffsets commit;
-  private final TransactionCoordinators homes;
+  private final TransactionCoordinators coordinators;
 
-  /** Creates the use case for a caller who may publish to the topics of this directory. */
+  /**
+   * Creates the service for a principal that is authorized to publish to the topics in {@code
+   * directory}.
+   */
   public PublishAndCommit(
       TopicDirectory directory,
       ProduceEvents produce,
       CommitOffsets commit,
-      TransactionCoordinators homes) {
+      TransactionCoordinators coordinators) {
     this.directory = directory;
     this.produce = produce;
     this.commit = commit;
-    this.homes = homes;
+    this.coordinators = coordinators;
   }
 
   /**
-   * The events of a transaction.
+   * The events to publish in a transaction.
    *
-   * @param timeout how long to wait until all events can be read
+   * @param producer the producer id and sequence by which retries are deduplicated, if any
+   * @param timeout how long to wait for all events to become readable
    */
   public record TransactionRequest(
       Optional<String> cluster,
@@ -92,16 +98,17 @@ public final class PublishAndCommit {
       Duration timeout) {}
 
   /**
-   * A transaction that is on the disks of a majority.
+   * A committed transaction, which is durable on a majority of replicas.
    *
-   * @param isReadable whether all its events are known to be in their partitions
-   * @param isRepeated whether an earlier request with this sequence has committed it; there is no
-   *     {@code commit} then
+   * @param isReadable whether all events are known to have been appended to their partitions
+   * @param isDuplicate whether an earlier request with the same sequence committed the transaction
+   * @param commit the result of the offset commit; empty if none was requested or this is a
+   *     duplicate
    */
   public record CommittedTransaction(
-      boolean isReadable, boolean isRepeated, Optional<CommitResult> commit) {}
+      boolean isReadable, boolean isDuplicate, Optional<CommitResult> commit) {}
 
-  private record HomeVerdict(TransactionResult verdict, Optional<CommitResult> commit) {}
+  private record CoordinatorOutcome(TransactionResult result, Optional<CommitResult> commit) {}
 
   /**
    * The steps that differ between publishing only, accepting leases and committing offsets.
@@ -113,29 +120,34 @@ public final class PublishAndCommit {
   private record CommitStrategy(
       String input,
       Function<List<TransactionPart>, TransactionCoordinator> coordinator,
-      BiFunction<TransactionCoordinator, CommitTransaction, ServiceResult<HomeVerdict>> decide) {}
+      BiFunction<TransactionCoordinator, CommitTransaction, ServiceResult<CoordinatorOutcome>>
+          decide) {}
 
-  /** Publishes at least one event. */
+  /**
+   * Atomically publishes the request's events, of which there must be at least one. Blocks until
+   * they are readable or the request's timeout elapses.
+   */
   public ServiceResult<CommittedTransaction> publish(TransactionRequest request) {
     return directory
         .topic(request.cluster(), request.events().getFirst().topic())
-        .then(found -> publish(found.cluster(), request));
+        .then(topicRef -> publish(topicRef.cluster(), request));
   }
 
   private ServiceResult<CommittedTransaction> publish(
       ServingCluster cluster, TransactionRequest request) {
     var strategy =
         new CommitStrategy(
-            "", parts -> selectCoordinator(cluster, request, parts), PublishAndCommit::decide);
-    return run(cluster, request, strategy);
+            "", parts -> selectCoordinator(cluster, request, parts), PublishAndCommit::submit);
+    return execute(cluster, request, strategy);
   }
 
   private TransactionCoordinator selectCoordinator(
       ServingCluster cluster, TransactionRequest request, List<TransactionPart> parts) {
     if (request.producer().isPresent()) {
-      return homes.of(cluster, Long.toString(request.producer().get().producerId()));
+      return coordinators.coordinatorFor(
+          cluster, Long.toString(request.producer().get().producerId()));
     }
-    return homes.of(
+    return coordinators.coordinatorFor(
         cluster,
         Stream.concat(
                 parts.stream().map(part -> cluster.dataGroup(part.group())),
@@ -146,21 +158,24 @@ public final class PublishAndCommit {
   }
 
   /**
-   * Publishes and accepts, if the leases still hold all their events. They must be of one
-   * partition, as those of one take are.
+   * Atomically publishes events and acknowledges the leased ones. Fails unless the leases still
+   * hold all their events.
+   *
+   * @param leases one or more leases from the same partition, as returned by a single take
    */
   public ServiceResult<CommittedTransaction> accept(
       TransactionRequest request, ServedQueue queue, List<Lease> leases) {
-    long place = leases.getFirst().place();
+    long partitionHash = leases.getFirst().partitionHash();
     QueuePartition partition =
         queue.partitions().stream()
-            .filter(one -> Lease.placeOf(one.key()) == place)
+            .filter(candidate -> Lease.partitionHashOf(candidate.key()) == partitionHash)
             .findAny()
             .orElse(null);
-    if (partition == null || leases.stream().anyMatch(lease -> lease.place() != place)) {
+    if (partition == null
+        || leases.stream().anyMatch(lease -> lease.partitionHash() != partitionHash)) {
       return ServiceResult.rejected(
           ServiceError.invalid(
-              "accept", "accept must have leases that one take of this queue has answered"));
+              "accept", "accept must contain leases returned by a single take from this queue"));
     }
     List<Ack> acks = new ArrayList<>();
     for (Lease lease : leases) {
@@ -168,69 +183,78 @@ public final class PublishAndCommit {
           .ranges()
           .forEach((first, end) -> acks.add(new Ack(AckType.ACCEPT, lease.id(), first, end)));
     }
-    ByteBuffer accept =
+    ByteBuffer ackEntry =
         DataEntryCodec.encode(
             List.of(
                 new OfQueue(
                     partition.key(), new AckAndTake(partition.rules(), 0, 0, false, acks))));
-    String input =
+    String inputFingerprint =
         leases.stream()
             .map(lease -> lease.id() + "" + lease.ranges())
             .collect(Collectors.joining());
     var strategy =
         new CommitStrategy(
-            input,
-            _ -> homes.of(queue.cluster(), partition.group()),
+            inputFingerprint,
+            _ -> coordinators.coordinatorFor(queue.cluster(), partition.group()),
             (coordinator, transaction) ->
-                decideWithLeases(coordinator, transaction, partition, accept));
-    return run(queue.cluster(), request, strategy);
+                decideWithLeases(coordinator, transaction, partition, ackEntry));
+    return execute(queue.cluster(), request, strategy);
   }
 
-  private static ServiceResult<HomeVerdict> decideWithLeases(
+  private static ServiceResult<CoordinatorOutcome> decideWithLeases(
       TransactionCoordinator coordinator,
       CommitTransaction transaction,
       QueuePartition partition,
       ByteBuffer accept) {
-    var own =
+    var ackPart =
         new TransactionPart(coordinator.group().number(), TransactionPart.ANY_GROUP_COUNT, accept);
-    ServiceResult<HomeVerdict> result =
-        decide(
-            coordinator, transaction.merge(new CommitTransaction(Optional.empty(), List.of(own))));
+    ServiceResult<CoordinatorOutcome> result =
+        submit(
+            coordinator,
+            transaction.merge(new CommitTransaction(Optional.empty(), List.of(ackPart))));
     partition.wakeWorkers();
     return result;
   }
 
-  /** Publishes and commits, unless the commit's cursor is committed already. */
+  /**
+   * Atomically publishes events and commits a consumer's offsets. Fails with {@code
+   * ALREADY_COMMITTED} if the cursor has already been committed.
+   *
+   * @throws IllegalArgumentException if the commit specifies neither a cursor nor explicit offsets
+   */
   public ServiceResult<CommittedTransaction> commit(
-      TransactionRequest request, CommitRequest.ByConsumer read) {
-    String input =
-        switch (read) {
+      TransactionRequest request, CommitRequest.ByConsumer commitRequest) {
+    String inputFingerprint =
+        switch (commitRequest) {
           case CommitRequest.UpToCursor upTo -> upTo.cursor();
-          case CommitRequest.Offsets given ->
-              given.offsets().stream()
-                  .map(one -> one.partition() + "@" + one.offset() + one.metadata().orElse(""))
+          case CommitRequest.Offsets explicit ->
+              explicit.offsets().stream()
+                  .map(
+                      offset ->
+                          offset.partition() + "@" + offset.offset() + offset.metadata().orElse(""))
                   .collect(Collectors.joining(","));
           case CommitRequest.Position _ ->
-              throw new IllegalArgumentException("a position cannot tell a repetition");
+              throw new IllegalArgumentException("a commit by position cannot be deduplicated");
         };
-    return commit.plan(read).then(plan -> commit(request, plan, input));
+    return commit.plan(commitRequest).then(plan -> commit(request, plan, inputFingerprint));
   }
 
   private ServiceResult<CommittedTransaction> commit(
-      TransactionRequest request, PlannedCommit plan, String input) {
-    ServingCluster cluster = plan.found().cluster();
+      TransactionRequest request, PlannedCommit plan, String inputFingerprint) {
+    ServingCluster cluster = plan.consumerRef().cluster();
     long commitBytes =
-        (long) plan.partitions() * COMMIT_BYTES + (long) input.length() * ESCAPE_BYTES;
+        (long) plan.partitionCount() * MAX_OFFSET_RECORD_BYTES
+            + (long) inputFingerprint.length() * MAX_BYTES_PER_CHAR;
     var strategy =
         new CommitStrategy(
-            input,
-            _ -> homes.of(cluster, plan.found().consumer().group()),
+            inputFingerprint,
+            _ -> coordinators.coordinatorFor(cluster, plan.consumerRef().consumer().group()),
             (coordinator, transaction) ->
                 decideWithOffsets(coordinator, transaction, plan, commitBytes));
-    return run(cluster, request, strategy);
+    return execute(cluster, request, strategy);
   }
 
-  private ServiceResult<CommittedTransaction> run(
+  private ServiceResult<CommittedTransaction> execute(
       ServingCluster cluster, TransactionRequest request, CommitStrategy strategy) {
     long startNanos = System.nanoTime();
     if (request.cluster().filter(name -> !name.equals(cluster.name())).isPresent()) {
@@ -238,7 +262,7 @@ public final class PublishAndCommit {
           ServiceError.invalid("cluster", "the consumer belongs to cluster " + cluster.name()));
     }
     return produce
-        .prepare(cluster, request.events(), request.producer())
+        .prepareTransaction(cluster, request.events(), request.producer())
         .map(events -> new PreparedTransaction(cluster, request, strategy, events, startNanos))
         .then(prepared -> LeaderRetry.call(cluster, () -> attempt(prepared)));
   }
@@ -264,7 +288,7 @@ public final class PublishAndCommit {
 
   /** Assigns the events to data groups on every attempt, because a split may move partitions. */
   private ServiceResult<CommittedTransaction> attempt(PreparedTransaction prepared) {
-    return prepared.events().parts().then(parts -> commitParts(prepared, parts));
+    return prepared.events().buildParts().then(parts -> commitParts(prepared, parts));
   }
 
   private ServiceResult<CommittedTransaction> commitParts(
@@ -273,9 +297,9 @@ public final class PublishAndCommit {
     CommitTransaction transaction = new CommitTransaction(prepared.dedupToken(), parts);
     return coordinator
         .state()
-        .then(state -> admit(prepared.cluster(), coordinator, state, transaction))
+        .then(state -> checkAdmission(prepared.cluster(), coordinator, state, transaction))
         .then(admitted -> prepared.strategy().decide().apply(coordinator, admitted))
-        .then(PublishAndCommit::committed)
+        .then(PublishAndCommit::toServiceResult)
         .map(result -> awaitDelivery(prepared, coordinator, parts, result));
   }
 
@@ -283,28 +307,31 @@ public final class PublishAndCommit {
       PreparedTransaction prepared,
       TransactionCoordinator coordinator,
       List<TransactionPart> parts,
-      HomeVerdict result) {
+      CoordinatorOutcome result) {
     long deadlineNanos = prepared.startNanos() + prepared.request().timeout().toNanos();
     boolean isReadable =
-        coordinator.keep(parts.stream().map(TransactionPart::group).toList(), deadlineNanos);
-    boolean isDuplicate = result.verdict() != DONE;
+        coordinator.deliverOutbox(
+            parts.stream().map(TransactionPart::group).toList(), deadlineNanos);
+    boolean isDuplicate = result.result() != DONE;
     if (!isDuplicate) {
-      prepared.events().countAsPublished();
-      homes.counts().count("committed", "http");
-      homes.counts().httpNanos().addSince(prepared.startNanos());
+      prepared.events().recordTraffic();
+      coordinators.counts().increment("committed", "http");
+      coordinators.counts().httpLatencyNanos().addSince(prepared.startNanos());
     }
     return new CommittedTransaction(isReadable, isDuplicate, result.commit());
   }
 
-  private static ServiceResult<CommitTransaction> admit(
+  private static ServiceResult<CommitTransaction> checkAdmission(
       ServingCluster cluster,
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction) {
-    if (state.outbox().pendingBytes() > MOST_OWED_BYTES) {
+    if (state.outbox().pendingBytes() > MAX_OUTBOX_BYTES) {
       return ServiceResult.rejected(
           ServiceError.of(
-                  ErrorCode.OVERLOADED, "too many events of transactions wait for their partitions")
+                  ErrorCode.OVERLOADED,
+                  "too many transactional events are waiting to be appended to their"
+                      + " partitions")
               .retrySoon());
     }
     if (transaction
@@ -312,7 +339,7 @@ public final class PublishAndCommit {
         .filter(token -> !state.hasMemoryFor(token.producer()))
         .isPresent()) {
       return ServiceResult.rejected(
-          ServiceError.of(ErrorCode.TOO_MANY_PRODUCERS, "there is no memory for one more producer")
+          ServiceError.of(ErrorCode.TOO_MANY_PRODUCERS, "not enough memory for another producer")
               .retrySoon());
     }
     Optional<ServiceError> error =
@@ -324,23 +351,25 @@ public final class PublishAndCommit {
     return error.isPresent() ? ServiceResult.rejected(error.get()) : ServiceResult.ok(transaction);
   }
 
-  private static ServiceResult<HomeVerdict> decide(
-      TransactionCoordinator home, CommitTransaction promise) {
-    return promise.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES
+  private static ServiceResult<CoordinatorOutcome> submit(
+      TransactionCoordinator coordinator, CommitTransaction command) {
+    return command.sizeBytes() > AccumulatorLimits.MAX_APPEND_BYTES
         ? tooLarge()
-        : home.decide(promise).map(ruled -> new HomeVerdict(ruled.result(), Optional.empty()));
+        : coordinator
+            .submit(command)
+            .map(outcome -> new CoordinatorOutcome(outcome.result(), Optional.empty()));
   }
 
-  private static ServiceResult<HomeVerdict> decideWithOffsets(
+  private static ServiceResult<CoordinatorOutcome> decideWithOffsets(
       TransactionCoordinator coordinator,
       CommitTransaction transaction,
       PlannedCommit plan,
       long commitBytes) {
     if (transaction.sizeBytes() + commitBytes > AccumulatorLimits.MAX_APPEND_BYTES
-        || commitBytes > CoordinatorRuntime.MOST_RECORD_BYTES) {
+        || commitBytes > CoordinatorRuntime.MAX_RECORD_BYTES) {
       return tooLarge();
     }
-    ServiceResult<GrantedValue<HomeVerdict>> result =
+    ServiceResult<GrantedValue<CoordinatorOutcome>> result =
         coordinator
             .state()
             .then(state -> proposeWithOffsets(coordinator, state, transaction, plan));
@@ -351,30 +380,32 @@ public final class PublishAndCommit {
     return result.map(granted -> recheckDuplicate(coordinator, transaction, granted.value()));
   }
 
-  private static ServiceResult<GrantedValue<HomeVerdict>> proposeWithOffsets(
+  private static ServiceResult<GrantedValue<CoordinatorOutcome>> proposeWithOffsets(
       TransactionCoordinator coordinator,
       DataGroupTransactions state,
       CommitTransaction transaction,
       PlannedCommit plan) {
-    if (commitsByItself(coordinator, plan.found())) {
+    if (usesAutoCommit(coordinator, plan.consumerRef())) {
       return ServiceResult.rejected(
           ServiceError.invalid(
               "consumer_id",
-              "this consumer commits by itself, and so before its transaction: create"
-                  + " it with auto_commit=false"));
+              "this consumer auto-commits its offsets outside the transaction: create it with"
+                  + " auto_commit=false"));
     }
-    return plan.runner()
-        .decideWith(
+    return plan.runtime()
+        .decideWithOutbox(
             transaction,
             context ->
-                decision(
+                decideCommit(
                     state.checkCommit(transaction.dedupToken(), context.nowMs()), plan, context));
   }
 
   /** Detects an earlier attempt with the same sequence that was in flight during the decision. */
-  private static HomeVerdict recheckDuplicate(
-      TransactionCoordinator coordinator, CommitTransaction transaction, HomeVerdict result) {
-    if (result.verdict() != TransactionResult.ALREADY_COMMITTED) {
+  private static CoordinatorOutcome recheckDuplicate(
+      TransactionCoordinator coordinator,
+      CommitTransaction transaction,
+      CoordinatorOutcome result) {
+    if (result.result() != TransactionResult.ALREADY_COMMITTED) {
       return result;
     }
     Optional<TransactionResult> current =
@@ -383,78 +414,83 @@ public final class PublishAndCommit {
             .localLeader()
             .map(leader -> leader.transactions().checkCommit(transaction.dedupToken(), 0));
     return current.equals(Optional.of(TransactionResult.DUPLICATE))
-        ? new HomeVerdict(TransactionResult.DUPLICATE, Optional.empty())
+        ? new CoordinatorOutcome(TransactionResult.DUPLICATE, Optional.empty())
         : result;
   }
 
-  private static boolean commitsByItself(TransactionCoordinator home, FoundConsumer found) {
-    return home.group()
+  private static boolean usesAutoCommit(TransactionCoordinator coordinator, ConsumerRef consumer) {
+    return coordinator
+        .group()
         .localLeader()
-        .flatMap(led -> led.groups().group(found.consumer().group()))
-        .flatMap(group -> group.member(found.memberId()))
+        .flatMap(leader -> leader.groups().group(consumer.consumer().group()))
+        .flatMap(group -> group.member(consumer.memberId()))
         .filter(member -> member.subscription().autoCommit())
         .isPresent();
   }
 
   /**
-   * A cursor that raises no commit is granted too, so that its answer waits for the round that has
-   * committed it.
+   * Decides the offset commit. A cursor that advances no offset is also granted, with {@code
+   * ALREADY_COMMITTED}, so that the response waits for the earlier proposal that committed it.
    */
-  private static Decision<HomeVerdict> decision(
-      TransactionResult ofClaim, PlannedCommit plan, DecisionContext context) {
-    if (ofClaim != DONE) {
+  private static Decision<CoordinatorOutcome> decideCommit(
+      TransactionResult dedupResult, PlannedCommit plan, DecisionContext context) {
+    if (dedupResult != DONE) {
       return new Decision<>(
-          List.of(), 0, new Decision.Granted<>(new HomeVerdict(ofClaim, Optional.empty())));
+          List.of(),
+          0,
+          new Decision.Granted<>(new CoordinatorOutcome(dedupResult, Optional.empty())));
     }
-    Decision<GroupReply.Committed> made = plan.decision().apply(context);
-    return switch (made.outcome()) {
-      case Decision.Denied<GroupReply.Committed>(var refusal) -> Decision.denied(refusal);
+    Decision<GroupReply.Committed> decision = plan.operation().apply(context);
+    return switch (decision.outcome()) {
+      case Decision.Denied<GroupReply.Committed>(var error) -> Decision.denied(error);
       case Decision.Granted<GroupReply.Committed>(var reply) ->
           new Decision<>(
-              made.records(),
-              made.sequence(),
+              decision.records(),
+              decision.sequence(),
               new Decision.Granted<>(
-                  new HomeVerdict(
-                      made.records().isEmpty() ? TransactionResult.ALREADY_COMMITTED : DONE,
+                  new CoordinatorOutcome(
+                      decision.records().isEmpty() ? TransactionResult.ALREADY_COMMITTED : DONE,
                       Optional.of(plan.result(reply)))));
     };
   }
 
-  private static ServiceResult<HomeVerdict> committed(HomeVerdict ruled) {
-    return switch (ruled.verdict()) {
-      case DONE, DUPLICATE -> ServiceResult.ok(ruled);
+  private static ServiceResult<CoordinatorOutcome> toServiceResult(CoordinatorOutcome outcome) {
+    return switch (outcome.result()) {
+      case DONE, DUPLICATE -> ServiceResult.ok(outcome);
       case BUSY ->
           ServiceResult.rejected(
               ServiceError.of(
                       ErrorCode.NO_LEADER,
-                      "the transaction cannot be decided now: a backup begins, or the queue's"
-                          + " partition moves")
+                      "the transaction cannot be committed right now: a backup is starting, or"
+                          + " the queue's partition is being moved")
                   .retrySoon());
       case ALREADY_COMMITTED ->
           ServiceResult.rejected(
               ErrorCode.ALREADY_COMMITTED,
-              "what was read is finished already, perhaps by an earlier attempt of this request: go"
-                  + " on");
+              "the input is already committed or acknowledged, possibly by an earlier attempt of"
+                  + " this request: continue with the next events");
       case LEASE_LOST ->
           ServiceResult.rejected(
               ErrorCode.LEASE_LOST, "the lease no longer holds all its events: take the next ones");
       case SEQUENCE_REUSED ->
           ServiceResult.rejected(
               ErrorCode.SEQUENCE_REUSED,
-              "this producer has sent another transaction under this sequence");
+              "this producer already used this sequence for a different transaction");
       case SEQUENCE_TOO_OLD ->
           ServiceResult.rejected(
               ServiceError.of(
-                      ErrorCode.SEQUENCE_TOO_OLD, "what became of this sequence is forgotten")
+                      ErrorCode.SEQUENCE_TOO_OLD,
+                      "this sequence is too old, so its outcome is no longer known")
                   .possiblyAppended());
       case NEEDS_PRODUCER_ID, FENCED, UNKNOWN_ID, NOT_OPEN ->
-          throw new IllegalStateException("not the verdict on a promise: " + ruled);
+          throw new IllegalStateException("unexpected result for an HTTP transaction: " + outcome);
     };
   }
 
   private static <T> ServiceResult<T> tooLarge() {
     return ServiceResult.rejected(
         ErrorCode.BATCH_TOO_LARGE,
-        "a transaction must fit into 3.5 MiB, with its compressed events and its commits");
+        "a transaction must not exceed 3.5 MiB, including its compressed events and offset"
+            + " commits");
   }
 }

@@ -36,30 +36,32 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The duties of a data group's leader for the transactions that the group decides. Thread-safe;
- * only the timer calls {@link #tick}.
+ * The leader-side logic for the transactions that one data group coordinates: submits commands,
+ * delivers the outbox and enforces timeouts. Thread-safe, except that only the timer may call
+ * {@link #tick}.
  */
 final class TransactionCoordinator {
   private static final Logger LOG = LoggerFactory.getLogger(TransactionCoordinator.class);
-  private static final Duration IDLE = Duration.ofDays(7);
-  private static final Duration FORGET_EVERY = Duration.ofHours(1);
+  private static final Duration ID_EXPIRATION = Duration.ofDays(7);
+  private static final Duration EXPIRATION_INTERVAL = Duration.ofHours(1);
 
   private final ServingCluster cluster;
   private final DataGroup group;
   private final AllocateProducerId producerIds;
   private final TransactionCounts counts;
-  private final Map<Integer, OutboxSender> keepers = new ConcurrentHashMap<>();
-  private final Set<String> aborting = ConcurrentHashMap.newKeySet();
+  private final Map<Integer, OutboxSender> senders = new ConcurrentHashMap<>();
+  private final Set<String> abortingIds = ConcurrentHashMap.newKeySet();
 
   /**
-   * The time at which this leader first saw each open transaction. Time without a coordinator never
-   * counts, and neither does the wall clock.
+   * The {@link System#nanoTime} at which this leader first observed each open transaction. Timeouts
+   * are measured from here, so they exclude time without a coordinator and are independent of the
+   * wall clock.
    */
-  private Map<Sighting, Long> seenNanos = Map.of();
+  private Map<TransactionKey, Long> firstSeenNanos = Map.of();
 
-  private long forgotNanos = System.nanoTime();
+  private long lastExpirationNanos = System.nanoTime();
 
-  private record Sighting(long term, String name, long number) {}
+  private record TransactionKey(long term, String transactionalId, long number) {}
 
   TransactionCoordinator(
       ServingCluster cluster,
@@ -76,82 +78,95 @@ final class TransactionCoordinator {
     return group;
   }
 
-  /** Returns the leader's state, or a refusal that names the node which has it. */
+  /**
+   * Returns the local leader's transaction state. If there is no local leader, returns an error
+   * that identifies the leader's node, if known.
+   */
   ServiceResult<DataGroupTransactions> state() {
     return group
         .localLeader()
-        .map(led -> ServiceResult.ok(led.transactions()))
+        .map(leader -> ServiceResult.ok(leader.transactions()))
         .orElseGet(this::noLeader);
   }
 
   private <T> ServiceResult<T> noLeader() {
     return ServiceResult.rejected(
-        CoordinatorErrors.ofOtherNode(
+        CoordinatorErrors.withForwardingTarget(
             CoordinatorErrors.noLeader("the transaction's data group"),
             group,
             OptionalLong.empty()));
   }
 
-  Optional<TransactionalId> find(String name) {
-    return group.localLeader().flatMap(led -> led.transactions().table().find(name));
+  Optional<TransactionalId> find(String transactionalId) {
+    return group
+        .localLeader()
+        .flatMap(leader -> leader.transactions().table().find(transactionalId));
   }
 
-  /** Submits a promise or a step, at whichever node leads. */
-  ServiceResult<TransactionOutcome> decide(TransactionCommand change) {
-    return switch (group.submit(change)) {
-      case TransactionOutcome ruled -> ServiceResult.ok(ruled);
-      case CommandResult.NotAppended refused
-          when refused.reason() == CommandResult.Reason.OVERLOADED ->
+  /** Submits a command to the group's leader, local or remote, and blocks for the result. */
+  ServiceResult<TransactionOutcome> submit(TransactionCommand command) {
+    return switch (group.submit(command)) {
+      case TransactionOutcome outcome -> ServiceResult.ok(outcome);
+      case CommandResult.NotAppended rejected
+          when rejected.reason() == CommandResult.Reason.OVERLOADED ->
           ServiceResult.rejected(
-              ServiceError.of(ErrorCode.OVERLOADED, refused.detail()).retrySoon());
+              ServiceError.of(ErrorCode.OVERLOADED, rejected.detail()).retrySoon());
       case CommandResult.NotAppended _ -> noLeader();
       default ->
           ServiceResult.rejected(
-              ServiceError.of(ErrorCode.NOT_COMMITTED, "the transaction may or may not be decided")
+              ServiceError.of(ErrorCode.NOT_COMMITTED, "the outcome of the transaction is unknown")
                   .retrySoon()
                   .possiblyAppended());
     };
   }
 
-  /** Takes a step, with a new producer id if it needs one. */
-  ServiceResult<TransactionOutcome> step(String name, TransactionStep step) {
-    boolean wasOpen = find(name).filter(TransactionalId::hasOpenTransaction).isPresent();
-    ServiceResult<TransactionOutcome> answer =
-        decide(new ApplyStep(name, step, OptionalLong.empty()));
-    if (answer instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome first)
+  /** Submits a transaction step. If it requires a new producer id, allocates one and resubmits. */
+  ServiceResult<TransactionOutcome> submitStep(String transactionalId, TransactionStep step) {
+    boolean wasOpen = find(transactionalId).filter(TransactionalId::hasOpenTransaction).isPresent();
+    ServiceResult<TransactionOutcome> result =
+        submit(new ApplyStep(transactionalId, step, OptionalLong.empty()));
+    if (result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome first)
         && first.result() == TransactionResult.NEEDS_PRODUCER_ID) {
-      answer =
+      result =
           producerIds
               .allocate(cluster.name())
-              .then(id -> decide(new ApplyStep(name, step, OptionalLong.of(id))));
+              .then(
+                  producerId ->
+                      submit(new ApplyStep(transactionalId, step, OptionalLong.of(producerId))));
     }
     if (wasOpen
-        && answer instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)
-        && ruled.result() == TransactionResult.DONE) {
-      counts.countEnd(step);
+        && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)
+        && outcome.result() == TransactionResult.DONE) {
+      counts.recordKafkaOutcome(step);
     }
-    return answer;
+    return result;
   }
 
   /**
-   * Sends all that is owed now. Returns whether these groups have applied theirs by the deadline.
+   * Starts delivery of all pending outbox entries, and waits for the given participants to apply
+   * theirs. Waits for all participants while the outbox contains parts forwarded after a split.
+   *
+   * @param deadlineNanos the deadline on the {@link System#nanoTime} scale
+   * @return false on timeout or interrupt, or if the leader is not local
    */
-  boolean keep(Collection<Integer> groups, long deadlineNanos) {
-    TransactionOutbox promises =
-        group.localLeader().map(led -> led.transactions().outbox()).orElse(null);
-    if (promises == null) {
+  boolean deliverOutbox(Collection<Integer> participants, long deadlineNanos) {
+    TransactionOutbox outbox =
+        group.localLeader().map(leader -> leader.transactions().outbox()).orElse(null);
+    if (outbox == null) {
       return false;
     }
-    Map<Integer, Future<Boolean>> owed = new HashMap<>();
-    promises
+    Map<Integer, Future<Boolean>> deliveries = new HashMap<>();
+    outbox
         .lastPendingSequences()
-        .forEach((other, number) -> owed.put(other, keeper(other).send(number)));
-    if (!promises.hasPendingForwards()) {
-      owed.keySet().retainAll(groups);
+        .forEach(
+            (participant, sequence) ->
+                deliveries.put(participant, senderFor(participant).send(sequence)));
+    if (!outbox.hasPendingForwards()) {
+      deliveries.keySet().retainAll(participants);
     }
     try {
-      for (Future<Boolean> isKept : owed.values()) {
-        if (!isKept.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
+      for (Future<Boolean> delivery : deliveries.values()) {
+        if (!delivery.get(deadlineNanos - System.nanoTime(), TimeUnit.NANOSECONDS)) {
           return false;
         }
       }
@@ -165,60 +180,63 @@ final class TransactionCoordinator {
     }
   }
 
-  private OutboxSender keeper(int other) {
-    return keepers.computeIfAbsent(other, _ -> new OutboxSender(cluster, group, other));
+  private OutboxSender senderFor(int participant) {
+    return senders.computeIfAbsent(participant, _ -> new OutboxSender(cluster, group, participant));
   }
 
   /**
-   * Does what no request does, and never blocks. Returns whether something is still owed or open.
+   * Resends pending outbox entries, aborts timed-out transactions and expires idle transactional
+   * ids. Does not block.
+   *
+   * @return true if a transaction is open or the outbox is not empty
    */
   boolean tick(DataGroupTransactions state, long term) {
     state
         .outbox()
         .lastPendingSequences()
         .forEach(
-            (other, number) -> {
-              keeper(other).strikeKept(state.outbox());
-              var _ = keeper(other).send(number);
+            (participant, sequence) -> {
+              senderFor(participant).trimDelivered(state.outbox());
+              var _ = senderFor(participant).send(sequence);
             });
     long nowNanos = System.nanoTime();
-    Map<Sighting, Long> seen = new HashMap<>();
+    Map<TransactionKey, Long> stillOpen = new HashMap<>();
     for (TransactionalId id : state.table().withOpenTransaction()) {
       long sinceNanos =
-          seen.computeIfAbsent(
-              new Sighting(term, id.name(), id.transactionNumber()),
-              one -> seenNanos.getOrDefault(one, nowNanos));
+          stillOpen.computeIfAbsent(
+              new TransactionKey(term, id.name(), id.transactionNumber()),
+              key -> firstSeenNanos.getOrDefault(key, nowNanos));
       if (nowNanos - sinceNanos >= TimeUnit.MILLISECONDS.toNanos(id.timeoutMs())
-          && !aborting.contains(id.name())) {
-        Thread.startVirtualThread(() -> timeOut(id));
+          && !abortingIds.contains(id.name())) {
+        Thread.startVirtualThread(() -> abortTimedOut(id));
       }
     }
-    seenNanos = seen;
-    long beforeMs = cluster.clock().millis() - IDLE.toMillis();
-    if (nowNanos - forgotNanos > FORGET_EVERY.toNanos()
-        && cluster.clock().ageMs(beforeMs) >= IDLE.toMillis()) {
-      forgotNanos = nowNanos;
-      var _ = group.accumulator().submit(List.of(OfTransaction.of(new ExpireIdle(beforeMs))));
+    firstSeenNanos = stillOpen;
+    long cutoffMs = cluster.clock().millis() - ID_EXPIRATION.toMillis();
+    if (nowNanos - lastExpirationNanos > EXPIRATION_INTERVAL.toNanos()
+        && cluster.clock().ageMs(cutoffMs) >= ID_EXPIRATION.toMillis()) {
+      lastExpirationNanos = nowNanos;
+      var _ = group.accumulator().submit(List.of(OfTransaction.of(new ExpireIdle(cutoffMs))));
     }
-    return !seen.isEmpty() || state.outbox().pendingBytes() > 0;
+    return !stillOpen.isEmpty() || state.outbox().pendingBytes() > 0;
   }
 
-  private void timeOut(TransactionalId id) {
-    aborting.add(id.name());
+  private void abortTimedOut(TransactionalId id) {
+    abortingIds.add(id.name());
     try {
       LOG.info(
-          "transaction times out: cluster={} id={} timeoutMs={}",
+          "transaction timed out: cluster={} id={} timeoutMs={}",
           cluster.name(),
           id.name(),
           id.timeoutMs());
       var _ =
-          step(
+          submitStep(
               id.name(),
-              new ForceAbort(
-                  id.transactionNumber(), true)); // if this fails, the next tick tries again
-      keep(List.of(), System.nanoTime());
+              // If the abort fails, the next tick retries it.
+              new ForceAbort(id.transactionNumber(), true));
+      deliverOutbox(List.of(), System.nanoTime());
     } finally {
-      aborting.remove(id.name());
+      abortingIds.remove(id.name());
     }
   }
 }

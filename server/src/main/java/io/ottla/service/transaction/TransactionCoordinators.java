@@ -16,28 +16,37 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The homes of transactions in this process, one for each data group, and their timer. Thread-safe.
+ * Holds this process's transaction coordinators, one per data group, and runs their timer.
+ * Thread-safe.
  */
 public final class TransactionCoordinators implements AutoCloseable {
-  private static final Duration TICK = Duration.ofMillis(250);
+  private static final Duration TICK_INTERVAL = Duration.ofMillis(250);
 
   private final TopicDirectory directory;
   private final AllocateProducerId producerIds;
   private final TransactionCounts counts = new TransactionCounts();
-  private final Map<HomeKey, TransactionCoordinator> homes = new ConcurrentHashMap<>();
+  private final Map<CoordinatorKey, TransactionCoordinator> coordinators =
+      new ConcurrentHashMap<>();
   private final RecurringTask timer;
 
-  /** The clusters that were searched for orphans since they were opened. Only the timer uses it. */
-  private final Set<ServingCluster> searched = new HashSet<>();
+  /**
+   * The clusters that have been checked for orphaned transactions since they were opened. Confined
+   * to the timer thread.
+   */
+  private final Set<ServingCluster> checkedForOrphans = new HashSet<>();
 
-  private record HomeKey(ServingCluster cluster, int group) {}
+  private record CoordinatorKey(ServingCluster cluster, int group) {}
 
   public TransactionCoordinators(TopicDirectory directory, AllocateProducerId producerIds) {
     this.directory = directory;
     this.producerIds = producerIds;
-    this.timer = new RecurringTask("transactions", TICK, directory.activity(), this::tick);
+    this.timer =
+        new RecurringTask("transactions", TICK_INTERVAL, directory.idleTracker(), this::tick);
   }
 
+  /**
+   * Starts the timer that resends outbox entries and aborts timed-out and orphaned transactions.
+   */
   public void start() {
     timer.start(Thread.ofVirtual());
   }
@@ -46,34 +55,36 @@ public final class TransactionCoordinators implements AutoCloseable {
     return counts;
   }
 
-  TransactionCoordinator of(ServingCluster cluster, DataGroup group) {
-    return homes.computeIfAbsent(
-        new HomeKey(cluster, group.number()),
+  TransactionCoordinator coordinatorFor(ServingCluster cluster, DataGroup group) {
+    return coordinators.computeIfAbsent(
+        new CoordinatorKey(cluster, group.number()),
         _ -> new TransactionCoordinator(cluster, group, producerIds, counts));
   }
 
   /**
-   * Returns the home of a name. It is that of a consumer group with this name, so no split changes
-   * it.
+   * Returns the coordinator for a name, such as a transactional id. Names map to data groups in the
+   * same way as consumer group names, so the mapping is stable across splits.
    */
-  TransactionCoordinator of(ServingCluster cluster, String name) {
-    return of(cluster, GroupCoordinators.dataGroupOf(cluster, name));
+  TransactionCoordinator coordinatorFor(ServingCluster cluster, String name) {
+    return coordinatorFor(cluster, GroupCoordinators.dataGroupOf(cluster, name));
   }
 
   private void tick() {
-    homes.keySet().removeIf(key -> !directory.clusters().contains(key.cluster()));
-    searched.retainAll(directory.clusters());
+    coordinators.keySet().removeIf(key -> !directory.clusters().contains(key.cluster()));
+    checkedForOrphans.retainAll(directory.clusters());
     for (ServingCluster cluster : directory.clusters()) {
-      if (!searched.contains(cluster) && new OrphanedTransactions(cluster, this).abortAll()) {
-        searched.add(cluster);
+      if (!checkedForOrphans.contains(cluster)
+          && new OrphanedTransactions(cluster, this).abortAll()) {
+        checkedForOrphans.add(cluster);
       }
       for (DataGroup group : cluster.dataGroups()) {
         DataGroupTransactions state =
             group.localLeader().map(LeaderReplica::transactions).orElse(null);
         if (state != null
             && state.isUsed()
-            && of(cluster, group).tick(state, group.leader().map(Leadership::term).orElse(0L))) {
-          directory.activity().markActive();
+            && coordinatorFor(cluster, group)
+                .tick(state, group.leader().map(Leadership::term).orElse(0L))) {
+          directory.idleTracker().markActive();
         }
       }
     }

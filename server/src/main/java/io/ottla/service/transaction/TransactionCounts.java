@@ -12,27 +12,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * The transactions that this process has ended. Thread-safe.
+ * Metrics of the transactions that this process has completed. Thread-safe.
  *
- * @param ends their number, by outcome and protocol
- * @param httpNanos the times of requests; those of Kafka's are counted by its door
+ * @param completed the number of transactions, keyed by {@code [outcome, protocol]}
+ * @param httpLatencyNanos the latency of HTTP transactions; the Kafka listener measures its own
+ *     requests
  */
-public record TransactionCounts(Map<List<String>, LongAdder> ends, Histogram httpNanos) {
+public record TransactionCounts(
+    Map<List<String>, LongAdder> completed, Histogram httpLatencyNanos) {
   TransactionCounts() {
     this(
         new ConcurrentHashMap<>(Map.of(List.of("committed", "http"), new LongAdder())),
         Histogram.ofNanos());
   }
 
-  void count(String outcome, String protocol) {
-    ends.computeIfAbsent(List.of(outcome, protocol), _ -> new LongAdder()).increment();
+  void increment(String outcome, String protocol) {
+    completed.computeIfAbsent(List.of(outcome, protocol), _ -> new LongAdder()).increment();
   }
 
-  void countEnd(TransactionStep step) {
+  void recordKafkaOutcome(TransactionStep step) {
     switch (step) {
-      case EndTxn finish -> count(finish.commit() ? "committed" : "aborted", "kafka");
-      case ForceAbort abort -> count(abort.timedOut() ? "timed_out" : "fenced", "kafka");
-      case InitProducer _ -> count("fenced", "kafka");
+      case EndTxn finish -> increment(finish.commit() ? "committed" : "aborted", "kafka");
+      case ForceAbort abort -> increment(abort.timedOut() ? "timed_out" : "fenced", "kafka");
+      case InitProducer _ -> increment("fenced", "kafka");
       case AddParticipants _ -> {}
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Transactions at the leaders: deciding them for both protocols, keeping their promises, and ending
- * those that are overdue.
+ * Transaction coordination on data group leaders: commits and aborts HTTP and Kafka transactions,
+ * delivers their outbox entries to the participant groups, and aborts transactions that time out.
  */
 @NullMarked
 package io.ottla.service.transaction;

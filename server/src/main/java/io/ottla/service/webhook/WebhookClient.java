@@ -28,119 +28,136 @@ import javax.net.ssl.SSLSocket;
 import javax.net.ssl.SSLSocketFactory;
 
 /**
- * Sends one request on a connection of its own, and reads only the head of the answer. Java's HTTP
- * client would look up the host again, after {@link TargetRules} has checked it. Thread-safe.
+ * A minimal HTTP client that sends each webhook request on a new connection and reads only the
+ * status line and headers of the response. The JDK's client is unsuitable because it would resolve
+ * the host again after {@link EndpointPolicy} has validated it. Thread-safe.
  *
- * @param timeout the longest time from the first connection attempt to the end of the answer's head
+ * @param timeout the maximum time from the first connection attempt to the end of the response
+ *     headers
  */
-public record WebhookClient(TargetRules rules, Duration timeout, Supplier<SocketFactory> tls) {
-  private static final int MAX_HEAD_BYTES = 32 * 1024;
-  private static final int CONNECT_MS = 5000;
-  private static final Pattern STATUS = Pattern.compile("HTTP/1\\.[01] ([1-5]\\d\\d)");
+public record WebhookClient(
+    EndpointPolicy policy, Duration timeout, Supplier<SocketFactory> tlsSocketFactory) {
+  private static final int MAX_HEADER_BYTES = 32 * 1024;
+  private static final int CONNECT_TIMEOUT_MS = 5000;
+  private static final Pattern STATUS_LINE = Pattern.compile("HTTP/1\\.[01] ([1-5]\\d\\d)");
   private static final Pattern RETRY_AFTER = Pattern.compile("(?im)^retry-after:(.*)$");
 
   /**
-   * The outcome of one request.
+   * The outcome of one webhook request.
    *
-   * @param status 0 if no answer came
-   * @param retryAfterMs the wait that the target asks for, up to a day
+   * @param at when the attempt ended
+   * @param status the HTTP status, or 0 if no response was received
+   * @param detail a description of the status or failure
+   * @param retryAfterMs the delay in the {@code Retry-After} header, capped at one day; 0 if absent
+   *     or invalid
    */
-  public record TargetAnswer(Instant at, int status, String detail, long retryAfterMs) {}
+  public record DeliveryAttempt(Instant at, int status, String detail, long retryAfterMs) {}
 
-  public WebhookClient(TargetRules rules) {
-    this(rules, Duration.ofSeconds(20), SSLSocketFactory::getDefault);
+  public WebhookClient(EndpointPolicy policy) {
+    this(policy, Duration.ofSeconds(20), SSLSocketFactory::getDefault);
   }
 
-  TargetAnswer post(Webhook webhook, WebhookMessage message) {
+  /** Sends the message and blocks for the response. I/O failures are returned as status 0. */
+  DeliveryAttempt post(Webhook webhook, WebhookMessage message) {
     try {
-      List<InetAddress> addresses = rules.check(webhook.url());
+      List<InetAddress> addresses = policy.resolveAndValidate(webhook.url());
       URI url = URI.create(webhook.url());
       boolean isTls = url.getScheme().equals("https");
       int port = url.getPort() >= 0 ? url.getPort() : isTls ? 443 : 80;
-      var over =
+      var finished =
           new CompletableFuture<Boolean>()
               .completeOnTimeout(true, timeout.toMillis(), TimeUnit.MILLISECONDS);
       try {
-        Socket plain = connect(addresses, port, over);
-        Socket socket = isTls ? secure(plain, url.getHost(), port) : plain;
-        socket.getOutputStream().write(message.head(webhook, Instant.now()).getBytes(UTF_8));
+        Socket plainSocket = connect(addresses, port, finished);
+        Socket socket = isTls ? wrapWithTls(plainSocket, url.getHost(), port) : plainSocket;
+        socket
+            .getOutputStream()
+            .write(message.requestHeader(webhook, Instant.now()).getBytes(UTF_8));
         socket.getOutputStream().write(message.body());
-        return read(new BufferedInputStream(socket.getInputStream()));
+        return readResponse(new BufferedInputStream(socket.getInputStream()));
       } catch (IOException e) {
-        throw over.isDone() ? new IOException("no answer in " + timeout.toSeconds() + " s", e) : e;
+        throw finished.isDone()
+            ? new IOException("no response within " + timeout.toSeconds() + " s", e)
+            : e;
       } finally {
-        over.complete(true);
+        finished.complete(true);
       }
     } catch (IOException e) {
-      return new TargetAnswer(
+      return new DeliveryAttempt(
           Instant.now(), 0, ServiceError.abbreviate(String.valueOf(e.getMessage())), 0);
     }
   }
 
   /**
-   * Connects to the first address that answers. All sockets are closed when the request is over.
+   * Tries the addresses in order until one accepts the connection. Every socket is closed when
+   * {@code finished} completes.
    */
-  private static Socket connect(List<InetAddress> addresses, int port, CompletableFuture<?> over)
-      throws IOException {
+  private static Socket connect(
+      List<InetAddress> addresses, int port, CompletableFuture<?> finished) throws IOException {
     Socket socket = new Socket(Proxy.NO_PROXY);
     var _ =
-        over.thenRun(
+        finished.thenRun(
             () -> {
               try {
                 socket.close();
               } catch (IOException e) {
-                // The request has its outcome either way.
+                // A failure to close does not affect the outcome of the request.
               }
             });
     try {
-      socket.connect(new InetSocketAddress(addresses.getFirst(), port), CONNECT_MS);
+      socket.connect(new InetSocketAddress(addresses.getFirst(), port), CONNECT_TIMEOUT_MS);
       socket.setTcpNoDelay(true);
       return socket;
     } catch (IOException e) {
-      if (addresses.size() == 1 || over.isDone()) {
+      if (addresses.size() == 1 || finished.isDone()) {
         throw e;
       }
-      return connect(addresses.subList(1, addresses.size()), port, over);
+      return connect(addresses.subList(1, addresses.size()), port, finished);
     }
   }
 
-  private Socket secure(Socket plain, String host, int port) throws IOException {
-    var socket = (SSLSocket) ((SSLSocketFactory) tls.get()).createSocket(plain, host, port, true);
+  private Socket wrapWithTls(Socket plainSocket, String host, int port) throws IOException {
+    var socket =
+        (SSLSocket)
+            ((SSLSocketFactory) tlsSocketFactory.get()).createSocket(plainSocket, host, port, true);
     SSLParameters parameters = socket.getSSLParameters();
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
     socket.setSSLParameters(parameters);
     return socket;
   }
 
-  private static TargetAnswer read(InputStream in) throws IOException {
-    StringBuilder head = new StringBuilder();
+  private static DeliveryAttempt readResponse(InputStream in) throws IOException {
+    StringBuilder headers = new StringBuilder();
     int next = in.read();
-    for (int bytes = 0; next >= 0 && bytes < MAX_HEAD_BYTES; bytes++, next = in.read()) {
-      if (next != '\r' && head.append((char) next).indexOf("\n\n", head.length() - 2) >= 0) {
-        Matcher line = STATUS.matcher(head);
-        if (!line.lookingAt()) {
+    for (int bytesRead = 0;
+        next >= 0 && bytesRead < MAX_HEADER_BYTES;
+        bytesRead++, next = in.read()) {
+      if (next != '\r' && headers.append((char) next).indexOf("\n\n", headers.length() - 2) >= 0) {
+        Matcher statusLine = STATUS_LINE.matcher(headers);
+        if (!statusLine.lookingAt()) {
           break;
         }
-        int status = Integer.parseInt(line.group(1));
+        int status = Integer.parseInt(statusLine.group(1));
         if (status >= 200) {
-          return new TargetAnswer(Instant.now(), status, "status " + status, retryAfterMs(head));
+          return new DeliveryAttempt(
+              Instant.now(), status, "status " + status, retryAfterMs(headers));
         }
-        head.setLength(0);
+        headers.setLength(0);
       }
     }
-    throw new IOException("the target has sent no HTTP answer");
+    throw new IOException("the endpoint did not send a valid HTTP response");
   }
 
-  private static long retryAfterMs(CharSequence head) {
-    Matcher header = RETRY_AFTER.matcher(head);
+  private static long retryAfterMs(CharSequence headers) {
+    Matcher header = RETRY_AFTER.matcher(headers);
     String text = header.find() ? header.group(1).strip() : "0";
     try {
-      Duration wait =
+      Duration delay =
           text.matches("\\d{1,12}")
               ? Duration.ofSeconds(Long.parseLong(text))
               : Duration.between(
                   Instant.now(), DateTimeFormatter.RFC_1123_DATE_TIME.parse(text, Instant::from));
-      return Math.clamp(wait.toMillis(), 0, Duration.ofDays(1).toMillis());
+      return Math.clamp(delay.toMillis(), 0, Duration.ofDays(1).toMillis());
     } catch (DateTimeParseException e) {
       return 0;
     }

@@ -17,47 +17,50 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * An event as a request to a target. Its body is the event's value. Immutable.
+ * A webhook request whose body is an event's value. Immutable.
  *
- * @param id the same at each delivery, so that the target can tell repetitions
- * @param headers whole lines
+ * @param id the message id, which is stable across redeliveries so that the endpoint can
+ *     deduplicate
+ * @param headers additional header lines, each terminated by CRLF
  */
-@SuppressWarnings("ArrayRecordComponent") // handed on, never compared
+@SuppressWarnings("ArrayRecordComponent") // instances are never compared
 record WebhookMessage(String id, String headers, byte[] body) {
   static final String SECRET_PREFIX = "whsec_";
-  private static final Duration BOTH_SECRETS_SIGN = Duration.ofHours(24);
+  private static final Duration ROTATION_GRACE_PERIOD = Duration.ofHours(24);
   private static final int MAX_KEY_BYTES = 1024;
 
   static WebhookMessage of(QueueEvent event) {
-    QueueKey place = event.partition().key();
-    String id = "msg_" + place.topicId() + "_" + place.partition() + "_" + event.offset();
+    QueueKey queueKey = event.partition().key();
+    String id = "msg_" + queueKey.topicId() + "_" + queueKey.partition() + "_" + event.offset();
     String headers =
         "ottla-topic: "
             + event.partition().topic().name()
             + "\r\nottla-delivery: "
-            + event.run().deliveries()
+            + event.range().deliveries()
             + "\r\n";
     ByteBuffer key = event.record().key();
     if (key != null && key.remaining() <= MAX_KEY_BYTES) {
-      String encoded = URLEncoder.encode(new String(bytes(key), ISO_8859_1), ISO_8859_1);
+      String encoded = URLEncoder.encode(new String(toArray(key), ISO_8859_1), ISO_8859_1);
       headers += "ottla-key: " + encoded.replace("+", "%20") + "\r\n";
     }
     ByteBuffer value = event.record().value();
-    return new WebhookMessage(id, headers, value == null ? new byte[0] : bytes(value));
+    return new WebhookMessage(id, headers, value == null ? new byte[0] : toArray(value));
   }
 
-  private static byte[] bytes(ByteBuffer buffer) {
+  private static byte[] toArray(ByteBuffer buffer) {
     byte[] bytes = new byte[buffer.remaining()];
     buffer.duplicate().get(bytes);
     return bytes;
   }
 
-  /** Returns the signed head of an attempt at this time. */
-  String head(Webhook webhook, Instant now) {
+  /** Returns the request line and headers, signed for a delivery attempt at the given time. */
+  String requestHeader(Webhook webhook, Instant now) {
     URI url = URI.create(webhook.url());
     String query = url.getRawQuery() == null ? "" : "?" + url.getRawQuery();
-    boolean bothSign = now.toEpochMilli() - webhook.rotatedAtMs() < BOTH_SECRETS_SIGN.toMillis();
-    var signatures = webhook.secrets().stream().limit(bothSign ? 2 : 1).map(s -> sign(s, now));
+    boolean inGracePeriod =
+        now.toEpochMilli() - webhook.rotatedAtMs() < ROTATION_GRACE_PERIOD.toMillis();
+    var signatures =
+        webhook.secrets().stream().limit(inGracePeriod ? 2 : 1).map(secret -> sign(secret, now));
     return String.join(
         "\r\n",
         "POST " + (url.getRawPath().isEmpty() ? "/" : url.getRawPath()) + query + " HTTP/1.1",
@@ -80,7 +83,7 @@ record WebhookMessage(String id, String headers, byte[] body) {
       mac.update((id + "." + now.getEpochSecond() + ".").getBytes(UTF_8));
       return "v1," + Base64.getEncoder().encodeToString(mac.doFinal(body));
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("each Java has HMAC-SHA256", e);
+      throw new IllegalStateException("HMAC-SHA256 must be available on every Java platform", e);
     }
   }
 }

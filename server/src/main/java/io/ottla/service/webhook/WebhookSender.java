@@ -11,7 +11,7 @@ import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.TakeEvents.LeaseScope;
 import io.ottla.service.queue.TakeEvents.TakeRequest;
 import io.ottla.service.queue.TakeEvents.TakeResult;
-import io.ottla.service.webhook.WebhookClient.TargetAnswer;
+import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.queue.DeliveryRange;
@@ -30,147 +30,181 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The worker of one webhook, for the partitions that this node leads. Thread-safe; the monitor
- * guards all variables.
+ * Delivers one webhook's events from the partitions whose leader is on this node. Thread-safe; all
+ * mutable fields are guarded by {@code this}.
  */
 final class WebhookSender {
-  /** The specification's pauses after each failed delivery. */
-  static final List<Integer> RETRY_SECONDS =
+  /**
+   * The delay after each failed delivery, following the retry schedule in the Standard Webhooks
+   * specification.
+   */
+  static final List<Integer> RETRY_DELAYS_SECONDS =
       List.of(5, 300, 1800, 7200, 18_000, 36_000, 50_400, 72_000, 86_400);
 
   private static final Logger LOG = LoggerFactory.getLogger(WebhookSender.class);
-  private static final int MOST_REQUESTS = 10;
-  private static final int MOST_BYTES = 256 * 1024;
-  private static final int DOWN_AFTER = 20;
-  static final int ANSWERS_KEPT = 20;
-  private static final Duration PAUSE_AFTER = Duration.ofDays(5);
-  private static final Duration WAIT = Duration.ofSeconds(30);
+  private static final int MAX_IN_FLIGHT_REQUESTS = 10;
+  private static final int MAX_IN_FLIGHT_BYTES = 256 * 1024;
+  private static final int DOWN_AFTER_FAILURES = 20;
+  static final int MAX_RECENT_ATTEMPTS = 20;
+  private static final Duration PAUSE_AFTER_DOWNTIME = Duration.ofDays(5);
+  private static final Duration MAX_WAIT = Duration.ofSeconds(30);
 
-  private final Webhooks shared;
-  private final ServedQueue first;
-  private final Deque<TargetAnswer> answers = new ArrayDeque<>();
-  private int requests;
-  private long bytes;
-  private int failures;
-  private long wellNanos;
-  private long nextNanos = System.nanoTime();
+  private final Webhooks webhooks;
+  private final ServedQueue initialQueue;
+  private final Deque<DeliveryAttempt> recentAttempts = new ArrayDeque<>();
+  private int inFlightRequests;
+  private long inFlightBytes;
+  private int consecutiveFailures;
+  private long lastHealthyNanos;
+  private long nextAttemptNanos = System.nanoTime();
 
-  WebhookSender(Webhooks shared, ServedQueue queue) {
-    this.shared = shared;
-    this.first = queue;
+  WebhookSender(Webhooks webhooks, ServedQueue queue) {
+    this.webhooks = webhooks;
+    this.initialQueue = queue;
   }
 
   /**
-   * Takes events, and starts their requests. Returns false when this sender is not needed any more.
+   * Takes a batch of events and starts a request for each. Returns false when this sender should
+   * stop.
    */
-  boolean turn() throws InterruptedException {
-    int free = awaitRoom();
-    ServedQueue queue = first.current().filter(now -> shared.sendsFor(now.cluster())).orElse(null);
-    if (queue == null || free == 0) {
+  boolean runOnce() throws InterruptedException {
+    int freeSlots = awaitCapacity();
+    ServedQueue queue =
+        initialQueue
+            .refresh()
+            .filter(current -> webhooks.isActiveFor(current.cluster()))
+            .orElse(null);
+    if (queue == null || freeSlots == 0) {
       return queue != null;
     }
     var limits =
         new ReadLimits(
-            queue.queue().settings().ordered() ? 1 : free,
-            MOST_BYTES,
-            WAIT,
-            new MemoryReservation(shared.bodies));
+            queue.queue().settings().ordered() ? 1 : freeSlots,
+            MAX_IN_FLIGHT_BYTES,
+            MAX_WAIT,
+            new MemoryReservation(webhooks.bodyMemory));
     var request =
         new TakeRequest(
-            Lease.random(), LeaseScope.ATTEMPT, Map.of(), limits, WaitingClient.PATIENT);
-    List<CompletableFuture<?>> sent = new ArrayList<>();
+            Lease.randomId(), LeaseScope.ATTEMPT, Map.of(), limits, WaitingClient.ALWAYS_CONNECTED);
+    List<CompletableFuture<?>> deliveries = new ArrayList<>();
     try {
-      TakeResult taken = shared.take.take(queue, request);
-      for (QueueEvent event : taken.events()) {
-        sent.add(start(event.partition(), event.run(), event.offset(), WebhookMessage.of(event)));
+      TakeResult result = webhooks.takeEvents.take(queue, request);
+      for (QueueEvent event : result.events()) {
+        deliveries.add(
+            deliverAsync(
+                event.partition(), event.range(), event.offset(), WebhookMessage.of(event)));
       }
-      Thread.sleep(taken.refusal().isPresent() ? 1000 : 0);
+      Thread.sleep(result.error().isPresent() ? 1000 : 0);
       return true;
     } catch (InterruptedException e) {
-      return false; // the server stops
+      return false; // the server is shutting down
     } finally {
       var _ =
-          CompletableFuture.allOf(sent.toArray(CompletableFuture<?>[]::new))
+          CompletableFuture.allOf(deliveries.toArray(CompletableFuture<?>[]::new))
               .whenComplete((_, _) -> limits.memory().close());
     }
   }
 
-  /** Returns how many requests may begin. If none may, it waits for a while. */
-  private synchronized int awaitRoom() throws InterruptedException {
-    int free = bytes >= MOST_BYTES ? 0 : (isDown() ? 1 : MOST_REQUESTS) - requests;
-    long waitNanos = free <= 0 ? WAIT.toNanos() : nextNanos - System.nanoTime();
-    TimeUnit.NANOSECONDS.timedWait(this, Math.min(waitNanos, WAIT.toNanos()));
-    return waitNanos > 0 ? 0 : free;
+  /**
+   * Returns the number of requests that may be started now. If there is no capacity or the sender
+   * is backing off, waits for up to {@link #MAX_WAIT} and returns 0.
+   */
+  private synchronized int awaitCapacity() throws InterruptedException {
+    int freeSlots =
+        inFlightBytes >= MAX_IN_FLIGHT_BYTES
+            ? 0
+            : (isDown() ? 1 : MAX_IN_FLIGHT_REQUESTS) - inFlightRequests;
+    long waitNanos = freeSlots <= 0 ? MAX_WAIT.toNanos() : nextAttemptNanos - System.nanoTime();
+    TimeUnit.NANOSECONDS.timedWait(this, Math.min(waitNanos, MAX_WAIT.toNanos()));
+    return waitNanos > 0 ? 0 : freeSlots;
   }
 
-  private CompletableFuture<?> start(
-      QueuePartition partition, DeliveryRange run, long offset, WebhookMessage message) {
-    count(message, 1);
+  private CompletableFuture<?> deliverAsync(
+      QueuePartition partition, DeliveryRange range, long offset, WebhookMessage message) {
+    adjustInFlight(message, 1);
     return CompletableFuture.runAsync(
         () -> {
           try {
-            deliver(partition, run, offset, message);
+            deliver(partition, range, offset, message);
           } catch (RuntimeException | Error e) {
-            LOG.error("webhook failed: name={}", partition.queue().name(), e);
+            LOG.error("webhook delivery failed unexpectedly: name={}", partition.queue().name(), e);
           } finally {
-            count(message, -1);
+            adjustInFlight(message, -1);
           }
         },
         Thread::startVirtualThread);
   }
 
-  private synchronized void count(WebhookMessage message, int sign) {
-    requests += sign;
-    bytes += (long) sign * message.body().length;
+  private synchronized void adjustInFlight(WebhookMessage message, int delta) {
+    inFlightRequests += delta;
+    inFlightBytes += (long) delta * message.body().length;
     notifyAll();
   }
 
   private void deliver(
-      QueuePartition partition, DeliveryRange run, long offset, WebhookMessage message) {
-    TargetAnswer answer =
-        shared.connection.post(partition.queue().webhook().orElseThrow(), message);
-    AckType verdict = answer.status() / 100 == 2 ? AckType.ACCEPT : AckType.RELEASE;
-    if (note(answer).compareTo(PAUSE_AFTER) > 0 || answer.status() == 410) {
-      LOG.warn("webhook paused: name={} reason={}", partition.queue().name(), answer.detail());
-      verdict =
-          shared.queues.alter(first, WebhookSender::paused) instanceof ServiceResult.Ok
+      QueuePartition partition, DeliveryRange range, long offset, WebhookMessage message) {
+    DeliveryAttempt attempt =
+        webhooks.client.post(partition.queue().webhook().orElseThrow(), message);
+    AckType ackType = attempt.status() / 100 == 2 ? AckType.ACCEPT : AckType.RELEASE;
+    if (recordAttempt(attempt).compareTo(PAUSE_AFTER_DOWNTIME) > 0 || attempt.status() == 410) {
+      LOG.warn("webhook paused: name={} reason={}", partition.queue().name(), attempt.detail());
+      ackType =
+          webhooks.queues.alter(initialQueue, WebhookSender::withPaused) instanceof ServiceResult.Ok
               ? AckType.UNDO
-              : verdict;
+              : ackType;
     }
-    int seconds = RETRY_SECONDS.get(Math.min(run.deliveries(), RETRY_SECONDS.size()) - 1);
+    int backoffSeconds =
+        RETRY_DELAYS_SECONDS.get(Math.min(range.deliveries(), RETRY_DELAYS_SECONDS.size()) - 1);
     long delayMs =
-        Math.max(answer.retryAfterMs(), seconds * ThreadLocalRandom.current().nextLong(900, 1101));
+        Math.max(
+            attempt.retryAfterMs(),
+            backoffSeconds * ThreadLocalRandom.current().nextLong(900, 1101));
     var _ =
         partition.ack(
-            List.of(new Ack(verdict, run.lease(), offset, offset + 1, delayMs, answer.detail())));
+            List.of(
+                new Ack(ackType, range.lease(), offset, offset + 1, delayMs, attempt.detail())));
   }
 
-  private static Queue paused(Queue queue) {
-    QueueSettings old = queue.settings();
+  private static Queue withPaused(Queue queue) {
+    QueueSettings settings = queue.settings();
     return queue.with(
-        new QueueSettings(old.fromMs(), old.leaseMs(), old.maxDeliveries(), old.ordered(), true));
+        new QueueSettings(
+            settings.fromMs(),
+            settings.leaseMs(),
+            settings.maxDeliveries(),
+            settings.ordered(),
+            true));
   }
 
-  /** Notes an answer, and returns for how long the target has been down. */
-  synchronized Duration note(TargetAnswer answer) {
-    answers.addFirst(answer);
-    if (answers.size() > ANSWERS_KEPT) {
-      answers.removeLast();
+  /**
+   * Records a delivery attempt, updates the backoff, and returns how long the endpoint has been
+   * down.
+   */
+  synchronized Duration recordAttempt(DeliveryAttempt attempt) {
+    recentAttempts.addFirst(attempt);
+    if (recentAttempts.size() > MAX_RECENT_ATTEMPTS) {
+      recentAttempts.removeLast();
     }
-    failures = answer.status() / 100 == 2 ? 0 : failures + 1;
-    // The requests that were under way when it went down do not lengthen the pause.
-    long seconds = Math.min(300, 5L << Math.clamp(failures - DOWN_AFTER - MOST_REQUESTS, 0, 6));
-    nextNanos = System.nanoTime() + (isDown() ? TimeUnit.SECONDS.toNanos(seconds) : 0);
-    wellNanos = isDown() ? wellNanos : System.nanoTime();
+    consecutiveFailures = attempt.status() / 100 == 2 ? 0 : consecutiveFailures + 1;
+    // Requests that were already in flight when the endpoint went down do not increase the backoff.
+    long backoffSeconds =
+        Math.min(
+            300,
+            5L
+                << Math.clamp(
+                    consecutiveFailures - DOWN_AFTER_FAILURES - MAX_IN_FLIGHT_REQUESTS, 0, 6));
+    nextAttemptNanos =
+        System.nanoTime() + (isDown() ? TimeUnit.SECONDS.toNanos(backoffSeconds) : 0);
+    lastHealthyNanos = isDown() ? lastHealthyNanos : System.nanoTime();
     notifyAll();
-    return Duration.ofNanos(System.nanoTime() - wellNanos);
+    return Duration.ofNanos(System.nanoTime() - lastHealthyNanos);
   }
 
   synchronized boolean isDown() {
-    return failures >= DOWN_AFTER;
+    return consecutiveFailures >= DOWN_AFTER_FAILURES;
   }
 
-  synchronized List<TargetAnswer> answers() {
-    return List.copyOf(answers);
+  synchronized List<DeliveryAttempt> recentAttempts() {
+    return List.copyOf(recentAttempts);
   }
 }

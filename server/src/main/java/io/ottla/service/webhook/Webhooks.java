@@ -14,7 +14,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.queue.Queues;
 import io.ottla.service.queue.ServedQueue;
 import io.ottla.service.queue.TakeEvents;
-import io.ottla.service.webhook.WebhookClient.TargetAnswer;
+import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Queue.QueueSettings;
 import io.ottla.state.metadata.Webhook;
 import java.io.IOException;
@@ -28,90 +28,107 @@ import java.util.UUID;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.Stream;
 
-/** Runs a sender for each webhook of the clusters that this node leads. Thread-safe. */
+/**
+ * Runs a {@link WebhookSender} for each webhook in the clusters that this node serves. Thread-safe.
+ */
 public final class Webhooks implements AutoCloseable {
-  /** The settings of a new webhook. Its lease outlasts a request. */
-  public static final QueueSettings USUAL =
+  /** The default queue settings of a webhook. The lease is longer than the request timeout. */
+  public static final QueueSettings DEFAULT_SETTINGS =
       new QueueSettings(
-          QueueSettings.LATEST, 40_000, WebhookSender.RETRY_SECONDS.size() + 1, false, false);
+          QueueSettings.LATEST,
+          40_000,
+          WebhookSender.RETRY_DELAYS_SECONDS.size() + 1,
+          false,
+          false);
 
-  final MemoryPool bodies = new MemoryPool(32 << 20);
+  final MemoryPool bodyMemory = new MemoryPool(32 << 20);
   final Queues queues;
-  final TakeEvents take;
-  final WebhookClient connection;
+  final TakeEvents takeEvents;
+  final WebhookClient client;
   private final TopicDirectory directory;
   private final Map<UUID, WebhookSender> senders = new ConcurrentHashMap<>();
-  private final RecurringTask watch;
+  private final RecurringTask reconciler;
 
-  public Webhooks(TopicDirectory directory, TakeEvents take, WebhookClient connection) {
+  public Webhooks(TopicDirectory directory, TakeEvents takeEvents, WebhookClient client) {
     this.directory = directory;
     this.queues = new Queues(directory);
-    this.take = take;
-    this.connection = connection;
-    this.watch =
+    this.takeEvents = takeEvents;
+    this.client = client;
+    this.reconciler =
         new RecurringTask(
-            "webhooks", Duration.ofSeconds(1), directory.activity(), this::startSenders);
+            "webhooks", Duration.ofSeconds(1), directory.idleTracker(), this::startSenders);
   }
 
   @JsonTypeName("webhook_sender_state")
-  private record AskSender(UUID webhook) implements NodeQuery<SenderState> {}
+  private record SenderStateQuery(UUID webhookId) implements NodeQuery<SenderState> {}
 
-  private record SenderState(boolean isDown, List<TargetAnswer> answers) {}
+  private record SenderState(boolean isDown, List<DeliveryAttempt> recentAttempts) {}
 
-  private SenderState stateOf(UUID webhook) {
-    WebhookSender sender = senders.get(webhook);
+  private SenderState localState(UUID webhookId) {
+    WebhookSender sender = senders.get(webhookId);
     return sender == null
         ? new SenderState(false, List.of())
-        : new SenderState(sender.isDown(), sender.answers());
+        : new SenderState(sender.isDown(), sender.recentAttempts());
   }
 
-  private Stream<SenderState> states(ServedQueue queue) {
+  private Stream<SenderState> statesOnAllNodes(ServedQueue queue) {
     UUID id = queue.queue().id();
     return Stream.concat(
-        Stream.of(stateOf(id)),
-        directory.peerQueries().queryAll(new AskSender(id)).values().stream());
+        Stream.of(localState(id)),
+        directory.peerQueries().queryAll(new SenderStateQuery(id)).values().stream());
   }
 
+  /**
+   * Registers the handler for state queries from other nodes, and starts the task that creates
+   * senders for new webhooks.
+   */
   public void start() {
-    directory.peerQueries().registerHandler(AskSender.class, asked -> stateOf(asked.webhook()));
-    watch.start(Thread.ofVirtual());
+    directory
+        .peerQueries()
+        .registerHandler(SenderStateQuery.class, query -> localState(query.webhookId()));
+    reconciler.start(Thread.ofVirtual());
   }
 
-  boolean sendsFor(ServingCluster cluster) {
-    return !watch.isClosed() && directory.serves(cluster);
+  boolean isActiveFor(ServingCluster cluster) {
+    return !reconciler.isClosed() && directory.serves(cluster);
   }
 
   private void startSenders() {
     directory.clusters().stream()
-        .filter(this::sendsFor)
-        .flatMap(cluster -> queues.in(cluster).stream())
+        .filter(this::isActiveFor)
+        .flatMap(cluster -> queues.listCached(cluster).stream())
         .filter(queue -> queue.queue().webhook().isPresent())
-        .forEach(this::senderOf);
+        .forEach(this::ensureSender);
   }
 
-  private WebhookSender senderOf(ServedQueue queue) {
+  private WebhookSender ensureSender(ServedQueue queue) {
     return senders.computeIfAbsent(
         queue.queue().id(),
         id -> {
           WebhookSender sender =
-              new WebhookSender(this, queue.whole().only(one -> !one.group().hasRemoteLeader()));
-          Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> turn(id, sender)).start();
+              new WebhookSender(
+                  this,
+                  queue.unfiltered().filtered(partition -> !partition.group().hasRemoteLeader()));
+          Loop.create(Thread.ofVirtual(), "webhook-" + id, () -> runSenderOnce(id, sender)).start();
           return sender;
         });
   }
 
-  private boolean turn(UUID id, WebhookSender sender) throws InterruptedException {
-    boolean goesOn = sender.turn();
-    if (!goesOn) {
+  private boolean runSenderOnce(UUID id, WebhookSender sender) throws InterruptedException {
+    boolean keepRunning = sender.runOnce();
+    if (!keepRunning) {
       senders.remove(id);
     }
-    return goesOn;
+    return keepRunning;
   }
 
-  /** Returns the URL if the server may send to it now. Each request checks it again. */
-  public ServiceResult<String> check(String url) {
+  /**
+   * Returns the URL if the endpoint policy currently allows it, or else an error. Blocks on DNS.
+   * The URL is validated again before every request.
+   */
+  public ServiceResult<String> validateUrl(String url) {
     try {
-      connection.rules().check(url);
+      client.policy().resolveAndValidate(url);
       return ServiceResult.ok(url);
     } catch (IOException e) {
       return ServiceResult.rejected(
@@ -119,42 +136,54 @@ public final class Webhooks implements AutoCloseable {
     }
   }
 
-  /** Returns the webhook with a new secret. For a day, its present one signs, too. */
-  public static Webhook rotated(Webhook old) {
+  /**
+   * Returns a copy of the webhook with a new signing secret. For 24 hours, requests are also signed
+   * with the previous secret.
+   */
+  public static Webhook rotateSecret(Webhook webhook) {
     byte[] key = new byte[32];
     new SecureRandom().nextBytes(key);
     String secret = WebhookMessage.SECRET_PREFIX + Base64.getEncoder().encodeToString(key);
-    var secrets = Stream.concat(Stream.of(secret), old.secrets().stream().limit(1)).toList();
-    return new Webhook(old.url(), secrets, System.currentTimeMillis());
+    var secrets = Stream.concat(Stream.of(secret), webhook.secrets().stream().limit(1)).toList();
+    return new Webhook(webhook.url(), secrets, System.currentTimeMillis());
   }
 
-  /** Sends a message that is no event. If it succeeds, a target that was down gets events again. */
-  public TargetAnswer test(ServedQueue queue) {
+  /**
+   * Sends a synthetic test message and blocks for the response. If it succeeds, normal delivery
+   * resumes to an endpoint that was down.
+   */
+  public DeliveryAttempt sendTestMessage(ServedQueue queue) {
     byte[] body = "{\"type\":\"ottla.test\"}".getBytes(UTF_8);
     var message = new WebhookMessage("msg_test_" + UUID.randomUUID(), "", body);
-    TargetAnswer answer = connection.post(queue.queue().webhook().orElseThrow(), message);
-    senderOf(queue).note(answer);
-    return answer;
+    DeliveryAttempt attempt = client.post(queue.queue().webhook().orElseThrow(), message);
+    ensureSender(queue).recordAttempt(attempt);
+    return attempt;
   }
 
-  /** Returns {@code sending}, {@code down} or {@code paused}. */
+  /**
+   * Returns the webhook's state: {@code paused}, {@code down} if any node considers the endpoint
+   * down, or else {@code sending}. May block to query the other nodes.
+   */
   public String state(ServedQueue queue) {
     return queue.queue().settings().paused()
         ? "paused"
-        : states(queue).anyMatch(SenderState::isDown) ? "down" : "sending";
+        : statesOnAllNodes(queue).anyMatch(SenderState::isDown) ? "down" : "sending";
   }
 
-  /** Returns the last answers that this node has got, the newest first. */
-  public List<TargetAnswer> answers(ServedQueue queue) {
-    return states(queue)
-        .flatMap(state -> state.answers().stream())
-        .sorted(Comparator.comparing(TargetAnswer::at).reversed())
-        .limit(WebhookSender.ANSWERS_KEPT)
+  /**
+   * Returns the most recent delivery attempts across all nodes, newest first. Blocks to query the
+   * other nodes. The history is kept in memory only.
+   */
+  public List<DeliveryAttempt> recentAttempts(ServedQueue queue) {
+    return statesOnAllNodes(queue)
+        .flatMap(state -> state.recentAttempts().stream())
+        .sorted(Comparator.comparing(DeliveryAttempt::at).reversed())
+        .limit(WebhookSender.MAX_RECENT_ATTEMPTS)
         .toList();
   }
 
   @Override
   public void close() {
-    watch.close();
+    reconciler.close();
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Webhooks: queues whose worker is the server. It sends their events by the Standard Webhooks
- * specification 1.0.0. Each webhook has one virtual thread, and each request another.
+ * Webhook delivery. A webhook is a queue that the server itself consumes, posting each event to an
+ * endpoint according to the Standard Webhooks specification 1.0.0. Uses one virtual thread per
+ * webhook and one per request.
  */
 @NullMarked
 package io.ottla.service.webhook;

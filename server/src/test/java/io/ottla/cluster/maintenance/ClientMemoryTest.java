@@ -317,7 +317,7 @@ class ClientMemoryTest {
   private static ServiceResult<TopicDescription> increasePartitions(
       TestDeployment deployment, int partitions) {
     return new Topics(deployment.deployment())
-        .alter(Topics.TopicRequest.toPartitions(Optional.empty(), "large", partitions));
+        .alter(Topics.TopicRequest.increasePartitions(Optional.empty(), "large", partitions));
   }
 
   private static ServiceResult<ConsumerMembership> createConsumer(Consumers consumerService) {

@@ -70,7 +70,7 @@ class ClusterDeletionTest {
 
       assertThatThrownBy(() -> clusters.delete("c1")).isInstanceOf(UncheckedIOException.class);
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
-      assertThat(new DescribeClusters(deployment.deployment()).notServed())
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
           .singleElement()
           .satisfies(
               offline ->
@@ -79,7 +79,7 @@ class ClusterDeletionTest {
       disk.setFault((operation, path) -> {});
       value(clusters.delete("c1"));
       assertThat(data.resolve("c1")).doesNotExist();
-      assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
       deployment.createCluster("c1", 1);
     }
   }
@@ -100,7 +100,7 @@ class ClusterDeletionTest {
     try (var deployment = TestDeployment.open(data)) {
       assertThat(data.resolve("c1")).doesNotExist();
       assertThat(deployment.deployment().onlineClusters()).isEmpty();
-      assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
     }
   }
 

@@ -77,7 +77,7 @@ class DeploymentTest {
     try (var deployment = TestDeployment.open(data)) {
       deployment.awaitReady();
       TopicDescription after =
-          value(new DescribeTopics(deployment.deployment()).one(Optional.empty(), "liked"));
+          value(new DescribeTopics(deployment.deployment()).describe(Optional.empty(), "liked"));
 
       assertThat(after.topicId()).isEqualTo(before.topicId());
       assertThat(after.partitions()).hasSize(4);
@@ -230,7 +230,7 @@ class DeploymentTest {
             .contains(new ErrorDetail.Field("partitions"));
       }
 
-      assertThat(value(new DescribeTopics(deployment.deployment()).all(Optional.empty())))
+      assertThat(value(new DescribeTopics(deployment.deployment()).describeAll(Optional.empty())))
           .extracting(TopicDescription::name)
           .containsExactly("__consumer_offsets", "liked");
     }
@@ -244,8 +244,8 @@ class DeploymentTest {
       deployment.createCluster("c2", 1);
       var describe = new DescribeTopics(deployment.deployment());
 
-      assertThat(value(describe.one(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
-      ServiceError error = error(describe.one(Optional.empty(), "__consumer_offsets"));
+      assertThat(value(describe.describe(Optional.empty(), "liked")).cluster()).isEqualTo("c1");
+      ServiceError error = error(describe.describe(Optional.empty(), "__consumer_offsets"));
       assertThat(error.code()).isEqualTo(ErrorCode.CLUSTER_REQUIRED);
       assertThat(error.attributes()).contains(new ErrorDetail.Candidates(List.of("c1", "c2")));
     }

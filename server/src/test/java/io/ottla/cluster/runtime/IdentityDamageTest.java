@@ -364,7 +364,7 @@ class IdentityDamageTest {
    */
   private static Optional<List<String>> startupErrors(
       TestDeployment deployment, String description) {
-    List<OfflineCluster> offline = new DescribeClusters(deployment.deployment()).notServed();
+    List<OfflineCluster> offline = new DescribeClusters(deployment.deployment()).offlineClusters();
     if (!offline.isEmpty()) {
       assertThat(offline).as(description).allMatch(cluster -> !cluster.reason().isEmpty());
       return Optional.of(offline.stream().map(OfflineCluster::reason).toList());

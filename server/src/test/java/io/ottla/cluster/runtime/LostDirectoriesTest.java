@@ -309,7 +309,7 @@ class LostDirectoriesTest {
     Files.deleteIfExists(data.resolve("c2/broker-1/broker.copy"));
 
     try (var deployment = TestDeployment.open(data)) {
-      assertThat(new DescribeClusters(deployment.deployment()).notServed())
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
           .singleElement()
           .satisfies(offline -> assertThat(offline.logDirectory()).isEqualTo("c2"));
       assertThat(new Readiness(deployment.deployment()).reasonsNotReady())
@@ -328,10 +328,10 @@ class LostDirectoriesTest {
    */
   private static void assertNoFallbackToHealthyCluster(TestDeployment deployment) {
     var describe = new DescribeTopics(deployment.deployment());
-    assertThat(value(describe.one(Optional.empty(), "t")).cluster()).isEqualTo("c1");
-    assertThat(error(describe.one(Optional.of("c1"), "u")).code())
+    assertThat(value(describe.describe(Optional.empty(), "t")).cluster()).isEqualTo("c1");
+    assertThat(error(describe.describe(Optional.of("c1"), "u")).code())
         .isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(error(describe.one(Optional.empty(), "u")).code())
+    assertThat(error(describe.describe(Optional.empty(), "u")).code())
         .isEqualTo(ErrorCode.CLUSTER_DAMAGED);
     ServiceError error =
         error(new Topics(deployment.deployment()).create(TestDeployment.topicRequest("u", 1)));
@@ -416,7 +416,7 @@ class LostDirectoriesTest {
     for (int start = 0; start < 2; start++) {
       try (var deployment = TestDeployment.open(data)) {
         assertThat(deployment.deployment().onlineClusters()).hasSize(start);
-        assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
+        assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
         if (start == 0) {
           deployment.createCluster("c2", 1);
         }
@@ -432,7 +432,7 @@ class LostDirectoriesTest {
     AckedEvents.copyTree(data.resolve("c1"), data.resolve("backup/of-c1"));
 
     try (var deployment = TestDeployment.open(data)) {
-      assertThat(new DescribeClusters(deployment.deployment()).notServed())
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
           .singleElement()
           .satisfies(offline -> assertThat(offline.logDirectory()).isEqualTo("backup/of-c1"));
       deployment.awaitReady();

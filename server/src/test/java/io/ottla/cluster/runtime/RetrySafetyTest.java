@@ -180,7 +180,7 @@ class RetrySafetyTest {
     ProduceStream stream =
         value(
             new ProduceEvents(deployment.deployment(), clock)
-                .open(
+                .openStream(
                     new ProduceEvents.StreamRequest(
                         Optional.empty(),
                         "t",

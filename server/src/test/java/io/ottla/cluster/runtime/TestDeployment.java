@@ -122,7 +122,7 @@ public final class TestDeployment implements AutoCloseable {
    */
   public void awaitPreferredLeaders() {
     awaitReady();
-    assertThatCode(() -> new Readiness(deployment).awaitSpreadLeaders(Duration.ofSeconds(20)))
+    assertThatCode(() -> new Readiness(deployment).awaitPreferredLeaders(Duration.ofSeconds(20)))
         .doesNotThrowAnyException();
     awaitReady();
   }

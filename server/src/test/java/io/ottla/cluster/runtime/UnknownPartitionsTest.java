@@ -80,8 +80,8 @@ class UnknownPartitionsTest {
   }
 
   private static List<QuarantinedDirectory> quarantinedDirectories(TestDeployment deployment) {
-    return TestDeployment.value(new DescribeClusters(deployment.deployment()).one("c1"))
-        .setAside()
+    return TestDeployment.value(new DescribeClusters(deployment.deployment()).describe("c1"))
+        .quarantined()
         .orElseThrow();
   }
 }

@@ -67,7 +67,7 @@ class UnreadableFilesTest {
       events.publish(deployment, 5);
       events.awaitAll(deployment);
       BrokerDescription failed =
-          TestDeployment.value(new DescribeClusters(deployment.deployment()).one("c1"))
+          TestDeployment.value(new DescribeClusters(deployment.deployment()).describe("c1"))
               .brokers()
               .get(1);
       assertThat(failed.state()).isEqualTo(BrokerState.FAILED);
@@ -109,7 +109,7 @@ class UnreadableFilesTest {
                     || (operation == Operation.READ && path.toString().contains("/c2/")));
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
-      assertThat(new DescribeClusters(deployment.deployment()).notServed())
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters())
           .singleElement()
           .satisfies(offline -> assertThat(offline.reason()).contains("Input/output error"));
       events.awaitAll(deployment);
@@ -127,7 +127,7 @@ class UnreadableFilesTest {
 
     try (var deployment = TestDeployment.open(TestDeployment.config(disk, data))) {
       deployment.awaitReady();
-      assertThat(new DescribeClusters(deployment.deployment()).notServed()).isEmpty();
+      assertThat(new DescribeClusters(deployment.deployment()).offlineClusters()).isEmpty();
       events.awaitAll(deployment);
     }
   }

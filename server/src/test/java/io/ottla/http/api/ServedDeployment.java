@@ -15,7 +15,7 @@ import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.token.TokenFile;
 import io.ottla.security.token.Tokens;
 import io.ottla.service.Services;
-import io.ottla.service.webhook.TargetRules;
+import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -37,7 +37,7 @@ final class ServedDeployment implements AutoCloseable {
         Services.of(
             deployment,
             InstantSource.system(),
-            new WebhookClient(new TargetRules(true, List.of())));
+            new WebhookClient(new EndpointPolicy(true, List.of())));
     this.server = HttpServer.start(config);
     server.serve(useCases);
   }

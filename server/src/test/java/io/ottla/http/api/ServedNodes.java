@@ -13,7 +13,7 @@ import io.ottla.http.server.HttpServer;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.replication.api.ReplicationSettings;
 import io.ottla.service.Services;
-import io.ottla.service.webhook.TargetRules;
+import io.ottla.service.webhook.EndpointPolicy;
 import io.ottla.service.webhook.WebhookClient;
 import io.ottla.testkit.FreePorts;
 import java.io.IOException;
@@ -67,7 +67,7 @@ final class ServedNodes implements AutoCloseable {
                   DiskReserve.automatic()),
               () -> join(directory, join, own, clock, server));
       Services useCases =
-          Services.of(deployment, clock, new WebhookClient(new TargetRules(true, List.of())));
+          Services.of(deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())));
       server.serve(useCases);
       return new Node(deployment, useCases, server);
     }

@@ -34,7 +34,7 @@ import io.ottla.service.consumer.offset.SeekResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
 import io.ottla.service.monitoring.TopicSummary;
-import io.ottla.service.produce.DescribeProducers.Registered;
+import io.ottla.service.produce.DescribeProducers.RegisteredProducer;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.StartFrom;
 import io.ottla.state.metadata.CleanupPolicy;
@@ -491,7 +491,8 @@ class DocumentsTest {
   void offsets() throws Exception {
     var positions =
         List.of(
-            new SeekResult.SoughtOffset("liked", 0, 5), new SeekResult.SoughtOffset("liked", 1, 6));
+            new SeekResult.PartitionPosition("liked", 0, 5),
+            new SeekResult.PartitionPosition("liked", 1, 6));
     var committed = List.of(new Committed("liked", 0, 5), new Committed("liked", 1, 6));
 
     assertThat(json(new SeekResult(7, "g", positions)))
@@ -527,7 +528,8 @@ class DocumentsTest {
     assertThat(
             json(
                 new ProducerRoutes.ListedProducers(
-                    List.of(ProducerRoutes.ListedProducer.of(new Registered("c1", producer))))))
+                    List.of(
+                        ProducerRoutes.ListedProducer.of(new RegisteredProducer("c1", producer))))))
         .isEqualTo(
             """
             {"producers":[{"producer_id":12,"name":"web-1","cluster":"c1",\

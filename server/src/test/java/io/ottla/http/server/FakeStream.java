@@ -51,7 +51,7 @@ final class FakeStream implements ProduceStream {
   }
 
   @Override
-  public ServiceError check(Event event) {
+  public ServiceError validate(Event event) {
     return event.key() != null && text(event.key()).equals(TOO_LARGE_KEY)
         ? ServiceError.of(ErrorCode.RECORD_TOO_LARGE, "too large").notAppended()
         : null;

@@ -126,7 +126,7 @@ class BrokerPortsTest {
   }
 
   private ClusterDescription described(String name) {
-    return value(useCases.describeClusters(Permissions.ALL).one(name));
+    return value(useCases.describeClusters(Permissions.ALL).describe(name));
   }
 
   private static <T> T value(ServiceResult<T> answer) {
@@ -158,7 +158,7 @@ class BrokerPortsTest {
     List<Integer> before = open(cluster);
 
     assertThat(before).hasSize(3).allMatch(BrokerPortsTest::answers);
-    assertThat(cluster.kafka()).contains("kafka.test:" + before.getFirst());
+    assertThat(cluster.kafkaBootstrap()).contains("kafka.test:" + before.getFirst());
 
     value(useCases.clusters().stopBroker("c1", 2, StopMode.CRASH));
     await().until(() -> !answers(before.get(1)));
@@ -173,26 +173,26 @@ class BrokerPortsTest {
   void aTakenUsualPortIsTriedAgainUntilItIsFree() throws IOException {
     ClusterDescription first = value(create("c1", 1, OptionalInt.empty()));
 
-    assertThat(first.kafka()).contains("port " + usual.getLocalPort() + " is in use");
+    assertThat(first.kafkaBootstrap()).contains("port " + usual.getLocalPort() + " is in use");
     assertThat(open(first)).isEmpty();
     await().until(() -> useCases.readiness().reasonsNotReady().isEmpty()); // HTTP is served
 
     usual.close();
     await().until(() -> !open(described("c1")).isEmpty());
-    assertThat(described("c1").kafka()).contains("kafka.test:" + usual.getLocalPort());
+    assertThat(described("c1").kafkaBootstrap()).contains("kafka.test:" + usual.getLocalPort());
   }
 
   @Test
   void aChoiceSurvivesARestartAndASecondCluster() throws IOException {
     usual.close();
     value(create("c1", 1, OptionalInt.empty()));
-    assertThat(value(create("c2", 1, OptionalInt.empty())).kafka()).isEmpty();
+    assertThat(value(create("c2", 1, OptionalInt.empty())).kafkaBootstrap()).isEmpty();
 
     close();
     open();
 
     assertThat(open(described("c1"))).containsExactly(usual.getLocalPort());
-    assertThat(described("c2").kafka()).isEmpty();
+    assertThat(described("c2").kafkaBootstrap()).isEmpty();
   }
 
   @Test
@@ -235,14 +235,14 @@ class BrokerPortsTest {
         .containsExactly("a.test:1001", "b.test:2002", "c.test:3003");
     assertThat(answers(usual.getLocalPort() + 2)).isTrue();
     assertThat(open(other)).singleElement().matches(BrokerPortsTest::answers);
-    assertThat(other.kafka()).contains("a.test:" + open(other).getFirst());
+    assertThat(other.kafkaBootstrap()).contains("a.test:" + open(other).getFirst());
   }
 
   @Test
   void oneAdvertisedPortServesAllBrokersAlsoWhenTheFirstOneCrashes() throws Exception {
     String address = "localhost:" + usual.getLocalPort();
     advertise(address);
-    assertThat(value(create("c1", 3, OptionalInt.empty())).kafka()).contains(address);
+    assertThat(value(create("c1", 3, OptionalInt.empty())).kafkaBootstrap()).contains(address);
     Map<String, Object> settings =
         Map.of("bootstrap.servers", address, "group.id", "g", "auto.offset.reset", "earliest");
     List<String> sent = new ArrayList<>();
@@ -291,7 +291,7 @@ class BrokerPortsTest {
 
     ClusterDescription closed =
         value(useCases.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
-    assertThat(closed.kafka()).isEmpty();
+    assertThat(closed.kafkaBootstrap()).isEmpty();
     await().until(() -> !answers(before.getFirst()));
 
     int port = before.getFirst();

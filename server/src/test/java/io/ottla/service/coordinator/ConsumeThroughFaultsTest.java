@@ -2,7 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
-import static io.ottla.service.coordinator.Consuming.texts;
+import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -14,7 +14,7 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.offset.CommitRequest;
 import io.ottla.service.consumer.offset.CommitResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.state.partition.DataCommand;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -28,131 +28,140 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 
-/** Consumers whose brokers come and go. */
+/** Tests consumers across broker crashes, restarts and the deletion of unread events. */
 @Execution(ExecutionMode.CONCURRENT)
 class ConsumeThroughFaultsTest {
-  @TempDir Path data;
+  @TempDir Path dataDirectory;
 
   @Test
-  void afterARestartAConsumerStartsAtItsCommit() throws IOException {
-    long id;
+  void consumerResumesFromCommittedOffsetAfterRestart() throws IOException {
+    long consumerId;
     String cursor;
-    try (Consuming it = Consuming.open(data)) {
-      it.deployment.createCluster("c1", 1);
-      it.deployment.createTopic("t", 1);
-      it.publish("t", 0, "a", "b", "c");
-      PollResult first = it.poll(Poll.subscribe("t").manual().within(1, Duration.ZERO));
-      id = first.consumerId();
-      value(it.tryCommit(id));
-      PollResult second = it.poll(Poll.as(id).within(1, Duration.ZERO));
+    try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.createCluster("c1", 1);
+      fixture.deployment.createTopic("t", 1);
+      fixture.publish("t", 0, "a", "b", "c");
+      PollResult first =
+          fixture.poll(Poll.subscribe("t").withManualCommit().withLimits(1, Duration.ZERO));
+      consumerId = first.consumerId();
+      value(fixture.tryCommit(consumerId));
+      PollResult second = fixture.poll(Poll.forConsumer(consumerId).withLimits(1, Duration.ZERO));
       cursor = second.cursor();
     }
 
-    try (Consuming it = Consuming.open(data)) {
-      it.deployment.awaitReady();
+    try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.awaitReady();
 
-      assertThat(error(it.tryCommit(id)).code()).isEqualTo(ErrorCode.POSITION_LOST);
-      assertThat(it.committed(id, 0)).isEqualTo(1);
-      assertThat(texts(it.poll(Poll.as(id)))).containsExactly("b", "c");
-      assertThat(texts(it.poll(Poll.as(id).after(cursor)))).containsExactly("c");
-      assertThat(value(it.tryCommit(id)).committed())
+      assertThat(error(fixture.tryCommit(consumerId)).code()).isEqualTo(ErrorCode.POSITION_LOST);
+      assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(1);
+      assertThat(texts(fixture.poll(Poll.forConsumer(consumerId)))).containsExactly("b", "c");
+      assertThat(texts(fixture.poll(Poll.forConsumer(consumerId).withCursor(cursor))))
+          .containsExactly("c");
+      assertThat(value(fixture.tryCommit(consumerId)).committed())
           .containsExactly(new CommitResult.Committed("t", 0, 3));
     }
   }
 
   @Test
-  void aConsumerGoesOnWhenTheCoordinatorsBrokerCrashes() throws IOException {
-    try (Consuming it = Consuming.open(data)) {
-      it.deployment.createCluster("c1", 3);
-      it.deployment.createTopic("t", 3);
+  void consumerContinuesAfterCoordinatorBrokerCrashes() throws IOException {
+    try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.createCluster("c1", 3);
+      fixture.deployment.createTopic("t", 3);
       for (int partition = 0; partition < 3; partition++) {
-        it.publish("t", partition, "a" + partition, "b" + partition);
+        fixture.publish("t", partition, "a" + partition, "b" + partition);
       }
-      PollResult first = it.poll(Poll.subscribe("t").manual());
-      long id = first.consumerId();
-      value(it.tryCommit(id));
-      int leader = coordinatorBroker(it, first.group());
-      var waiting =
-          Consuming.meanwhile(() -> it.tryPoll(Poll.as(id).within(10, Duration.ofSeconds(30))));
+      PollResult first = fixture.poll(Poll.subscribe("t").withManualCommit());
+      long consumerId = first.consumerId();
+      value(fixture.tryCommit(consumerId));
+      int leader = coordinatorBroker(fixture, first.group());
+      var pendingPoll =
+          ConsumerFixture.runAsync(
+              () ->
+                  fixture.tryPoll(
+                      Poll.forConsumer(consumerId).withLimits(10, Duration.ofSeconds(30))));
       await()
           .until(
               () ->
-                  it.coordinators
-                      .of(cluster(it), first.group())
+                  fixture
+                      .coordinators
+                      .runtimeFor(cluster(fixture), first.group())
                       .polls()
-                      .isWaiting(Long.toString(id)));
+                      .isWaiting(Long.toString(consumerId)));
 
-      value(new Clusters(it.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
+      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
       for (int partition = 0; partition < 3; partition++) {
-        it.publish("t", partition, "c" + partition);
+        fixture.publish("t", partition, "c" + partition);
       }
 
-      List<String> seen = new ArrayList<>();
-      if (waiting.join() instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
-        seen.addAll(texts(result));
+      List<String> received = new ArrayList<>();
+      if (pendingPoll.join() instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
+        received.addAll(texts(result));
       }
       await()
           .atMost(Duration.ofSeconds(20))
           .until(
               () -> {
-                if (it.tryPoll(Poll.as(id))
+                if (fixture.tryPoll(Poll.forConsumer(consumerId))
                     instanceof ServiceResult.Ok<PollResult>(PollResult result)) {
-                  seen.addAll(texts(result));
+                  received.addAll(texts(result));
                 }
-                return seen.size() >= 3;
+                return received.size() >= 3;
               });
-      assertThat(seen).containsExactlyInAnyOrder("c0", "c1", "c2");
-      assertThat(retried(() -> it.tryCommit(id)).committed()).hasSize(3);
-      assertThat(it.committed(id, 0)).isEqualTo(3);
+      assertThat(received).containsExactlyInAnyOrder("c0", "c1", "c2");
+      assertThat(retryUntilOk(() -> fixture.tryCommit(consumerId)).committed()).hasSize(3);
+      assertThat(fixture.committedOffset(consumerId, 0)).isEqualTo(3);
     }
   }
 
   @Test
-  void requestsToTheCoordinatorWaitForTheNextLeader() throws IOException {
-    try (Consuming it = Consuming.open(data)) {
-      it.deployment.createCluster("c1", 3);
-      it.deployment.createTopic("t", 3);
-      it.publish("t", 0, "a", "b");
-      PollResult first = it.poll(Poll.subscribe("t").manual());
-      long id = first.consumerId();
-      int leader = coordinatorBroker(it, first.group());
+  void commitWaitsForNewCoordinatorLeader() throws IOException {
+    try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.createCluster("c1", 3);
+      fixture.deployment.createTopic("t", 3);
+      fixture.publish("t", 0, "a", "b");
+      PollResult first = fixture.poll(Poll.subscribe("t").withManualCommit());
+      long consumerId = first.consumerId();
+      int leader = coordinatorBroker(fixture, first.group());
 
-      value(new Clusters(it.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
+      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
 
-      var upTo = new CommitRequest.UpToCursor(id, first.cursor());
-      assertThat(value(it.commits.commit(upTo)).committed()).hasSize(3);
+      var commitRequest = new CommitRequest.UpToCursor(consumerId, first.cursor());
+      assertThat(value(fixture.commitService.commit(commitRequest)).committed()).hasSize(3);
     }
   }
 
   @Test
-  void descriptionsWaitForTheNextLeader() throws IOException {
-    try (Consuming it = Consuming.open(data)) {
-      it.deployment.createCluster("c1", 3);
-      it.deployment.createTopic("t", 3);
-      PollResult first = it.poll(Poll.subscribe("t").manual());
-      long id = first.consumerId();
-      int leader = coordinatorBroker(it, first.group());
+  void describeRequestsWaitForNewCoordinatorLeader() throws IOException {
+    try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.createCluster("c1", 3);
+      fixture.deployment.createTopic("t", 3);
+      PollResult first = fixture.poll(Poll.subscribe("t").withManualCommit());
+      long consumerId = first.consumerId();
+      int leader = coordinatorBroker(fixture, first.group());
 
-      value(new Clusters(it.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
+      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", leader, StopMode.CRASH));
 
-      assertThat(value(it.groups.one(Optional.empty(), first.group())).partitions()).hasSize(3);
-      assertThat(value(it.consumers.one(id)).membership().assignment()).hasSize(3);
+      assertThat(
+              value(fixture.describeGroups.describe(Optional.empty(), first.group())).partitions())
+          .hasSize(3);
+      assertThat(value(fixture.describeConsumers.describe(consumerId)).membership().assignment())
+          .hasSize(3);
     }
   }
 
   @Test
-  void aPositionThatFellBelowTheStartIsSaid() throws IOException {
-    try (Consuming it = Consuming.open(data)) {
-      it.deployment.createCluster("c1", 1);
-      it.deployment.createTopic("t", 1);
-      it.publish("t", 0, "a", "b", "c");
-      long id = it.poll(Poll.subscribe("t").within(1, Duration.ZERO)).consumerId();
-      ServingCluster cluster = cluster(it);
+  void pollReportsSkippedRangeIfPositionIsBeforeLogStart() throws IOException {
+    try (ConsumerFixture fixture = ConsumerFixture.open(dataDirectory)) {
+      fixture.deployment.createCluster("c1", 1);
+      fixture.deployment.createTopic("t", 1);
+      fixture.publish("t", 0, "a", "b", "c");
+      long consumerId = fixture.poll(Poll.subscribe("t").withLimits(1, Duration.ZERO)).consumerId();
+      ServingCluster cluster = cluster(fixture);
       var trim = new DataCommand.TrimFront(cluster.view().topic("t").orElseThrow().id(), 0, 3);
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
-      it.publish("t", 0, "d");
+      fixture.publish("t", 0, "d");
 
-      PollResult result = it.poll(Poll.as(id));
+      PollResult result = fixture.poll(Poll.forConsumer(consumerId));
 
       assertThat(texts(result)).containsExactly("d");
       assertThat(result.skipped())
@@ -160,24 +169,24 @@ class ConsumeThroughFaultsTest {
     }
   }
 
-  private static int coordinatorBroker(Consuming it, String group) {
-    ServingCluster cluster = cluster(it);
-    int number = GroupCoordinators.dataGroupOf(group, cluster.dataGroups().size());
+  private static int coordinatorBroker(ConsumerFixture fixture, String group) {
+    ServingCluster cluster = cluster(fixture);
+    int dataGroupNumber = GroupCoordinators.dataGroupOf(group, cluster.dataGroups().size());
     return await()
-        .until(cluster.dataGroup(number).replication()::leadership, Optional::isPresent)
+        .until(cluster.dataGroup(dataGroupNumber).replication()::leadership, Optional::isPresent)
         .orElseThrow()
         .brokerId();
   }
 
-  private static ServingCluster cluster(Consuming it) {
-    return it.deployment.deployment().clusters().getFirst();
+  private static ServingCluster cluster(ConsumerFixture fixture) {
+    return fixture.deployment.deployment().clusters().getFirst();
   }
 
-  private static <T> T retried(Supplier<ServiceResult<T>> use) {
+  private static <T> T retryUntilOk(Supplier<ServiceResult<T>> operation) {
     return await()
         .atMost(Duration.ofSeconds(20))
         .until(
-            () -> use.get() instanceof ServiceResult.Ok<T>(T value) ? value : null,
+            () -> operation.get() instanceof ServiceResult.Ok<T>(T value) ? value : null,
             value -> value != null);
   }
 }

@@ -2,7 +2,7 @@ package io.ottla.service.coordinator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.service.coordinator.CoordinatorBatch.DecidedRecords;
+import io.ottla.service.coordinator.CoordinatorBatch.EncodedRecords;
 import io.ottla.state.group.model.CommittedOffset;
 import io.ottla.state.group.model.GroupRecord;
 import io.ottla.state.group.model.TopicPartition;
@@ -13,46 +13,47 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 class DecidedRecordsTest {
-  private static final String NOTE = "n".repeat(100_000);
+  private static final String LARGE_METADATA = "n".repeat(100_000);
 
   @Test
-  void aDecisionIsNeverDividedIfItFitsIntoOneEntry() {
-    List<DecidedRecords> pieces = DecidedRecords.of(commits("g", 30));
+  void recordsThatFitInOneEntryAreNotSplit() {
+    List<EncodedRecords> chunks = EncodedRecords.encodeInChunks(offsetRecords("g", 30));
 
-    assertThat(pieces).hasSize(1);
-    assertThat(pieces.getFirst().events()).hasSize(30);
-    CoordinatorBatch round = new CoordinatorBatch();
-    assertThat(round.hasRoomFor(pieces.getFirst(), CommitTransaction.EMPTY)).isTrue();
-    round.add(DecidedRecords.of(commits("h", 2)).getFirst(), CommitTransaction.EMPTY);
-    assertThat(round.hasRoomFor(pieces.getFirst(), CommitTransaction.EMPTY)).isFalse();
+    assertThat(chunks).hasSize(1);
+    assertThat(chunks.getFirst().events()).hasSize(30);
+    CoordinatorBatch batch = new CoordinatorBatch();
+    assertThat(batch.hasCapacityFor(chunks.getFirst(), CommitTransaction.EMPTY)).isTrue();
+    batch.add(
+        EncodedRecords.encodeInChunks(offsetRecords("h", 2)).getFirst(), CommitTransaction.EMPTY);
+    assertThat(batch.hasCapacityFor(chunks.getFirst(), CommitTransaction.EMPTY)).isFalse();
   }
 
   @Test
-  void aLargerDecisionIsDividedBetweenGroups() {
-    List<GroupRecord> records = new ArrayList<>(commits("g", 20));
-    records.addAll(commits("h", 20));
+  void oversizedRecordListIsSplitAtGroupBoundaries() {
+    List<GroupRecord> records = new ArrayList<>(offsetRecords("g", 20));
+    records.addAll(offsetRecords("h", 20));
 
-    List<DecidedRecords> pieces = DecidedRecords.of(records);
+    List<EncodedRecords> chunks = EncodedRecords.encodeInChunks(records);
 
-    assertThat(pieces).extracting(piece -> piece.events().size()).containsExactly(20, 20);
+    assertThat(chunks).extracting(chunk -> chunk.events().size()).containsExactly(20, 20);
   }
 
   @Test
-  void onlyAGroupThatIsTooLargeIsDividedItself() {
-    List<DecidedRecords> pieces = DecidedRecords.of(commits("g", 80));
+  void recordsOfOneGroupAreSplitIfTooLargeForOneEntry() {
+    List<EncodedRecords> chunks = EncodedRecords.encodeInChunks(offsetRecords("g", 80));
 
-    assertThat(pieces).allMatch(piece -> piece.sizeBytes() <= DecidedRecords.MOST_BYTES);
-    assertThat(pieces.stream().mapToInt(piece -> piece.events().size()).sum()).isEqualTo(80);
+    assertThat(chunks).allMatch(chunk -> chunk.sizeBytes() <= EncodedRecords.MAX_BYTES);
+    assertThat(chunks.stream().mapToInt(chunk -> chunk.events().size()).sum()).isEqualTo(80);
   }
 
-  private static List<GroupRecord> commits(String group, int count) {
+  private static List<GroupRecord> offsetRecords(String group, int count) {
     List<GroupRecord> records = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       records.add(
           new GroupRecord.OffsetSet(
               group,
               new TopicPartition(new UUID(1, 1), i),
-              CommittedOffset.of("t", i, -1, NOTE, 1_000)));
+              CommittedOffset.of("t", i, -1, LARGE_METADATA, 1_000)));
     }
     return records;
   }

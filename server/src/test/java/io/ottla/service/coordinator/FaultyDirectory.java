@@ -28,140 +28,161 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 
-/** The one cluster, of one broker, of a deployment; its data group fails when it is told to. */
+/**
+ * A topic directory that injects faults into the data group of a deployment with one single-broker
+ * cluster.
+ */
 final class FaultyDirectory implements TopicDirectory, AutoCloseable {
   private final TestDeployment deployment;
-  private final AtomicReference<Fault> next = new AtomicReference<>(Fault.NONE);
+  private final AtomicReference<Fault> nextFault = new AtomicReference<>(Fault.NONE);
   private final FaultyCluster cluster;
 
-  /** The number of times that a thread still asks for the leader, until it is told of none. */
-  private final Map<Thread, Integer> untilNoLeader = new ConcurrentHashMap<>();
+  /** For each thread, a countdown to the leadership lookup that returns no leader. */
+  private final Map<Thread, Integer> lookupsUntilNoLeader = new ConcurrentHashMap<>();
 
-  /** What becomes of the next entry. */
+  /** The fault to inject into the next proposal. */
   enum Fault {
     NONE,
-    /** The entry is refused, as while a leader hands over. */
-    REFUSED,
-    /** All entries are refused until there is another fault. */
-    ALL_REFUSED,
+    /** The proposal is rejected, as during a leadership transfer. */
+    REJECT_ONCE,
+    /** All proposals are rejected until another fault is injected. */
+    REJECT_ALL,
+
+    /** The proposal is dropped, and its outcome is reported as unknown. */
     LOST,
+
+    /** The proposal is applied, but its outcome is reported as unknown. */
     LOST_BUT_APPLIED,
-    THROWN,
-    /** An error in the coordinator, before there is an entry. */
-    ERROR,
-    /** Another node takes the lead with the next change of the metadata. */
-    LEAVING,
-    /** Another node leads. */
-    LED_ELSEWHERE
+
+    /** Submitting the proposal throws an unchecked exception. */
+    THROW_EXCEPTION,
+    /** An {@link Error} is thrown on the coordinator thread before the proposal is created. */
+    COORDINATOR_ERROR,
+    /** Leadership moves to another node on the next metadata command. */
+    LOSE_LEADERSHIP,
+    /** The leader is on another node. */
+    REMOTE_LEADER
   }
 
   FaultyDirectory(TestDeployment deployment) {
     this.deployment = deployment;
-    ServingCluster real = deployment.deployment().clusters().getFirst();
-    DataGroup dataGroup = real.dataGroup(1);
+    ServingCluster delegate = deployment.deployment().clusters().getFirst();
+    DataGroup dataGroup = delegate.dataGroup(1);
     FaultyReplication replication = new FaultyReplication(dataGroup.replication());
     Accumulator accumulator = Accumulator.start(replication, AccumulatorLimits.production());
-    cluster = new FaultyCluster(real, new FaultyGroup(dataGroup, replication, accumulator), next);
+    cluster =
+        new FaultyCluster(
+            delegate, new FaultyGroup(dataGroup, replication, accumulator), nextFault);
   }
 
   TestDeployment deployment() {
     return deployment;
   }
 
-  void next(Fault fault) {
-    next.set(fault);
+  void injectFault(Fault fault) {
+    nextFault.set(fault);
   }
 
-  /** Tells this thread once that there is no leader, when it asks for the {@code nth} time. */
-  void hideLeader(int nth) {
-    untilNoLeader.put(Thread.currentThread(), nth);
+  /** Makes the current thread's {@code nth} leadership lookup from now return no leader. */
+  void hideLeaderOnLookup(int nth) {
+    lookupsUntilNoLeader.put(Thread.currentThread(), nth);
   }
 
-  /** Returns whether this thread was told so, and ends that fault. */
-  boolean hasHiddenLeader() {
-    return untilNoLeader.remove(Thread.currentThread()) <= 0;
+  /**
+   * Clears the fault set by {@link #hideLeaderOnLookup} for the current thread, and returns whether
+   * it was triggered.
+   */
+  boolean stopHidingLeader() {
+    return lookupsUntilNoLeader.remove(Thread.currentThread()) <= 0;
   }
 
   private final class FaultyReplication implements ReplicationGroup {
-    private final ReplicationGroup real;
+    private final ReplicationGroup delegate;
 
-    FaultyReplication(ReplicationGroup real) {
-      this.real = real;
+    FaultyReplication(ReplicationGroup delegate) {
+      this.delegate = delegate;
     }
 
     @Override
     public int number() {
-      return real.number();
+      return delegate.number();
     }
 
     @Override
     public Optional<Leadership> leadership() {
-      Integer left = untilNoLeader.computeIfPresent(Thread.currentThread(), (_, n) -> n - 1);
-      return left != null && left == 0 ? Optional.empty() : real.leadership();
+      Integer remaining =
+          lookupsUntilNoLeader.computeIfPresent(Thread.currentThread(), (_, n) -> n - 1);
+      return remaining != null && remaining == 0 ? Optional.empty() : delegate.leadership();
     }
 
     @Override
     public CompletableFuture<ProposalOutcome> submit(long term, ByteBuffer payload) {
-      return switch (next.getAndUpdate(
-          fault -> fault == Fault.ALL_REFUSED || fault == Fault.LEAVING ? fault : Fault.NONE)) {
-        case NONE, ERROR, LEAVING, LED_ELSEWHERE -> real.submit(term, payload);
-        case REFUSED, ALL_REFUSED ->
-            CompletableFuture.completedFuture(new ProposalOutcome.NotAppended("by the test"));
-        case LOST -> CompletableFuture.completedFuture(new ProposalOutcome.Unknown("by the test"));
+      return switch (nextFault.getAndUpdate(
+          fault ->
+              fault == Fault.REJECT_ALL || fault == Fault.LOSE_LEADERSHIP ? fault : Fault.NONE)) {
+        case NONE, COORDINATOR_ERROR, LOSE_LEADERSHIP, REMOTE_LEADER ->
+            delegate.submit(term, payload);
+        case REJECT_ONCE, REJECT_ALL ->
+            CompletableFuture.completedFuture(
+                new ProposalOutcome.NotAppended("injected by the test"));
+        case LOST ->
+            CompletableFuture.completedFuture(new ProposalOutcome.Unknown("injected by the test"));
         case LOST_BUT_APPLIED ->
-            real.submit(term, payload).thenApply(_ -> new ProposalOutcome.Unknown("by the test"));
-        case THROWN -> throw new IllegalStateException("thrown by the test");
+            delegate
+                .submit(term, payload)
+                .thenApply(_ -> new ProposalOutcome.Unknown("injected by the test"));
+        case THROW_EXCEPTION -> throw new IllegalStateException("thrown by the test");
       };
     }
 
-    boolean isLedElsewhere() {
-      return next.get() == Fault.LED_ELSEWHERE;
+    boolean hasRemoteLeader() {
+      return nextFault.get() == Fault.REMOTE_LEADER;
     }
 
-    void throwIfTold() {
-      if (next.compareAndSet(Fault.THROWN, Fault.NONE)) {
+    void maybeThrow() {
+      if (nextFault.compareAndSet(Fault.THROW_EXCEPTION, Fault.NONE)) {
         throw new IllegalStateException("thrown by the test");
       }
     }
 
     @Override
     public void onLeadershipChange(Runnable listener) {
-      real.onLeadershipChange(listener);
+      delegate.onLeadershipChange(listener);
     }
   }
 
   private record FaultyGroup(
-      DataGroup real, FaultyReplication replication, Accumulator realAccumulator)
+      DataGroup delegate, FaultyReplication replication, Accumulator realAccumulator)
       implements FakeDataGroup {
     @Override
     public Accumulator accumulator() {
-      replication.throwIfTold();
+      replication.maybeThrow();
       return realAccumulator;
     }
 
     @Override
     public int number() {
-      return real.number();
+      return delegate.number();
     }
 
     @Override
     public Optional<PartitionReader> leaderReader() {
-      return real.leaderReader();
+      return delegate.leaderReader();
     }
 
     @Override
     public Optional<PartitionReader> mostRecentReader() {
-      return real.mostRecentReader();
+      return delegate.mostRecentReader();
     }
 
     @Override
     public Optional<LeaderReplica> localLeader() {
-      return real.localLeader();
+      return delegate.localLeader();
     }
 
     @Override
     public boolean hasRemoteLeader() {
-      return replication.isLedElsewhere();
+      return replication.hasRemoteLeader();
     }
 
     @Override
@@ -171,21 +192,21 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
   }
 
   private record FaultyCluster(
-      ServingCluster real, DataGroup dataGroup, AtomicReference<Fault> next)
+      ServingCluster delegate, DataGroup dataGroup, AtomicReference<Fault> nextFault)
       implements FakeServingCluster {
     @Override
     public UUID id() {
-      return real.id();
+      return delegate.id();
     }
 
     @Override
     public String name() {
-      return real.name();
+      return delegate.name();
     }
 
     @Override
     public GuardedClock clock() {
-      return real.clock();
+      return delegate.clock();
     }
 
     @Override
@@ -196,15 +217,15 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     @Override
     public ClusterView view() {
       if (Thread.currentThread().getName().startsWith("coordinator-")
-          && next.compareAndSet(Fault.ERROR, Fault.NONE)) {
+          && nextFault.compareAndSet(Fault.COORDINATOR_ERROR, Fault.NONE)) {
         throw new LinkageError("thrown by the test");
       }
-      return real.view();
+      return delegate.view();
     }
 
     @Override
     public boolean isViewCurrent() {
-      return real.isViewCurrent();
+      return delegate.isViewCurrent();
     }
 
     @Override
@@ -214,13 +235,13 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
 
     @Override
     public PartitionWaiters waiters() {
-      return real.waiters();
+      return delegate.waiters();
     }
 
     @Override
     public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
-      next.compareAndSet(Fault.LEAVING, Fault.LED_ELSEWHERE);
-      return real.submit(command, timeout);
+      nextFault.compareAndSet(Fault.LOSE_LEADERSHIP, Fault.REMOTE_LEADER);
+      return delegate.submit(command, timeout);
     }
   }
 
@@ -234,7 +255,7 @@ final class FaultyDirectory implements TopicDirectory, AutoCloseable {
     return deployment
         .deployment()
         .topic(name, topic)
-        .then(found -> ServiceResult.ok(new TopicRef(cluster, found.topic())));
+        .then(topicRef -> ServiceResult.ok(new TopicRef(cluster, topicRef.topic())));
   }
 
   @Override

@@ -2,7 +2,7 @@ package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.error;
 import static io.ottla.cluster.runtime.TestDeployment.value;
-import static io.ottla.service.coordinator.Consuming.texts;
+import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -24,10 +24,10 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.admin.Readiness;
 import io.ottla.service.admin.Topics;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.service.produce.AppendBatches;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.service.produce.RegisterProducer;
 import io.ottla.state.metadata.MetadataCommand;
 import io.ottla.state.metadata.Topic;
@@ -54,289 +54,304 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster whose metadata went back by hand, while its data groups have all that came later. */
+/**
+ * Tests a cluster whose metadata group lost its latest entries in an unclean recovery, while the
+ * data groups kept their newer state.
+ */
 @Tag("slow")
 class RecoveredMetadataTest {
-  private static final Duration LONG = Duration.ofSeconds(20);
-  private static final String LAST = "the last entry";
-  private static final Set<Operation> CHANGES =
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
+  private static final String LAST_ENTRY_MARKER = "the last entry";
+  private static final Set<Operation> MUTATING_OPERATIONS =
       Set.of(Operation.CREATE, Operation.WRITE, Operation.FORCE, Operation.RENAME_OR_MKDIR);
 
   private final Disk disk = new SystemDisk();
-  @TempDir private Path temp;
-  private Path data;
+  @TempDir private Path tempDir;
+  private Path dataDir;
 
   @BeforeEach
-  void aClusterWithACheckpoint() throws IOException {
-    makeCluster(1);
+  void createCheckpointedCluster() throws IOException {
+    createCluster(1);
   }
 
-  private void makeCluster(int brokers) throws IOException {
-    data = Files.createDirectory(temp.resolve("data-" + brokers));
-    try (Consuming it = open()) {
-      it.deployment.createCluster("c1", brokers);
-      it.deployment.createTopic("t", 1);
-    }
-  }
-
-  @Test
-  void idsThatOnlyLostEntriesHadGivenAreNotGivenAgain() throws Exception {
-    long kafka;
-    long http;
-    long consumer;
-    try (Consuming it = open()) {
-      kafka = kafkaProducer(it);
-      assertThat(append(it, kafka, "old")).isEqualTo(new CommandResult.Appended(0));
-      http = value(httpProducer(it));
-      consumer = it.poll(Poll.subscribe("t")).consumerId();
-      value(it.tryCommit(consumer));
-      loseFrom(it, "allocate_producer_ids");
-    }
-    value(recover(disk, data));
-
-    try (Consuming it = open()) {
-      assertThat(append(it, kafkaProducer(it), "new")).isEqualTo(new CommandResult.Appended(1));
-      assertThat(value(httpProducer(it))).isGreaterThan(http);
-      PollResult read = it.poll(Poll.subscribe("t"));
-      assertThat(read.consumerId()).isGreaterThan(consumer);
-      assertThat(texts(read)).containsExactly("old", "new");
+  private void createCluster(int brokers) throws IOException {
+    dataDir = Files.createDirectory(tempDir.resolve("data-" + brokers));
+    try (ConsumerFixture fixture = open()) {
+      fixture.deployment.createCluster("c1", brokers);
+      fixture.deployment.createTopic("t", 1);
     }
   }
 
   @Test
-  void idsAreNotGivenAgainIfTheEntriesThatLeftOthersOutAreLostToo() throws Exception {
-    long used;
-    long consumer;
-    try (Consuming it = open()) {
-      submit(it, new MetadataCommand.SkipIds(9_000_000, 5_000_000)); // as a restore does
-      used = kafkaProducer(it);
-      append(it, used, "old");
-      consumer = it.poll(Poll.subscribe("t")).consumerId();
-      loseFrom(it, "skip_ids");
+  void doesNotReuseIdsAllocatedByLostEntries() throws Exception {
+    long kafkaProducerId;
+    long httpProducerId;
+    long consumerId;
+    try (ConsumerFixture fixture = open()) {
+      kafkaProducerId = allocateProducerId(fixture);
+      assertThat(append(fixture, kafkaProducerId, "old")).isEqualTo(new CommandResult.Appended(0));
+      httpProducerId = value(registerHttpProducer(fixture));
+      consumerId = fixture.poll(Poll.subscribe("t")).consumerId();
+      value(fixture.tryCommit(consumerId));
+      crashAndCorruptEntry(fixture, "allocate_producer_ids");
     }
-    value(recover(disk, data));
-    long unused;
-    try (Consuming it = open()) {
-      unused = kafkaProducer(it);
-      assertThat(unused).isGreaterThan(used);
-      loseFrom(it, "skip_ids");
-    }
-    value(recover(disk, data));
+    value(recover(disk, dataDir));
 
-    try (Consuming it = open()) {
-      assertThat(kafkaProducer(it)).isGreaterThan(unused);
-      assertThat(it.poll(Poll.subscribe("t")).consumerId()).isGreaterThan(consumer);
+    try (ConsumerFixture fixture = open()) {
+      assertThat(append(fixture, allocateProducerId(fixture), "new"))
+          .isEqualTo(new CommandResult.Appended(1));
+      assertThat(value(registerHttpProducer(fixture))).isGreaterThan(httpProducerId);
+      PollResult result = fixture.poll(Poll.subscribe("t"));
+      assertThat(result.consumerId()).isGreaterThan(consumerId);
+      assertThat(texts(result)).containsExactly("old", "new");
     }
   }
 
   @Test
-  void aTopicThatOnlyLostEntriesKnewIsSetAsideWithItsEventsAndCommits() throws Exception {
-    makeCluster(3);
+  void doesNotReuseIdsWhenSkipIdsEntriesAreLost() throws Exception {
+    long usedId;
+    long consumerId;
+    try (ConsumerFixture fixture = open()) {
+      // Restoring a backup skips ids in the same way.
+      submit(fixture, new MetadataCommand.SkipIds(9_000_000, 5_000_000));
+      usedId = allocateProducerId(fixture);
+      append(fixture, usedId, "old");
+      consumerId = fixture.poll(Poll.subscribe("t")).consumerId();
+      crashAndCorruptEntry(fixture, "skip_ids");
+    }
+    value(recover(disk, dataDir));
+    long unusedId;
+    try (ConsumerFixture fixture = open()) {
+      unusedId = allocateProducerId(fixture);
+      assertThat(unusedId).isGreaterThan(usedId);
+      crashAndCorruptEntry(fixture, "skip_ids");
+    }
+    value(recover(disk, dataDir));
+
+    try (ConsumerFixture fixture = open()) {
+      assertThat(allocateProducerId(fixture)).isGreaterThan(unusedId);
+      assertThat(fixture.poll(Poll.subscribe("t")).consumerId()).isGreaterThan(consumerId);
+    }
+  }
+
+  @Test
+  void quarantinesTopicWhoseCreationIsLostAndKeepsItsEventsAndOffsets() throws Exception {
+    createCluster(3);
     UUID id;
-    try (Consuming it = open()) {
-      it.deployment.createTopic("late", 4);
-      id = topic(it, "late").id();
-      it.publish("late", 1, "read");
-      value(it.tryCommit(it.poll(Poll.subscribe("late").group("g")).consumerId()));
-      it.publish("late", 1, "unread");
-      loseFrom(it, "\"name\":\"late\"");
+    try (ConsumerFixture fixture = open()) {
+      fixture.deployment.createTopic("late", 4);
+      id = topic(fixture, "late").id();
+      fixture.publish("late", 1, "read");
+      value(fixture.tryCommit(fixture.poll(Poll.subscribe("late").withGroup("g")).consumerId()));
+      fixture.publish("late", 1, "unread");
+      crashAndCorruptEntry(fixture, "\"name\":\"late\"");
     }
-    String aside = "set-aside-" + id.toString().substring(0, 8) + "-late";
+    String quarantinedName = "set-aside-" + id.toString().substring(0, 8) + "-late";
 
-    List<String> said = value(recover(disk, data));
+    List<String> report = value(recover(disk, dataDir));
 
-    try (Consuming it = open()) {
-      assertThat(cluster(it).view().topic(id).map(Topic::name)).contains(aside);
-      assertThat(topic(it, aside).config().retentionMs()).isEqualTo(-1);
-      assertThat(topic(it, aside).groupOfPartition()).containsExactly(2, 3, 1, 2);
+    try (ConsumerFixture fixture = open()) {
+      assertThat(cluster(fixture).view().topic(id).map(Topic::name)).contains(quarantinedName);
+      assertThat(topic(fixture, quarantinedName).config().retentionMs()).isEqualTo(-1);
+      assertThat(topic(fixture, quarantinedName).groupOfPartition()).containsExactly(2, 3, 1, 2);
       await()
-          .atMost(LONG) // leaderships return to their preferred brokers after a start
+          // Retry, because leadership moves back to the preferred brokers after startup.
+          .atMost(TIMEOUT)
           .untilAsserted(
               () ->
-                  assertThat(texts(it.poll(Poll.subscribe(aside))))
+                  assertThat(texts(fixture.poll(Poll.subscribe(quarantinedName))))
                       .containsExactly("read", "unread"));
-      var coordinating = cluster(it).dataGroup(GroupCoordinators.dataGroupOf("g", 3));
-      var groups = TestDeployment.awaitLeaderReplica(coordinating).groups();
+      var coordinatorGroup = cluster(fixture).dataGroup(GroupCoordinators.dataGroupOf("g", 3));
+      var groups = TestDeployment.awaitLeaderReplica(coordinatorGroup).groups();
       assertThat(groups.group("g").orElseThrow().offsets()).isNotEmpty();
-      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), aside));
+      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), quarantinedName));
     }
-    assertThat(said).anyMatch(line -> line.contains("set-aside-"));
+    assertThat(report).anyMatch(line -> line.contains("set-aside-"));
   }
 
   @Test
-  void partitionsAndALongerRetentionThatOnlyLostEntriesKnewStay() throws Exception {
-    try (Consuming it = open()) {
-      Topic topic = topic(it, "t");
-      var forEver = topic.config().withRetentionHours(-1);
-      submit(it, new MetadataCommand.AlterTopic(topic.id(), forEver, 3));
+  void keepsAddedPartitionsAndLongerRetentionWhenAlterTopicIsLost() throws Exception {
+    try (ConsumerFixture fixture = open()) {
+      Topic topic = topic(fixture, "t");
+      var infiniteRetention = topic.config().withRetentionHours(-1);
+      submit(fixture, new MetadataCommand.AlterTopic(topic.id(), infiniteRetention, 3));
       await()
-          .atMost(LONG)
-          .until(() -> cluster(it).maintenance().reconciler().isServed(topic(it, "t")));
-      it.publish("t", 2, "in a new partition");
-      await().atMost(LONG).until(() -> configOf(it, topic, 0).retentionMs() == -1);
-      loseFrom(it, "alter_topic");
+          .atMost(TIMEOUT)
+          .until(() -> cluster(fixture).maintenance().reconciler().isServed(topic(fixture, "t")));
+      fixture.publish("t", 2, "in a new partition");
+      await().atMost(TIMEOUT).until(() -> configOf(fixture, topic, 0).retentionMs() == -1);
+      crashAndCorruptEntry(fixture, "alter_topic");
     }
-    value(recover(disk, data));
+    value(recover(disk, dataDir));
 
-    try (Consuming it = open()) {
-      assertThat(topic(it, "t").partitions()).isEqualTo(3);
-      assertThat(topic(it, "t").config().retentionMs()).isEqualTo(-1);
-      assertThat(texts(it.poll(Poll.subscribe("t")))).containsExactly("in a new partition");
+    try (ConsumerFixture fixture = open()) {
+      assertThat(topic(fixture, "t").partitions()).isEqualTo(3);
+      assertThat(topic(fixture, "t").config().retentionMs()).isEqualTo(-1);
+      assertThat(texts(fixture.poll(Poll.subscribe("t")))).containsExactly("in a new partition");
     }
   }
 
-  /** Its offsets begin at 0 again, and clients know a topic by its id. */
+  /**
+   * The topic's offsets restart at 0. Clients identify a topic by its id, so the id must change.
+   */
   @Test
-  void aTopicWhoseDeletionIsLostComesBackWithAnotherId() throws Exception {
+  void topicWhoseDeletionIsLostReappearsWithNewId() throws Exception {
     UUID id;
-    try (Consuming it = open()) {
-      id = topic(it, "t").id();
-      it.publish("t", 0, "deleted");
-      value(new Topics(it.deployment.deployment()).delete(Optional.empty(), "t"));
-      loseFrom(it, "delete_topic");
+    try (ConsumerFixture fixture = open()) {
+      id = topic(fixture, "t").id();
+      fixture.publish("t", 0, "deleted");
+      value(new Topics(fixture.deployment.deployment()).delete(Optional.empty(), "t"));
+      crashAndCorruptEntry(fixture, "delete_topic");
     }
-    value(recover(disk, data));
+    value(recover(disk, dataDir));
 
-    try (Consuming it = open()) {
-      assertThat(topic(it, "t").id()).isNotEqualTo(id);
+    try (ConsumerFixture fixture = open()) {
+      assertThat(topic(fixture, "t").id()).isNotEqualTo(id);
     }
   }
 
   @Test
-  void anOlderDirectoryThatIsAdoptedGivesNoIdAgain() throws Exception {
-    Path broker = data.resolve("c1/broker-1");
-    Path older = temp.resolve("older");
-    copy(broker, older);
-    long given;
-    try (Consuming it = open()) {
-      given = kafkaProducer(it);
+  void doesNotReuseIdsAfterAdoptingStaleDirectory() throws Exception {
+    Path broker = dataDir.resolve("c1/broker-1");
+    Path staleCopy = tempDir.resolve("older");
+    copy(broker, staleCopy);
+    long allocatedId;
+    try (ConsumerFixture fixture = open()) {
+      allocatedId = allocateProducerId(fixture);
     }
     disk.deleteTree(broker);
-    try (var recover = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
-      value(recover.adopt("c1", 1, older, true));
+    try (var recovery = OfflineRecovery.open(List.of(dataDir), disk, InstantSource.system())) {
+      value(recovery.adopt("c1", 1, staleCopy, true));
     }
 
-    try (Consuming it = open()) {
-      assertThat(kafkaProducer(it)).isGreaterThan(given);
+    try (ConsumerFixture fixture = open()) {
+      assertThat(allocateProducerId(fixture)).isGreaterThan(allocatedId);
     }
   }
 
   @Test
   @Timeout(300)
-  void aRecoveryThatIsStoppedAtAnyStepEndsWholeOrRefused() throws Exception {
-    long given;
-    try (Consuming it = open()) {
-      given = kafkaProducer(it);
-      loseFrom(it, "allocate_producer_ids");
+  void recoveryInterruptedAtAnyStepIsSafeToRetry() throws Exception {
+    long allocatedId;
+    try (ConsumerFixture fixture = open()) {
+      allocatedId = allocateProducerId(fixture);
+      crashAndCorruptEntry(fixture, "allocate_producer_ids");
     }
-    Path damaged = data;
-    boolean wasStopped = true;
-    for (int step = 1; wasStopped; step++) {
-      data = temp.resolve("stopped-" + step);
-      copy(damaged, data);
+    Path corruptDir = dataDir;
+    boolean interrupted = true;
+    for (int step = 1; interrupted; step++) {
+      dataDir = tempDir.resolve("stopped-" + step);
+      copy(corruptDir, dataDir);
 
-      wasStopped = recoverUpTo(step);
+      interrupted = recoverWithFailureAt(step);
 
-      // It is refused only if nothing is left to do.
-      if (recover(disk, data) instanceof ServiceResult.Rejected<List<String>>(var refusal)) {
-        assertThat(refusal.detail()).as("step %d", step).contains("nothing has to be given up");
+      // The second recovery may be rejected only if there is nothing left to recover.
+      if (recover(disk, dataDir) instanceof ServiceResult.Rejected<List<String>>(var error)) {
+        assertThat(error.detail()).as("step %d", step).contains("nothing has to be given up");
       }
-      try (Consuming it = open()) {
-        assertThat(kafkaProducer(it)).as("step %d", step).isGreaterThan(given);
+      try (ConsumerFixture fixture = open()) {
+        assertThat(allocateProducerId(fixture)).as("step %d", step).isGreaterThan(allocatedId);
       }
-      disk.deleteTree(data);
+      disk.deleteTree(dataDir);
     }
   }
 
   @Test
-  void aStartThatCannotEndTheRecoveryServesNothingAndTheNextOneEndsIt() throws Exception {
-    long given;
-    try (Consuming it = open()) {
-      given = kafkaProducer(it);
-      loseFrom(it, "allocate_producer_ids");
+  void rejectsRequestsUntilStartupCompletesRecovery() throws Exception {
+    long allocatedId;
+    try (ConsumerFixture fixture = open()) {
+      allocatedId = allocateProducerId(fixture);
+      crashAndCorruptEntry(fixture, "allocate_producer_ids");
     }
-    value(recover(disk, data));
-    FaultInjectingDisk failing = new FaultInjectingDisk();
+    value(recover(disk, dataDir));
+    FaultInjectingDisk failingDisk = new FaultInjectingDisk();
     AtomicInteger attempts = new AtomicInteger();
-    failing.setFault(
+    failingDisk.setFault(
         (operation, path) -> {
-          if (CHANGES.contains(operation) && path.toString().contains("/cluster.")) {
+          if (MUTATING_OPERATIONS.contains(operation) && path.toString().contains("/cluster.")) {
             attempts.addAndGet(Thread.currentThread().getName().startsWith("recovery") ? 1 : 0);
-            throw new IOException("no room");
+            throw new IOException("simulated full disk");
           }
         });
 
-    try (Consuming it = Consuming.over(TestDeployment.open(TestDeployment.config(failing, data)))) {
-      await().atMost(LONG).until(() -> attempts.get() > 0);
-      assertThat(new Readiness(it.deployment.deployment()).reasonsNotReady())
+    try (ConsumerFixture fixture =
+        ConsumerFixture.wrap(TestDeployment.open(TestDeployment.config(failingDisk, dataDir)))) {
+      await().atMost(TIMEOUT).until(() -> attempts.get() > 0);
+      assertThat(new Readiness(fixture.deployment.deployment()).reasonsNotReady())
           .anyMatch(reason -> reason.contains("recovered by hand"));
-      assertThat(error(httpProducer(it)).code().retriable()).isTrue();
-      assertThat(error(it.tryPoll(Poll.subscribe("t"))).code().retriable()).isTrue();
+      assertThat(error(registerHttpProducer(fixture)).code().retriable()).isTrue();
+      assertThat(error(fixture.tryPoll(Poll.subscribe("t"))).code().retriable()).isTrue();
     }
 
-    try (Consuming it = open()) {
-      assertThat(kafkaProducer(it)).isGreaterThan(given);
+    try (ConsumerFixture fixture = open()) {
+      assertThat(allocateProducerId(fixture)).isGreaterThan(allocatedId);
     }
   }
 
   @Test
-  void aServerBecomesOneOfSeveralNodesOnlyAfterAStartHasEndedTheRecovery() throws Exception {
-    try (Consuming it = open()) {
-      kafkaProducer(it);
-      loseFrom(it, "allocate_producer_ids");
+  void rejectsSingleNodeMigrationUntilStartupCompletesRecovery() throws Exception {
+    try (ConsumerFixture fixture = open()) {
+      allocateProducerId(fixture);
+      crashAndCorruptEntry(fixture, "allocate_producer_ids");
     }
-    value(recover(disk, data));
+    value(recover(disk, dataDir));
 
-    assertThatThrownBy(() -> MigrationSource.open(disk, List.of(data), 1, temp))
+    assertThatThrownBy(() -> MigrationSource.open(disk, List.of(dataDir), 1, tempDir))
         .hasMessageContaining("start this server alone");
 
     open().close();
-    assertThat(MigrationSource.open(disk, List.of(data), 1, temp).hasClusters()).isTrue();
+    assertThat(MigrationSource.open(disk, List.of(dataDir), 1, tempDir).hasClusters()).isTrue();
   }
 
   @Test
-  void aGroupIsNotRecoveredOnOneOfSeveralNodes() throws Exception {
-    try (Consuming it = open()) {
-      kafkaProducer(it);
-      loseFrom(it, "allocate_producer_ids");
+  void rejectsGroupRecoveryInMultiNodeDeployment() throws Exception {
+    try (ConsumerFixture fixture = open()) {
+      allocateProducerId(fixture);
+      crashAndCorruptEntry(fixture, "allocate_producer_ids");
     }
-    NodeFiles files = new NodeFiles(disk, data);
-    NodeFile own = files.open();
-    List<UUID> nodes = List.of(own.uuid(), UUID.randomUUID(), UUID.randomUUID());
-    files.write(own.memberOf(UUID.randomUUID(), nodes, List.of()));
+    NodeFiles files = new NodeFiles(disk, dataDir);
+    NodeFile nodeFile = files.open();
+    List<UUID> nodes = List.of(nodeFile.uuid(), UUID.randomUUID(), UUID.randomUUID());
+    files.write(nodeFile.memberOf(UUID.randomUUID(), nodes, List.of()));
 
-    assertThat(error(recover(disk, data)).detail()).contains("--standalone");
+    assertThat(error(recover(disk, dataDir)).detail()).contains("--standalone");
   }
 
-  private Consuming open() throws IOException {
-    Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data));
-    it.deployment.awaitPreferredLeaders();
-    return it;
+  private ConsumerFixture open() throws IOException {
+    ConsumerFixture fixture = ConsumerFixture.wrap(TestDeployment.openWithoutCheckpoints(dataDir));
+    fixture.deployment.awaitPreferredLeaders();
+    return fixture;
   }
 
-  /** All brokers crash, and a bit flips in the first entry of the metadata with this text. */
-  private void loseFrom(Consuming it, String text) throws IOException {
-    // Damage in the last entry would pass for a torn write.
-    submit(it, new MetadataCommand.RegisterProducer(LAST));
-    int brokers = cluster(it).brokers().size();
+  /**
+   * Crashes all brokers and, on each, flips a bit in the first metadata entry that contains {@code
+   * text}. Recovery loses that entry and all later ones.
+   */
+  private void crashAndCorruptEntry(ConsumerFixture fixture, String text) throws IOException {
+    // Append another entry, because a corrupt last entry would be treated as a torn write.
+    submit(fixture, new MetadataCommand.RegisterProducer(LAST_ENTRY_MARKER));
+    int brokers = cluster(fixture).brokers().size();
     for (int broker = 1; broker <= brokers; broker++) {
       int id = broker;
-      await().atMost(LONG).ignoreExceptions().until(() -> journalWith(id, LAST).isPresent());
+      await()
+          .atMost(TIMEOUT)
+          .ignoreExceptions()
+          .until(() -> findJournalContaining(id, LAST_ENTRY_MARKER).isPresent());
     }
     for (int broker = 1; broker <= brokers; broker++) {
-      value(new Clusters(it.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
+      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     }
     for (int broker = 1; broker <= brokers; broker++) {
-      Path journal = journalWith(broker, text).orElseThrow();
+      Path journal = findJournalContaining(broker, text).orElseThrow();
       byte[] bytes = Files.readAllBytes(journal);
       bytes[new String(bytes, ISO_8859_1).indexOf(text)] ^= 1;
       Files.write(journal, bytes);
     }
   }
 
-  private Optional<Path> journalWith(int broker, String text) throws IOException {
-    try (Stream<Path> all = Files.walk(data.resolve("c1/broker-" + broker + "/raft"))) {
-      for (Path journal : all.filter(Files::isRegularFile).toList()) {
+  private Optional<Path> findJournalContaining(int broker, String text) throws IOException {
+    try (Stream<Path> paths = Files.walk(dataDir.resolve("c1/broker-" + broker + "/raft"))) {
+      for (Path journal : paths.filter(Files::isRegularFile).toList()) {
         if (Files.readString(journal, ISO_8859_1).contains(text)) {
           return Optional.of(journal);
         }
@@ -345,71 +360,79 @@ class RecoveredMetadataTest {
     return Optional.empty();
   }
 
-  private static ServiceResult<List<String>> recover(Disk disk, Path data) throws IOException {
-    try (var recover = OfflineRecovery.open(List.of(data), disk, InstantSource.system())) {
-      return recover.recoverGroup("c1", 0, 1, true);
+  private static ServiceResult<List<String>> recover(Disk disk, Path dataDir) throws IOException {
+    try (var recovery = OfflineRecovery.open(List.of(dataDir), disk, InstantSource.system())) {
+      return recovery.recoverGroup("c1", 0, 1, true);
     }
   }
 
-  /** Lets this change of the disk fail, and all later ones. Returns whether there was one. */
-  private boolean recoverUpTo(int step) {
-    FaultInjectingDisk failing = new FaultInjectingDisk();
+  /**
+   * Runs a recovery in which every mutating disk operation fails, starting with number {@code step}
+   * (1-based).
+   *
+   * @return true if the recovery reached that operation
+   */
+  private boolean recoverWithFailureAt(int step) {
+    FaultInjectingDisk failingDisk = new FaultInjectingDisk();
     AtomicInteger steps = new AtomicInteger();
-    failing.setFault(
+    failingDisk.setFault(
         (operation, _) -> {
-          if (CHANGES.contains(operation) && steps.incrementAndGet() >= step) {
-            throw new IOException("no power");
+          if (MUTATING_OPERATIONS.contains(operation) && steps.incrementAndGet() >= step) {
+            throw new IOException("simulated power failure");
           }
         });
     try {
-      value(recover(failing, data));
+      value(recover(failingDisk, dataDir));
     } catch (IOException e) {
-      assertThat(e).hasMessageContaining("no power");
+      assertThat(e).hasMessageContaining("simulated power failure");
     }
     return steps.get() >= step;
   }
 
-  private static Cluster cluster(Consuming it) {
-    return it.deployment.deployment().onlineClusters().getFirst();
+  private static Cluster cluster(ConsumerFixture fixture) {
+    return fixture.deployment.deployment().onlineClusters().getFirst();
   }
 
-  private static Topic topic(Consuming it, String name) {
-    return cluster(it).view().topic(name).orElseThrow();
+  private static Topic topic(ConsumerFixture fixture, String name) {
+    return cluster(fixture).view().topic(name).orElseThrow();
   }
 
-  private static PartitionConfig configOf(Consuming it, Topic topic, int partition) {
-    var configs = TestDeployment.awaitLeaderReplica(cluster(it).dataGroup(1)).configs();
+  private static PartitionConfig configOf(ConsumerFixture fixture, Topic topic, int partition) {
+    var configs = TestDeployment.awaitLeaderReplica(cluster(fixture).dataGroup(1)).configs();
     return configs.get(new PartitionId(topic.id(), partition));
   }
 
-  private static void submit(Consuming it, MetadataCommand command) {
-    value(cluster(it).submit(command, LONG));
+  private static void submit(ConsumerFixture fixture, MetadataCommand command) {
+    value(cluster(fixture).submit(command, TIMEOUT));
   }
 
-  private static long kafkaProducer(Consuming it) {
-    return value(new AllocateProducerId(it.deployment.deployment()).allocate("c1"));
+  private static long allocateProducerId(ConsumerFixture fixture) {
+    return value(new AllocateProducerId(fixture.deployment.deployment()).allocate("c1"));
   }
 
-  private static ServiceResult<Long> httpProducer(Consuming it) {
-    return new RegisterProducer(it.deployment.deployment())
+  private static ServiceResult<Long> registerHttpProducer(ConsumerFixture fixture) {
+    return new RegisterProducer(fixture.deployment.deployment())
         .register(Optional.empty(), "p")
         .then(producer -> ServiceResult.ok(producer.id()));
   }
 
   /** Appends the first batch of a Kafka producer. */
-  private static CommandResult append(Consuming it, long producer, String value)
+  private static CommandResult append(ConsumerFixture fixture, long producerId, String value)
       throws InterruptedException {
-    var use = new AppendBatches(it.deployment.deployment(), new ProduceCounts());
-    Topic topic = topic(it, "t");
-    ByteBuffer bytes = KafkaBatches.batch(producer, 0, 0, value);
-    var sound = (BatchValidationResult.Valid) use.check(topic, bytes, true);
-    var batches = List.of(new AppendBatches.Batch(topic, 0, bytes, sound));
-    return use.begin(cluster(it), batches, System.nanoTime() + LONG.toNanos()).await().getFirst();
+    var service = new AppendBatches(fixture.deployment.deployment(), new ProduceMetrics());
+    Topic topic = topic(fixture, "t");
+    ByteBuffer bytes = KafkaBatches.batch(producerId, 0, 0, value);
+    var validation = (BatchValidationResult.Valid) service.validate(topic, bytes, true);
+    var batches = List.of(new AppendBatches.Batch(topic, 0, bytes, validation));
+    return service
+        .begin(cluster(fixture), batches, System.nanoTime() + TIMEOUT.toNanos())
+        .await()
+        .getFirst();
   }
 
   private static void copy(Path from, Path to) throws IOException {
-    try (Stream<Path> all = Files.walk(from)) {
-      for (Path path : all.toList()) {
+    try (Stream<Path> paths = Files.walk(from)) {
+      for (Path path : paths.toList()) {
         Files.copy(path, to.resolve(from.relativize(path)));
       }
     }

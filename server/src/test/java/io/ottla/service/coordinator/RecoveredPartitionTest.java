@@ -1,7 +1,7 @@
 package io.ottla.service.coordinator;
 
 import static io.ottla.cluster.runtime.TestDeployment.value;
-import static io.ottla.service.coordinator.Consuming.texts;
+import static io.ottla.service.coordinator.ConsumerFixture.texts;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -16,7 +16,7 @@ import io.ottla.service.admin.Clusters.StopMode;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.Skipped;
-import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.coordinator.ConsumerFixture.Poll;
 import io.ottla.service.produce.AllocateProducerId;
 import io.ottla.service.transaction.TransactionCoordinators;
 import io.ottla.state.partition.CommandResult;
@@ -44,193 +44,221 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Consumers and transactions of a group that was recovered without its last entries. */
+/**
+ * Tests consumers and transactions after a data group lost its latest entries in an unclean
+ * recovery.
+ */
 class RecoveredPartitionTest {
   private static final int BROKERS = 3;
   private static final int EVENTS = 20;
-  private static final int DAMAGED = 10;
+  private static final int CORRUPT_OFFSET = 10;
   private static final int PARTITION = 0;
-  private static final Skipped LOST =
-      new Skipped(new NamedPartition("t", PARTITION), EVENTS, DAMAGED);
+  private static final Skipped LOST_RANGE =
+      new Skipped(new NamedPartition("t", PARTITION), EVENTS, CORRUPT_OFFSET);
 
-  @TempDir Path data;
+  @TempDir Path dataDir;
 
   /**
-   * The offsets of the lost events are given to new ones. A consumer must not take these for events
-   * that it has read, whenever it comes back and wherever it kept its position.
+   * New events reuse the offsets of the lost ones. A consumer must not skip them as already read,
+   * no matter when it resumes or whether it resumes from a committed offset or a cursor.
    */
   @Test
-  void consumersOfLostEventsAreToldAndGetTheNewOnes() throws IOException {
-    long early;
-    long late;
-    long resuming;
+  void consumersAreNotifiedOfLostEventsAndReceiveNewOnes() throws IOException {
+    long earlyId;
+    long lateId;
+    long resumingId;
     String cursor;
-    try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
-      it.deployment.createCluster("c1", BROKERS);
-      it.deployment.createTopic("t", 1);
+    try (ConsumerFixture fixture =
+        ConsumerFixture.wrap(TestDeployment.openWithoutCheckpoints(dataDir))) {
+      fixture.deployment.createCluster("c1", BROKERS);
+      fixture.deployment.createTopic("t", 1);
       for (int i = 0; i < EVENTS; i++) {
-        it.publish("t", PARTITION, "event-" + i);
+        fixture.publish("t", PARTITION, "event-" + i);
       }
-      early = readAll(it, "early").consumerId();
-      late = readAll(it, "late").consumerId();
-      PollResult read = readAll(it, "resuming");
-      resuming = read.consumerId();
-      cursor = read.cursor();
-      value(it.tryCommit(early));
-      value(it.tryCommit(late));
-      loseTheEnd(it, "event-" + DAMAGED, "event-" + (EVENTS - 1));
+      earlyId = readAll(fixture, "early").consumerId();
+      lateId = readAll(fixture, "late").consumerId();
+      PollResult result = readAll(fixture, "resuming");
+      resumingId = result.consumerId();
+      cursor = result.cursor();
+      value(fixture.tryCommit(earlyId));
+      value(fixture.tryCommit(lateId));
+      crashAndCorruptJournals(fixture, "event-" + CORRUPT_OFFSET, "event-" + (EVENTS - 1));
     }
-    try (var recover =
-        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
-      value(recover.recoverAllGroups("c1", 1, true));
+    try (var recovery =
+        OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
+      value(recovery.recoverAllGroups("c1", 1, true));
     }
 
-    try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
-      it.deployment.awaitPreferredLeaders();
-      PollResult first = next(it, Poll.as(early));
+    try (ConsumerFixture fixture =
+        ConsumerFixture.wrap(TestDeployment.openWithoutCheckpoints(dataDir))) {
+      fixture.deployment.awaitPreferredLeaders();
+      PollResult first = pollUntilNonEmpty(fixture, Poll.forConsumer(earlyId));
       assertThat(first.records()).isEmpty();
-      assertThat(first.skipped()).containsExactly(LOST);
-      // As many as were lost: the consumers then stand at the same offset as before.
-      String[] fresh =
-          IntStream.range(DAMAGED, EVENTS).mapToObj(i -> "new-" + i).toArray(String[]::new);
-      it.publish("t", PARTITION, fresh);
-      it.coordinators.close();
+      assertThat(first.skipped()).containsExactly(LOST_RANGE);
+      // Publish as many events as were lost, so that the log ends at the consumers' old position.
+      String[] newEvents =
+          IntStream.range(CORRUPT_OFFSET, EVENTS).mapToObj(i -> "new-" + i).toArray(String[]::new);
+      fixture.publish("t", PARTITION, newEvents);
+      fixture.coordinators.close();
 
-      // Another broker coordinates the groups now, and knows only what was committed.
-      Consuming later = Consuming.over(it.deployment);
-      for (Poll poll : List.of(Poll.as(early), Poll.as(late), Poll.as(resuming).after(cursor))) {
-        PollResult next = next(later, poll.manual());
-        assertThat(next.skipped()).as("%s", poll).containsExactly(LOST);
-        assertThat(texts(next)).as("%s", poll).containsExactly(fresh);
+      // Simulate a coordinator failover, which only the committed offsets survive.
+      ConsumerFixture afterFailover = ConsumerFixture.wrap(fixture.deployment);
+      for (Poll poll :
+          List.of(
+              Poll.forConsumer(earlyId),
+              Poll.forConsumer(lateId),
+              Poll.forConsumer(resumingId).withCursor(cursor))) {
+        PollResult next = pollUntilNonEmpty(afterFailover, poll.withManualCommit());
+        assertThat(next.skipped()).as("%s", poll).containsExactly(LOST_RANGE);
+        assertThat(texts(next)).as("%s", poll).containsExactly(newEvents);
       }
-      for (long consumer : List.of(early, late, resuming)) {
-        PollResult after = later.poll(Poll.as(consumer).manual());
-        assertThat(after.records()).as("given again to consumer %d", consumer).isEmpty();
-        assertThat(after.skipped()).isEmpty();
+      for (long consumer : List.of(earlyId, lateId, resumingId)) {
+        PollResult emptyPoll = afterFailover.poll(Poll.forConsumer(consumer).withManualCommit());
+        assertThat(emptyPoll.records())
+            .as("records redelivered to consumer %d", consumer)
+            .isEmpty();
+        assertThat(emptyPoll.skipped()).isEmpty();
       }
-      value(later.tryCommit(late));
-      assertThat(later.committed(late, PARTITION)).isEqualTo(EVENTS);
-      later.coordinators.close();
+      value(afterFailover.tryCommit(lateId));
+      assertThat(afterFailover.committedOffset(lateId, PARTITION)).isEqualTo(EVENTS);
+      afterFailover.coordinators.close();
     }
   }
 
   @Test
-  void aTransactionThatItsHomeHasLostIsAbortedAndNoOther() throws IOException {
-    int written = 1 + GroupCoordinators.dataGroupOf("lost-id", BROKERS) % BROKERS;
-    try (Consuming it = Consuming.over(TestDeployment.openWithoutCheckpoints(data))) {
-      it.deployment.createCluster("c1", BROKERS);
-      it.deployment.awaitPreferredLeaders();
-      ServingCluster cluster = it.deployment.deployment().clusters().getFirst();
-      beginTransaction(cluster, "kept-id", 1, written);
-      beginTransaction(cluster, "lost-id", 2, written);
-      loseTheEnd(it, "lost-id", "lost-id");
+  void abortsOnlyTransactionLostByItsCoordinator() throws IOException {
+    int participant = 1 + GroupCoordinators.dataGroupOf("lost-id", BROKERS) % BROKERS;
+    try (ConsumerFixture fixture =
+        ConsumerFixture.wrap(TestDeployment.openWithoutCheckpoints(dataDir))) {
+      fixture.deployment.createCluster("c1", BROKERS);
+      fixture.deployment.awaitPreferredLeaders();
+      ServingCluster cluster = fixture.deployment.deployment().clusters().getFirst();
+      beginTransaction(cluster, "kept-id", 1, participant);
+      beginTransaction(cluster, "lost-id", 2, participant);
+      crashAndCorruptJournals(fixture, "lost-id", "lost-id");
     }
-    try (var recover =
-        OfflineRecovery.open(List.of(data), new SystemDisk(), InstantSource.system())) {
-      value(recover.recoverAllGroups("c1", 1, true));
+    try (var recovery =
+        OfflineRecovery.open(List.of(dataDir), new SystemDisk(), InstantSource.system())) {
+      value(recovery.recoverAllGroups("c1", 1, true));
     }
 
-    try (TestDeployment it = TestDeployment.openWithoutCheckpoints(data);
-        var homes =
-            new TransactionCoordinators(it.deployment(), new AllocateProducerId(it.deployment()))) {
-      DataGroup group = it.deployment().clusters().getFirst().dataGroup(written);
-      Callable<Optional<List<Long>>> open =
+    try (TestDeployment deployment = TestDeployment.openWithoutCheckpoints(dataDir);
+        var coordinators =
+            new TransactionCoordinators(
+                deployment.deployment(), new AllocateProducerId(deployment.deployment()))) {
+      DataGroup group = deployment.deployment().clusters().getFirst().dataGroup(participant);
+      Callable<Optional<List<Long>>> openProducerIds =
           () ->
               group
                   .localLeader()
                   .map(
-                      led ->
-                          led.transactions().openTransactions().all().stream()
-                              .map(one -> one.producer().producerId())
+                      leader ->
+                          leader.transactions().openTransactions().all().stream()
+                              .map(transaction -> transaction.producer().producerId())
                               .toList());
-      await().atMost(Duration.ofSeconds(30)).until(open, Optional.of(List.of(1L, 2L))::equals);
-      homes.start();
+      await()
+          .atMost(Duration.ofSeconds(30))
+          .until(openProducerIds, Optional.of(List.of(1L, 2L))::equals);
+      coordinators.start();
       await()
           .atMost(Duration.ofSeconds(30))
           .during(Duration.ofMillis(500))
-          .until(open, Optional.of(List.of(1L))::equals);
+          .until(openProducerIds, Optional.of(List.of(1L))::equals);
     }
   }
 
   private static void beginTransaction(
-      ServingCluster cluster, String name, long producerId, int written) {
-    DataGroup home = GroupCoordinators.dataGroupOf(cluster, name);
+      ServingCluster cluster, String transactionalId, long producerId, int participant) {
+    DataGroup coordinatorGroup = GroupCoordinators.dataGroupOf(cluster, transactionalId);
     ProducerKey producer = new ProducerKey(producerId, (short) 0);
-    applied(
-        home,
+    submitUntilApplied(
+        coordinatorGroup,
         new ApplyStep(
-            name, new InitProducer(Optional.empty(), 3_600_000), OptionalLong.of(producerId)));
+            transactionalId,
+            new InitProducer(Optional.empty(), 3_600_000),
+            OptionalLong.of(producerId)));
     var joined =
         (CommandResult.TransactionOutcome)
-            applied(
-                home,
+            submitUntilApplied(
+                coordinatorGroup,
                 new ApplyStep(
-                    name,
-                    new AddParticipants(producer, new TreeSet<>(Set.of(written)), true),
+                    transactionalId,
+                    new AddParticipants(producer, new TreeSet<>(Set.of(participant)), true),
                     OptionalLong.empty()));
     var offsets = new PendingOffsets("g", new TreeSet<>(), DataEntryCodec.encode(List.of()));
-    applied(
-        cluster.dataGroup(written),
+    submitUntilApplied(
+        cluster.dataGroup(participant),
         new StageOffsets(producer, joined.id().orElseThrow().transactionNumber(), offsets));
   }
 
-  private static CommandResult applied(DataGroup group, TransactionCommand change) {
+  private static CommandResult submitUntilApplied(DataGroup group, TransactionCommand command) {
     return await()
         .until(
-            () -> group.submit(change), outcome -> !(outcome instanceof CommandResult.NotAppended));
+            () -> group.submit(command), result -> !(result instanceof CommandResult.NotAppended));
   }
 
-  /** Polls until there is something to answer. */
-  private static PollResult next(Consuming it, Poll poll) {
+  /** Polls until a result contains records or a skipped range. */
+  private static PollResult pollUntilNonEmpty(ConsumerFixture fixture, Poll poll) {
     return await()
         .atMost(Duration.ofSeconds(30))
         .until(
-            () -> it.poll(poll.within(500, Duration.ofSeconds(5))),
+            () -> fixture.poll(poll.withLimits(500, Duration.ofSeconds(5))),
             result -> !result.records().isEmpty() || !result.skipped().isEmpty());
   }
 
-  /** Reads all events as the first consumer of a group whose commits survive the damage. */
-  private static PollResult readAll(Consuming it, String name) {
-    ServingCluster cluster = it.deployment.deployment().clusters().getFirst();
-    int damaged = cluster.view().topic("t").orElseThrow().groupOfPartition().get(PARTITION);
+  /**
+   * Reads all events as the first member of a new consumer group. The group name is chosen so that
+   * its offsets are stored outside the data group that the test corrupts.
+   */
+  private static PollResult readAll(ConsumerFixture fixture, String groupPrefix) {
+    ServingCluster cluster = fixture.deployment.deployment().clusters().getFirst();
+    int corruptGroup = cluster.view().topic("t").orElseThrow().groupOfPartition().get(PARTITION);
     String group =
         IntStream.iterate(0, i -> i + 1)
-            .mapToObj(i -> name + "-" + i)
-            .filter(g -> GroupCoordinators.dataGroupOf(g, cluster.dataGroups().size()) != damaged)
+            .mapToObj(i -> groupPrefix + "-" + i)
+            .filter(
+                g -> GroupCoordinators.dataGroupOf(g, cluster.dataGroups().size()) != corruptGroup)
             .findFirst()
             .orElseThrow();
-    PollResult read = it.poll(Poll.subscribe("t").group(group).manual());
-    assertThat(texts(read)).hasSize(EVENTS);
-    return read;
+    PollResult result = fixture.poll(Poll.subscribe("t").withGroup(group).withManualCommit());
+    assertThat(texts(result)).hasSize(EVENTS);
+    return result;
   }
 
-  /** All brokers crash, and all journals are damaged at the same event. */
-  private void loseTheEnd(Consuming it, String first, String last) throws IOException {
+  /**
+   * Waits until every journal contains {@code lastText}, crashes all brokers, and corrupts every
+   * journal at {@code corruptText}.
+   */
+  private void crashAndCorruptJournals(ConsumerFixture fixture, String corruptText, String lastText)
+      throws IOException {
     for (int broker = 1; broker <= BROKERS; broker++) {
-      int follower = broker;
+      int brokerId = broker;
       await()
-          .ignoreExceptions() // files may get another name while they are looked at
-          .until(() -> journalWith(follower, last).isPresent());
+          .ignoreExceptions() // Files may be renamed during the scan.
+          .until(() -> findJournalContaining(brokerId, lastText).isPresent());
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
-      value(new Clusters(it.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
+      value(new Clusters(fixture.deployment.deployment()).stopBroker("c1", broker, StopMode.CRASH));
     }
     for (int broker = 1; broker <= BROKERS; broker++) {
-      damageJournal(broker, first);
+      corruptJournal(broker, corruptText);
     }
   }
 
-  /** One bit of one event changes; all behind it is lost with it. */
-  private void damageJournal(int broker, String text) throws IOException {
-    Path journal = journalWith(broker, text).orElseThrow();
+  /**
+   * Flips one bit in the entry that contains {@code text}. Recovery loses that entry and all later
+   * ones.
+   */
+  private void corruptJournal(int broker, String text) throws IOException {
+    Path journal = findJournalContaining(broker, text).orElseThrow();
     byte[] bytes = Files.readAllBytes(journal);
     bytes[new String(bytes, ISO_8859_1).indexOf(text)] ^= 1;
     Files.write(journal, bytes);
   }
 
-  private Optional<Path> journalWith(int broker, String text) throws IOException {
-    try (Stream<Path> all = Files.walk(data.resolve("c1/broker-" + broker + "/raft"))) {
-      for (Path path : all.filter(Files::isRegularFile).toList()) {
+  private Optional<Path> findJournalContaining(int broker, String text) throws IOException {
+    try (Stream<Path> paths = Files.walk(dataDir.resolve("c1/broker-" + broker + "/raft"))) {
+      for (Path path : paths.filter(Files::isRegularFile).toList()) {
         if (Files.readString(path, ISO_8859_1).contains(text)) {
           return Optional.of(path);
         }

@@ -18,9 +18,9 @@ import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest.AutoCommit;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.stream.EventStream;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
-import io.ottla.service.coordinator.Consuming.Poll;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
+import io.ottla.service.coordinator.ConsumerFixture.Poll;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.state.group.GroupRequest;
@@ -40,44 +40,47 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Streams: consumers that poll by themselves, and partitions that are read on. */
+/**
+ * Tests both kinds of event stream: consumer streams, which poll continuously on behalf of a
+ * consumer, and partition streams, which tail a single partition.
+ */
 @Timeout(60)
 class StreamsTest {
-  private static final Duration SOON = Duration.ofMillis(20);
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration SHORT_WAIT = Duration.ofMillis(20);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(30);
 
-  @TempDir static Path data;
+  @TempDir static Path dataDir;
 
-  @AutoClose private static Consuming it;
-  private static int topics;
+  @AutoClose private static ConsumerFixture fixture;
+  private static int topicCounter;
   private String topic;
 
   @BeforeAll
   static void open() throws IOException {
-    it = Consuming.open(data.resolve("shared"));
-    it.deployment.createCluster("c1", 1);
+    fixture = ConsumerFixture.open(dataDir.resolve("shared"));
+    fixture.deployment.createCluster("c1", 1);
   }
 
   @BeforeEach
   void createTopic() {
-    topic = "t" + topics++;
-    it.deployment.createTopic(topic, 1);
+    topic = "t" + topicCounter++;
+    fixture.deployment.createTopic(topic, 1);
   }
 
-  /** A stream reads on with the same poll. */
+  /** Reuses one {@code MemberPoll} for consecutive reads, as a stream does. */
   @Test
-  void whatWasReadButNotGivenWhileAPartitionWasToLeaveComesOnceItStays() {
-    it.deployment.createTopic("two", 2);
-    it.publish("two", 0, "a");
-    it.publish("two", 1, "b");
+  void deliversWithheldEventsAfterRevocationIsCancelled() {
+    fixture.deployment.createTopic("two", 2);
+    fixture.publish("two", 0, "a");
+    fixture.publish("two", 1, "b");
     Optional<String> group = Optional.of("two");
-    long first = value(it.tryCreate(group, "two")).consumerId();
-    FoundConsumer found = value(new ConsumerLookup(it.deployment.deployment()).find(first));
-    CoordinatorRuntime runner = it.coordinators.of(found.cluster(), "two");
+    long first = value(fixture.tryCreateConsumer(group, "two")).consumerId();
+    ConsumerRef consumer = value(new ConsumerLookup(fixture.deployment.deployment()).find(first));
+    CoordinatorRuntime runtime = fixture.coordinators.runtimeFor(consumer.cluster(), "two");
     var poll =
         new GroupRequest.Poll(
             "two",
-            found.memberId(),
+            consumer.memberId(),
             List.of("two"),
             Optional.empty(),
             Optional.empty(),
@@ -85,318 +88,335 @@ class StreamsTest {
             Optional.empty(),
             0,
             MemberClient.UNKNOWN);
-    List<String> given = new ArrayList<>();
-    try (MemberPoll begun =
-        value(MemberPoll.begin(found, runner, new BatchReader(), poll, Consuming.LIMITS))) {
-      assertThat(begun.look()).isTrue();
-      long second = value(it.tryCreate(group, "two")).consumerId();
-      given.addAll(Consuming.texts(value(begun.deliver()).result()));
-      assertThat(given).hasSize(1);
-      value(it.deletes.delete(second));
-      assertThat(begun.standing()).isEqualTo(PollStatus.CURRENT);
+    List<String> delivered = new ArrayList<>();
+    try (MemberPoll memberPoll =
+        value(
+            MemberPoll.begin(
+                consumer, runtime, new BatchReader(), poll, ConsumerFixture.DEFAULT_LIMITS))) {
+      assertThat(memberPoll.fetch()).isTrue();
+      long second = value(fixture.tryCreateConsumer(group, "two")).consumerId();
+      delivered.addAll(ConsumerFixture.texts(value(memberPoll.deliver()).result()));
+      assertThat(delivered).hasSize(1);
+      value(fixture.deleteService.delete(second));
+      assertThat(memberPoll.status()).isEqualTo(PollStatus.CURRENT);
 
-      it.publish("two", 0, "c");
-      it.publish("two", 1, "d");
-      assertThat(begun.look()).isTrue();
-      given.addAll(Consuming.texts(value(begun.deliver()).result()));
+      fixture.publish("two", 0, "c");
+      fixture.publish("two", 1, "d");
+      assertThat(memberPoll.fetch()).isTrue();
+      delivered.addAll(ConsumerFixture.texts(value(memberPoll.deliver()).result()));
     }
 
-    assertThat(given).containsExactlyInAnyOrder("a", "b", "c", "d");
+    assertThat(delivered).containsExactlyInAnyOrder("a", "b", "c", "d");
   }
 
-  private static PollRequest request(Poll poll, boolean commits) {
-    return request(poll, commits, SOON);
+  private static PollRequest request(Poll poll, boolean autoCommit) {
+    return request(poll, autoCommit, SHORT_WAIT);
   }
 
-  private static PollRequest request(Poll poll, boolean commits, Duration interval) {
-    PollRequest asked = Consuming.request(poll);
+  private static PollRequest request(Poll poll, boolean autoCommit, Duration interval) {
+    PollRequest base = ConsumerFixture.request(poll);
     return new PollRequest(
-        asked.cluster(),
-        asked.topic(),
-        asked.consumerId(),
-        asked.group(),
-        asked.from(),
-        asked.cursor(),
-        new AutoCommit(Optional.of(commits), interval),
-        asked.sessionTimeout(),
-        asked.limits(),
-        asked.paused(),
+        base.cluster(),
+        base.topic(),
+        base.consumerId(),
+        base.group(),
+        base.from(),
+        base.cursor(),
+        new AutoCommit(Optional.of(autoCommit), interval),
+        base.sessionTimeout(),
+        base.limits(),
+        base.paused(),
         MemberClient.UNKNOWN);
   }
 
-  private static List<String> texts(StreamPart part) {
-    return part.records().stream()
+  private static List<String> texts(Chunk chunk) {
+    return chunk.records().stream()
         .flatMap(records -> records.records().stream())
-        .map(Consuming::text)
+        .map(ConsumerFixture::text)
         .toList();
   }
 
-  /** So many events, however many parts they come in. */
+  /** Reads chunks from the stream until at least {@code count} events have arrived. */
   private static List<String> read(EventStream stream, int count) throws InterruptedException {
     List<String> texts = new ArrayList<>();
     while (texts.size() < count) {
-      texts.addAll(texts(value(stream.next(LONG))));
+      texts.addAll(texts(value(stream.next(LONG_WAIT))));
     }
     return texts;
   }
 
   @Test
-  void goesOnWhereItWasWhenTheCoordinatorsBrokerCrashes() throws Exception {
-    try (Consuming own = Consuming.open(data.resolve("own"))) {
-      own.deployment.createCluster("c1", 3);
-      own.deployment.createTopic("t", 3);
-      own.publish("t", 0, "a0");
-      own.publish("t", 1, "a1");
+  void resumesFromPositionAfterCoordinatorBrokerCrashes() throws Exception {
+    try (ConsumerFixture isolated = ConsumerFixture.open(dataDir.resolve("own"))) {
+      isolated.deployment.createCluster("c1", 3);
+      isolated.deployment.createTopic("t", 3);
+      isolated.publish("t", 0, "a0");
+      isolated.publish("t", 1, "a1");
       PollRequest subscribe = request(Poll.subscribe("t"), false);
-      try (EventStream stream = value(own.streams.open(subscribe))) {
+      try (EventStream stream = value(isolated.streamService.open(subscribe))) {
         assertThat(read(stream, 2)).containsExactlyInAnyOrder("a0", "a1");
         long id = stream.consumerId().orElseThrow();
-        ServingCluster cluster = own.deployment.deployment().clusters().getFirst();
-        int number = GroupCoordinators.dataGroupOf("consumer-" + id, 3);
-        int leader = awaitLeader(cluster.dataGroup(number));
+        ServingCluster cluster = isolated.deployment.deployment().clusters().getFirst();
+        int coordinatorGroup = GroupCoordinators.dataGroupOf("consumer-" + id, 3);
+        int leader = awaitLeader(cluster.dataGroup(coordinatorGroup));
 
         value(
-            new Clusters(own.deployment.deployment())
+            new Clusters(isolated.deployment.deployment())
                 .stopBroker("c1", leader, Clusters.StopMode.CRASH));
-        own.publish("t", 0, "b0");
-        own.publish("t", 1, "b1");
-        own.publish("t", 2, "b2");
+        isolated.publish("t", 0, "b0");
+        isolated.publish("t", 1, "b1");
+        isolated.publish("t", 2, "b2");
 
         assertThat(read(stream, 3)).containsExactlyInAnyOrder("b0", "b1", "b2");
-        assertThat(texts(value(stream.next(SOON)))).isEmpty();
+        assertThat(texts(value(stream.next(SHORT_WAIT)))).isEmpty();
       }
     }
   }
 
   @Test
-  void commitsWhatWasPassedOnAndNothingElse() throws Exception {
-    it.publish(topic, 0, "a", "b");
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
+  void autoCommitsOnlyEventsAlreadySent() throws Exception {
+    fixture.publish(topic, 0, "a", "b");
+    try (EventStream stream =
+        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
       assertThat(read(stream, 2)).hasSize(2);
       long id = stream.consumerId().orElseThrow();
-      assertThat(it.committed(id, 0)).isEqualTo(-1);
+      assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
 
       await()
           .until(
               () -> {
-                value(stream.next(SOON));
-                return it.committed(id, 0) == 2;
+                value(stream.next(SHORT_WAIT));
+                return fixture.committedOffset(id, 0) == 2;
               });
-      it.publish(topic, 0, "c");
+      fixture.publish(topic, 0, "c");
       assertThat(read(stream, 1)).containsExactly("c");
-      assertThat(it.committed(id, 0)).isEqualTo(2);
+      assertThat(fixture.committedOffset(id, 0)).isEqualTo(2);
     }
   }
 
   @Test
-  void commitsNothingBeforeItsFirstEvent() throws Exception {
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
+  void commitsNothingBeforeFirstEvent() throws Exception {
+    try (EventStream stream =
+        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
       long id = stream.consumerId().orElseThrow();
       for (int i = 0; i < 10; i++) {
-        assertThat(value(stream.next(SOON)).isEmpty()).isTrue();
+        assertThat(value(stream.next(SHORT_WAIT)).isEmpty()).isTrue();
       }
 
-      assertThat(it.committed(id, 0)).isEqualTo(-1);
+      assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
     }
   }
 
   @Test
-  void commitsNothingWithoutAutoCommitUntilItIsTold() throws Exception {
-    it.publish(topic, 0, "a", "b");
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), false)))) {
+  void commitsOnlyExplicitlyWhenAutoCommitIsDisabled() throws Exception {
+    fixture.publish(topic, 0, "a", "b");
+    try (EventStream stream =
+        value(fixture.streamService.open(request(Poll.subscribe(topic), false)))) {
       read(stream, 2);
       long id = stream.consumerId().orElseThrow();
       for (int i = 0; i < 5; i++) {
-        value(stream.next(SOON));
+        value(stream.next(SHORT_WAIT));
       }
-      assertThat(it.committed(id, 0)).isEqualTo(-1);
+      assertThat(fixture.committedOffset(id, 0)).isEqualTo(-1);
 
-      value(it.tryCommit(id));
+      value(fixture.tryCommit(id));
 
-      assertThat(it.committed(id, 0)).isEqualTo(2);
+      assertThat(fixture.committedOffset(id, 0)).isEqualTo(2);
     }
   }
 
   @Test
-  void letsGoOfWhatIsToMoveAtOnceIfItCommitsNothing() throws Exception {
-    Poll member = Poll.subscribe(twoPartitions()).group("letting-go");
-    try (EventStream one = value(it.streams.open(request(member, false)))) {
-      value(one.next(Duration.ZERO));
-      var reading = Consuming.meanwhile(() -> readUntilEnd(one));
-      try (EventStream other = value(it.streams.open(request(member, false)))) {
-        var taken = Consuming.meanwhile(() -> next(other));
-        it.publish(member.topic().orElseThrow(), 0, "a");
-        it.publish(member.topic().orElseThrow(), 1, "b");
+  void releasesRevokedPartitionsImmediatelyWhenAutoCommitIsDisabled() throws Exception {
+    Poll groupPoll = Poll.subscribe(createTwoPartitionTopic()).withGroup("letting-go");
+    try (EventStream firstStream = value(fixture.streamService.open(request(groupPoll, false)))) {
+      value(firstStream.next(Duration.ZERO));
+      var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
+      try (EventStream secondStream =
+          value(fixture.streamService.open(request(groupPoll, false)))) {
+        var secondRead = ConsumerFixture.runAsync(() -> next(secondStream));
+        fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
+        fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
 
-        assertThat(taken).succeedsWithin(Duration.ofSeconds(8));
+        assertThat(secondRead).succeedsWithin(Duration.ofSeconds(8));
       }
-      one.end();
-      assertThat(reading).succeedsWithin(LONG);
+      firstStream.cancel();
+      assertThat(firstRead).succeedsWithin(LONG_WAIT);
     }
   }
 
-  /** Nobody knows yet whether the reader had them: rather twice than never. */
+  /** The client may not have received those events yet, and a duplicate is preferable to a loss. */
   @Test
-  void lettingGoCommitsNothingThatWasSentJustNow() throws Exception {
-    Poll member = Poll.subscribe(twoPartitions()).group("sent-just-now");
-    it.publish(member.topic().orElseThrow(), 0, "a");
-    it.publish(member.topic().orElseThrow(), 1, "b");
-    try (EventStream one = value(it.streams.open(request(member, true, Duration.ofMinutes(10))))) {
-      assertThat(read(one, 2)).containsExactlyInAnyOrder("a", "b");
-      var reading = Consuming.meanwhile(() -> readUntilEnd(one));
-      try (EventStream other = value(it.streams.open(request(member, true)))) {
-        assertThat(read(other, 1)).isSubsetOf("a", "b");
+  void revocationDoesNotCommitEventsSentWithinCommitInterval() throws Exception {
+    Poll groupPoll = Poll.subscribe(createTwoPartitionTopic()).withGroup("sent-just-now");
+    fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
+    fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
+    try (EventStream firstStream =
+        value(fixture.streamService.open(request(groupPoll, true, Duration.ofMinutes(10))))) {
+      assertThat(read(firstStream, 2)).containsExactlyInAnyOrder("a", "b");
+      var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
+      try (EventStream secondStream = value(fixture.streamService.open(request(groupPoll, true)))) {
+        assertThat(read(secondStream, 1)).isSubsetOf("a", "b");
       }
-      one.end();
-      assertThat(reading).succeedsWithin(LONG);
+      firstStream.cancel();
+      assertThat(firstRead).succeedsWithin(LONG_WAIT);
     }
   }
 
   @Test
-  void lettingGoCommitsWhatWasSentAnIntervalAgo() throws Exception {
-    Poll member = Poll.subscribe(twoPartitions()).group("sent-before");
-    it.publish(member.topic().orElseThrow(), 0, "a");
-    it.publish(member.topic().orElseThrow(), 1, "b");
-    try (EventStream one = value(it.streams.open(request(member, true)));
-        EventStream other = value(it.streams.open(request(member, true)))) {
-      var reading = Consuming.meanwhile(() -> readUntilEnd(one));
-      var taken = Consuming.meanwhile(() -> next(other));
-      it.publish(member.topic().orElseThrow(), 0, "c");
-      it.publish(member.topic().orElseThrow(), 1, "d");
+  void revocationCommitsEventsSentOneCommitIntervalAgo() throws Exception {
+    Poll groupPoll = Poll.subscribe(createTwoPartitionTopic()).withGroup("sent-before");
+    fixture.publish(groupPoll.topic().orElseThrow(), 0, "a");
+    fixture.publish(groupPoll.topic().orElseThrow(), 1, "b");
+    try (EventStream firstStream = value(fixture.streamService.open(request(groupPoll, true)));
+        EventStream secondStream = value(fixture.streamService.open(request(groupPoll, true)))) {
+      var firstRead = ConsumerFixture.runAsync(() -> readUntilEnd(firstStream));
+      var secondRead = ConsumerFixture.runAsync(() -> next(secondStream));
+      fixture.publish(groupPoll.topic().orElseThrow(), 0, "c");
+      fixture.publish(groupPoll.topic().orElseThrow(), 1, "d");
 
-      List<String> seen = new ArrayList<>(texts(value(taken.join())));
-      one.end();
-      seen.addAll(reading.join());
+      List<String> received = new ArrayList<>(texts(value(secondRead.join())));
+      firstStream.cancel();
+      received.addAll(firstRead.join());
 
-      assertThat(seen).doesNotHaveDuplicates().contains("a", "b");
+      assertThat(received).doesNotHaveDuplicates().contains("a", "b");
     }
   }
 
   private static List<String> readUntilEnd(EventStream stream) {
     List<String> texts = new ArrayList<>();
-    for (StreamPart part = value(next(stream)); !part.isEmpty(); part = value(next(stream))) {
-      texts.addAll(texts(part));
+    for (Chunk chunk = value(next(stream)); !chunk.isEmpty(); chunk = value(next(stream))) {
+      texts.addAll(texts(chunk));
     }
     return texts;
   }
 
-  private String twoPartitions() {
+  private String createTwoPartitionTopic() {
     String name = topic + "-two";
-    it.deployment.createTopic(name, 2);
+    fixture.deployment.createTopic(name, 2);
     return name;
   }
 
   @Test
-  void followsASeek() throws Exception {
-    it.publish(topic, 0, "a", "b", "c");
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), false)))) {
+  void continuesFromNewPositionAfterSeek() throws Exception {
+    fixture.publish(topic, 0, "a", "b", "c");
+    try (EventStream stream =
+        value(fixture.streamService.open(request(Poll.subscribe(topic), false)))) {
       read(stream, 3);
       long id = stream.consumerId().orElseThrow();
 
       var target = new PartitionOffset(Optional.of(topic), 0, 1, Optional.empty());
-      value(it.seeks.seek(new SeekRequest.Offsets(id, List.of(target))));
+      value(fixture.seekService.seek(new SeekRequest.Offsets(id, List.of(target))));
 
       assertThat(read(stream, 2)).containsExactly("b", "c");
     }
   }
 
   @Test
-  void endsWhenItsConsumerPollsElsewhereOrIsDeleted() throws Exception {
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
+  void endsWhenSupersededByPollOrConsumerIsDeleted() throws Exception {
+    try (EventStream stream =
+        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
       long id = stream.consumerId().orElseThrow();
-      var waiting = Consuming.meanwhile(() -> next(stream));
-      it.poll(Poll.as(id));
-      assertThat(error(waiting.join()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
+      var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
+      fixture.poll(Poll.forConsumer(id));
+      assertThat(error(pendingRead.join()).code()).isEqualTo(ErrorCode.POLL_SUPERSEDED);
     }
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
-      var waiting = Consuming.meanwhile(() -> next(stream));
-      value(it.deletes.delete(stream.consumerId().orElseThrow()));
-      assertThat(error(waiting.join()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
+    try (EventStream stream =
+        value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+      var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
+      value(fixture.deleteService.delete(stream.consumerId().orElseThrow()));
+      assertThat(error(pendingRead.join()).code()).isEqualTo(ErrorCode.CONSUMER_NOT_FOUND);
     }
   }
 
-  private static ServiceResult<StreamPart> next(EventStream stream) {
+  private static ServiceResult<Chunk> next(EventStream stream) {
     try {
-      return stream.next(LONG);
+      return stream.next(LONG_WAIT);
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
   }
 
   @Test
-  void stopsWaitingWhenNobodyReadsAnyMore() throws Exception {
-    try (EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)));
-        EventStream partition = value(it.streams.open(partition(Optional.of(0L))))) {
-      var waiting = Consuming.meanwhile(() -> next(stream));
-      var waitingToo = Consuming.meanwhile(() -> next(partition));
+  void endingStreamUnblocksPendingRead() throws Exception {
+    try (EventStream stream =
+            value(fixture.streamService.open(request(Poll.subscribe(topic), true)));
+        EventStream partitionStream =
+            value(fixture.streamService.open(fetchRequest(Optional.of(0L))))) {
+      var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
+      var pendingPartitionRead = ConsumerFixture.runAsync(() -> next(partitionStream));
 
-      stream.end();
-      partition.end();
+      stream.cancel();
+      partitionStream.cancel();
 
-      assertThat(value(waiting.join()).isEmpty()).isTrue();
-      assertThat(value(waitingToo.join()).isEmpty()).isTrue();
+      assertThat(value(pendingRead.join()).isEmpty()).isTrue();
+      assertThat(value(pendingPartitionRead.join()).isEmpty()).isTrue();
     }
   }
 
-  private FetchRequest partition(Optional<Long> offset) {
-    return new FetchRequest(Optional.empty(), topic, 0, offset, Optional.empty(), Consuming.LIMITS);
+  private FetchRequest fetchRequest(Optional<Long> offset) {
+    return new FetchRequest(
+        Optional.empty(), topic, 0, offset, Optional.empty(), ConsumerFixture.DEFAULT_LIMITS);
   }
 
   @Test
-  void aPartitionIsReadOnUntilItIsGone() throws Exception {
-    it.publish(topic, 0, "a", "b");
-    try (EventStream stream = value(it.streams.open(partition(Optional.of(1L))))) {
+  void tailsPartitionUntilTopicIsDeleted() throws Exception {
+    fixture.publish(topic, 0, "a", "b");
+    try (EventStream stream = value(fixture.streamService.open(fetchRequest(Optional.of(1L))))) {
       assertThat(read(stream, 1)).containsExactly("b");
-      var waiting = Consuming.meanwhile(() -> next(stream));
-      it.publish(topic, 0, "c");
-      assertThat(texts(value(waiting.join()))).containsExactly("c");
+      var pendingRead = ConsumerFixture.runAsync(() -> next(stream));
+      fixture.publish(topic, 0, "c");
+      assertThat(texts(value(pendingRead.join()))).containsExactly("c");
 
-      new Topics(it.deployment.deployment()).delete(Optional.empty(), topic);
+      new Topics(fixture.deployment.deployment()).delete(Optional.empty(), topic);
 
       assertThat(error(next(stream)).code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
     }
   }
 
   @Test
-  void aStreamThatBeginsBehindTheEndSaysSoOnce() throws Exception {
-    it.publish(topic, 0, "a");
-    try (EventStream stream = value(it.streams.open(partition(Optional.of(3L))))) {
-      assertThat(value(stream.next(SOON)).beyondEnd())
+  void reportsStartOffsetBeyondLogEndOnce() throws Exception {
+    fixture.publish(topic, 0, "a");
+    try (EventStream stream = value(fixture.streamService.open(fetchRequest(Optional.of(3L))))) {
+      assertThat(value(stream.next(SHORT_WAIT)).beyondEnd())
           .contains(new EventStream.BeyondEnd(new PollResult.NamedPartition(topic, 0), 3, 1));
-      assertThat(value(stream.next(SOON)).beyondEnd()).isEmpty();
+      assertThat(value(stream.next(SHORT_WAIT)).beyondEnd()).isEmpty();
 
-      it.publish(topic, 0, "b", "c", "d");
+      fixture.publish(topic, 0, "b", "c", "d");
 
       assertThat(read(stream, 1)).containsExactly("d");
     }
   }
 
   @Test
-  void whatWasRemovedBeforeItWasReadIsSaid() throws Exception {
-    it.publish(topic, 0, "a", "b", "c");
-    ServingCluster cluster = it.deployment.deployment().clusters().getFirst();
+  void reportsEventsDeletedBeforeTheyWereRead() throws Exception {
+    fixture.publish(topic, 0, "a", "b", "c");
+    ServingCluster cluster = fixture.deployment.deployment().clusters().getFirst();
     var trim = new DataCommand.TrimFront(cluster.view().topic(topic).orElseThrow().id(), 0, 2);
-    try (EventStream partition = value(it.streams.open(partition(Optional.of(0L))));
-        EventStream stream = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
+    try (EventStream partitionStream =
+            value(fixture.streamService.open(fetchRequest(Optional.of(0L))));
+        EventStream stream =
+            value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
       cluster.dataGroup(1).accumulator().submit(List.of(trim)).join();
 
-      assertThat(error(next(partition)).code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
-      StreamPart part = value(next(stream));
-      assertThat(texts(part)).containsExactly("c");
-      assertThat(part.skipped())
+      assertThat(error(next(partitionStream)).code()).isEqualTo(ErrorCode.OFFSET_OUT_OF_RANGE);
+      Chunk chunk = value(next(stream));
+      assertThat(texts(chunk)).containsExactly("c");
+      assertThat(chunk.skipped())
           .containsExactly(new PollResult.Skipped(new PollResult.NamedPartition(topic, 0), 0, 2));
     }
   }
 
-  /** Everybody who tails a partition gets the same batch, decoded once. */
+  /** A batch is decoded once, however many streams tail the partition. */
   @Test
-  void whoTailsAPartitionSharesItsBatches() throws Exception {
-    try (EventStream one = value(it.streams.open(request(Poll.subscribe(topic), true)));
-        EventStream other = value(it.streams.open(request(Poll.subscribe(topic), true)))) {
-      it.publish(topic, 0, "a", "b");
+  void streamsOfSamePartitionReuseDecodedBatches() throws Exception {
+    try (EventStream firstStream =
+            value(fixture.streamService.open(request(Poll.subscribe(topic), true)));
+        EventStream secondStream =
+            value(fixture.streamService.open(request(Poll.subscribe(topic), true)))) {
+      fixture.publish(topic, 0, "a", "b");
 
-      StreamPart first = value(next(one));
-      StreamPart second = value(next(other));
+      Chunk first = value(next(firstStream));
+      Chunk second = value(next(secondStream));
 
       assertThat(texts(first)).containsExactly("a", "b");
       assertThat(second.records().getFirst().runs().getFirst().batch())

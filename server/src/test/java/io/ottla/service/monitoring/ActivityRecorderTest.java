@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.monitoring.history.ClusterActivity;
-import io.ottla.service.monitoring.history.Flow;
 import io.ottla.service.monitoring.history.Interval;
+import io.ottla.service.monitoring.history.TrafficSample;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
@@ -21,31 +21,31 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class ActivityRecorderTest {
-  private static final long SECOND = 1_000_000_000;
+  private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-  @TempDir static Path data;
+  @TempDir static Path dataDir;
 
   private static TestDeployment deployment;
-  private static UUID liked;
+  private static UUID topicId;
 
   private final TopicTraffic published = new TopicTraffic();
   private final TopicTraffic read = new TopicTraffic();
-  private final AtomicLong nanos = new AtomicLong(-5 * SECOND);
+  private final AtomicLong nanos = new AtomicLong(-5 * NANOS_PER_SECOND);
   private final AtomicLong wallMs = new AtomicLong(1_000_000);
-  private final AtomicBoolean isLeading = new AtomicBoolean(true);
+  private final AtomicBoolean isController = new AtomicBoolean(true);
   private final ActivityRecorder recorder =
       new ActivityRecorder(
           deployment.deployment(),
-          isLeading::get,
+          isController::get,
           published,
           read,
           new ActivityRecorder.Clocks(nanos::get, () -> Instant.ofEpochMilli(wallMs.get())));
 
   @BeforeAll
   static void open() throws IOException {
-    deployment = TestDeployment.open(data);
+    deployment = TestDeployment.open(dataDir);
     deployment.createCluster("c1", 1);
-    liked = deployment.createTopic("liked", 2).topicId();
+    topicId = deployment.createTopic("liked", 2).topicId();
   }
 
   @AfterAll
@@ -54,134 +54,139 @@ class ActivityRecorderTest {
   }
 
   @Test
-  void eachIntervalHasOnlyItsOwnEvents() {
-    published.add(liked, 100, 1_000);
-    recorder.look();
-    published.add(liked, 2, 20);
-    read.add(liked, 3, 30);
-    after(10);
-    after(10);
+  void intervalCountsOnlyItsOwnEvents() {
+    published.add(topicId, 100, 1_000);
+    recorder.sample();
+    published.add(topicId, 2, 20);
+    read.add(topicId, 3, 30);
+    advanceAndRecord(10);
+    advanceAndRecord(10);
 
-    assertThat(last(2)).contains(new Flow(2, 20, 3, 30));
-    assertThat(last(1)).contains(Flow.NONE);
-    assertThat(last(3)).isEmpty();
+    assertThat(topicTraffic(2)).contains(new TrafficSample(2, 20, 3, 30));
+    assertThat(topicTraffic(1)).contains(TrafficSample.ZERO);
+    assertThat(topicTraffic(3)).isEmpty();
   }
 
   @Test
-  void anotherLookWithinAnIntervalRecordsNothing() {
-    recorder.look();
-    after(10);
-    published.add(liked, 7, 70);
-    after(9);
-    after(1);
+  void recordsNothingUntilIntervalEnds() {
+    recorder.sample();
+    advanceAndRecord(10);
+    published.add(topicId, 7, 70);
+    advanceAndRecord(9);
+    advanceAndRecord(1);
 
-    assertThat(last(1)).contains(new Flow(7, 70, 0, 0));
-    assertThat(last(2)).contains(Flow.NONE);
+    assertThat(topicTraffic(1)).contains(new TrafficSample(7, 70, 0, 0));
+    assertThat(topicTraffic(2)).contains(TrafficSample.ZERO);
   }
 
   @Test
-  void intervalsThatTheThreadMissedAreEmptyAndTheirEventsAreInNoOther() {
-    recorder.look();
-    after(10);
-    published.add(liked, 7, 70);
-    after(30);
-    after(10);
+  void missedIntervalsAreEmptyAndTheirEventsAreDiscarded() {
+    recorder.sample();
+    advanceAndRecord(10);
+    published.add(topicId, 7, 70);
+    advanceAndRecord(30);
+    advanceAndRecord(10);
 
-    assertThat(last(1)).contains(Flow.NONE);
-    assertThat(last(2)).isEmpty();
-    assertThat(last(3)).isEmpty();
-    assertThat(last(4)).isEmpty();
-    assertThat(last(5)).contains(Flow.NONE);
+    assertThat(topicTraffic(1)).contains(TrafficSample.ZERO);
+    assertThat(topicTraffic(2)).isEmpty();
+    assertThat(topicTraffic(3)).isEmpty();
+    assertThat(topicTraffic(4)).isEmpty();
+    assertThat(topicTraffic(5)).contains(TrafficSample.ZERO);
   }
 
   @Test
-  void aWallClockThatJumpsChangesNoInterval() {
-    recorder.look();
+  void wallClockJumpDoesNotAffectIntervals() {
+    recorder.sample();
     wallMs.addAndGet(-900_000_000);
-    published.add(liked, 7, 70);
-    after(10);
+    published.add(topicId, 7, 70);
+    advanceAndRecord(10);
 
-    assertThat(last(1)).contains(new Flow(7, 70, 0, 0));
-    assertThat(recorder.lastHour().measured().untilMs()).isEqualTo(wallMs.get());
+    assertThat(topicTraffic(1)).contains(new TrafficSample(7, 70, 0, 0));
+    assertThat(recorder.history().snapshot().untilMs()).isEqualTo(wallMs.get());
   }
 
   @Test
-  void aNodeThatDoesNotLeadRecordsNothingUntilItHasLedForAnInterval() {
-    isLeading.set(false);
-    recorder.look();
-    after(10);
-    isLeading.set(true);
-    after(10);
-    published.add(liked, 7, 70);
-    after(10);
+  void recordsOnlyAfterNodeHasBeenControllerForFullInterval() {
+    isController.set(false);
+    recorder.sample();
+    advanceAndRecord(10);
+    isController.set(true);
+    advanceAndRecord(10);
+    published.add(topicId, 7, 70);
+    advanceAndRecord(10);
 
-    assertThat(last(3)).isEmpty();
-    assertThat(last(2)).isEmpty();
-    assertThat(last(1)).contains(new Flow(7, 70, 0, 0));
+    assertThat(topicTraffic(3)).isEmpty();
+    assertThat(topicTraffic(2)).isEmpty();
+    assertThat(topicTraffic(1)).contains(new TrafficSample(7, 70, 0, 0));
   }
 
   @Test
-  void theCountsOfDeletedTopicsAreForgotten() {
+  void removesCountersOfDeletedTopics() {
     published.add(new UUID(7, 7), 1, 1);
     read.add(new UUID(7, 7), 1, 1);
 
-    recorder.look();
+    recorder.sample();
 
     assertThat(published.topics()).isEmpty();
     assertThat(read.topics()).isEmpty();
   }
 
   @Test
-  void whatTopicsWithoutCountsOfTheirOwnDidIsInTheSumOnly() {
-    recorder.look();
+  void topicsBeyondCounterLimitAppearOnlyInTotal() {
+    recorder.sample();
     for (int i = 0; i < TopicTraffic.MAX_TOPICS; i++) {
       published.add(new UUID(8, i), 1, 1);
     }
-    published.add(liked, 5, 50);
+    published.add(topicId, 5, 50);
 
-    after(10);
+    advanceAndRecord(10);
 
-    assertThat(last(1)).isEmpty();
-    assertThat(activity(1).flatMap(ClusterActivity::total)).contains(new Flow(5, 50, 0, 0));
+    assertThat(topicTraffic(1)).isEmpty();
+    assertThat(activity(1).flatMap(ClusterActivity::total))
+        .contains(new TrafficSample(5, 50, 0, 0));
   }
 
   @Test
-  void summariesHaveTheRatesOfTheLastInterval() {
-    var topics = new SummarizeTopics(deployment.deployment(), recorder.lastHour());
-    recorder.look();
-    assertThat(rate(topics)).isEmpty();
-    published.add(liked, 100, 1_000);
+  void topicSummariesReportRatesOfLastInterval() {
+    var summaries = new SummarizeTopics(deployment.deployment(), recorder.history());
+    recorder.sample();
+    assertThat(publishRate(summaries)).isEmpty();
+    published.add(topicId, 100, 1_000);
 
-    after(10);
-    assertThat(rate(topics)).hasValue(10);
-    published.add(liked, 165, 1_000);
-    after(11);
+    advanceAndRecord(10);
+    assertThat(publishRate(summaries)).hasValue(10);
+    published.add(topicId, 165, 1_000);
+    advanceAndRecord(11);
 
-    assertThat(rate(topics)).hasValue(15);
+    assertThat(publishRate(summaries)).hasValue(15);
   }
 
-  private static OptionalDouble rate(SummarizeTopics topics) {
-    return TestDeployment.value(topics.all(Optional.of("c1"))).stream()
-        .filter(summary -> summary.topic().id().equals(liked))
+  private static OptionalDouble publishRate(SummarizeTopics summaries) {
+    return TestDeployment.value(summaries.list(Optional.of("c1"))).stream()
+        .filter(summary -> summary.topic().id().equals(topicId))
         .findFirst()
         .orElseThrow()
         .publishedPerSecond();
   }
 
-  private void after(int seconds) {
-    nanos.addAndGet(seconds * SECOND);
-    recorder.look();
+  private void advanceAndRecord(int seconds) {
+    nanos.addAndGet(seconds * NANOS_PER_SECOND);
+    recorder.sample();
   }
 
-  /** Returns what the topic did in the last interval (1), or in one before. */
-  private Optional<Flow> last(int back) {
-    return activity(back).flatMap(activity -> activity.ofTopic(liked));
+  /**
+   * Returns the topic's traffic in a past interval, or empty if it was not recorded.
+   *
+   * @param intervalsAgo 1 for the most recent interval
+   */
+  private Optional<TrafficSample> topicTraffic(int intervalsAgo) {
+    return activity(intervalsAgo).flatMap(activity -> activity.ofTopic(topicId));
   }
 
-  private Optional<ClusterActivity> activity(int back) {
-    var intervals = recorder.lastHour().measured().intervals();
-    Optional<Interval> interval = intervals.get(intervals.size() - back);
+  private Optional<ClusterActivity> activity(int intervalsAgo) {
+    var intervals = recorder.history().snapshot().intervals();
+    Optional<Interval> interval = intervals.get(intervals.size() - intervalsAgo);
     return interval.flatMap(
-        one -> one.of(deployment.deployment().onlineClusters().getFirst().id()));
+        recorded -> recorded.activityOf(deployment.deployment().onlineClusters().getFirst().id()));
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.cluster.runtime.Cluster;
 import io.ottla.cluster.runtime.TestDeployment;
 import io.ottla.cluster.runtime.TestTime;
 import io.ottla.service.produce.AppendBatches.Batch;
-import io.ottla.service.produce.ProduceEvents.ProduceCounts;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.CommandResult;
 import io.ottla.state.partition.CommandResult.Appended;
@@ -30,10 +30,10 @@ class AppendBatchesTest {
 
   @TempDir private Path directory;
   private final AtomicLong nowMs = new AtomicLong(1_800_000_000_000L);
-  private final ProduceCounts counts = new ProduceCounts();
+  private final ProduceMetrics metrics = new ProduceMetrics();
 
   @Test
-  void aProducerIsRememberedOverARestart() throws Exception {
+  void producerStateSurvivesRestart() throws Exception {
     try (TestDeployment deployment = TestDeployment.open(directory)) {
       deployment.createCluster("c1", 3);
       deployment.createTopic("t", 1);
@@ -46,14 +46,14 @@ class AppendBatchesTest {
       assertThat(append(deployment, 0, 2, "c")).isEqualTo(new Appended(2));
       assertThat(reason(append(deployment, 0, 9, "z"))).isEqualTo(Reason.SEQUENCE_GAP);
     }
-    assertThat(counts.traffic().topics().values())
-        .as("repetitions are not counted")
+    assertThat(metrics.traffic().topics().values())
+        .as("duplicates are not counted")
         .singleElement()
         .satisfies(topic -> assertThat(topic.events()).isEqualTo(3));
   }
 
   @Test
-  void aProducerIsForgottenAfterADayAndToldSo() throws Exception {
+  void rejectsProducerAsExpiredAfterOneIdleDay() throws Exception {
     try (TestDeployment deployment = TestDeployment.open(new TestTime(nowMs::get), directory)) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
@@ -74,15 +74,18 @@ class AppendBatchesTest {
     }
   }
 
-  /** Sends as Kafka's producers do: again while the lead moves, as it does after a start. */
+  /**
+   * Appends a batch and, like a Kafka producer, retries during leader changes, which are expected
+   * after startup.
+   */
   private CommandResult append(
       TestDeployment deployment, int epoch, int sequence, String... values) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .until(
             () -> appendOnce(deployment, epoch, sequence, values),
-            outcome ->
-                !(outcome instanceof NotAppended(Reason reason, var _)
+            result ->
+                !(result instanceof NotAppended(Reason reason, var _)
                     && (reason == Reason.NO_LEADER || reason == Reason.TERM_CHANGED)));
   }
 
@@ -90,17 +93,19 @@ class AppendBatchesTest {
       TestDeployment deployment, int epoch, int sequence, String... values)
       throws InterruptedException {
     Cluster cluster = deployment.deployment().onlineClusters().getFirst();
-    AppendBatches use = new AppendBatches(deployment.deployment(), counts);
-    Topic topic = TestDeployment.value(use.topic(cluster, "t"));
+    AppendBatches service = new AppendBatches(deployment.deployment(), metrics);
+    Topic topic = TestDeployment.value(service.writableTopic(cluster, "t"));
     ByteBuffer bytes = KafkaBatches.batch(77, epoch, sequence, values);
-    BatchValidationResult.Valid sound = (BatchValidationResult.Valid) use.check(topic, bytes, true);
+    BatchValidationResult.Valid validation =
+        (BatchValidationResult.Valid) service.validate(topic, bytes, true);
     long deadlineNanos = System.nanoTime() + TimeUnit.SECONDS.toNanos(60);
-    return use.begin(cluster, List.of(new Batch(topic, 0, bytes, sound)), deadlineNanos)
+    return service
+        .begin(cluster, List.of(new Batch(topic, 0, bytes, validation)), deadlineNanos)
         .await()
         .getFirst();
   }
 
-  private static Reason reason(CommandResult outcome) {
-    return ((NotAppended) outcome).reason();
+  private static Reason reason(CommandResult result) {
+    return ((NotAppended) result).reason();
   }
 }

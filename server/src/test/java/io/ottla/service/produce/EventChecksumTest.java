@@ -11,13 +11,13 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What makes other events of a sequence's. */
+/** Tests the checksum that detects the reuse of a producer sequence for different events. */
 class EventChecksumTest {
   private static final long NOW = 1_732_000_000_000L;
 
   @Test
-  void everyPartOfAnEventCounts() {
-    List<Event> different =
+  void checksumCoversKeyValueTimestampAndHeaders() {
+    List<Event> distinctEvents =
         List.of(
             event("k", "v", NOW),
             event("l", "v", NOW),
@@ -39,51 +39,51 @@ class EventChecksumTest {
             event("k", "v", NOW, header("a", "2"), header("a", "1")));
     EventChecksum checksum = new EventChecksum();
 
-    List<Long> sums = new ArrayList<>();
-    for (Event event : different) {
-      sums.add(checksum.after(Mark.START, 0, event).checksum());
+    List<Long> checksums = new ArrayList<>();
+    for (Event event : distinctEvents) {
+      checksums.add(checksum.advance(Mark.START, 0, event).checksum());
     }
 
-    assertThat(sums).doesNotHaveDuplicates();
+    assertThat(checksums).doesNotHaveDuplicates();
   }
 
   @Test
-  void theLineAndAllEventsBeforeCount() {
+  void checksumCoversLineNumberAndPrecedingEvents() {
     Event first = event("k", "v", NOW);
     Event second = event("k", "w", NOW);
     EventChecksum checksum = new EventChecksum();
 
-    Mark behindFirst = checksum.after(Mark.START, 0, first);
-    Mark behindSecond = checksum.after(Mark.START, 0, second);
+    Mark afterFirst = checksum.advance(Mark.START, 0, first);
+    Mark afterSecond = checksum.advance(Mark.START, 0, second);
 
-    assertThat(List.of(behindFirst, checksum.after(Mark.START, 1, first)))
+    assertThat(List.of(afterFirst, checksum.advance(Mark.START, 1, first)))
         .extracting(Mark::checksum)
         .doesNotHaveDuplicates();
-    assertThat(checksum.after(behindFirst, 1, second))
-        .isNotEqualTo(checksum.after(behindSecond, 1, second));
-    assertThat(checksum.after(behindFirst, 1, second))
-        .isNotEqualTo(checksum.after(behindSecond, 1, first));
+    assertThat(checksum.advance(afterFirst, 1, second))
+        .isNotEqualTo(checksum.advance(afterSecond, 1, second));
+    assertThat(checksum.advance(afterFirst, 1, second))
+        .isNotEqualTo(checksum.advance(afterSecond, 1, first));
   }
 
   @Test
-  void theSameEventIsTheSameWhereverItsBytesLie() {
+  void checksumIsIndependentOfBufferPosition() {
     byte[] bytes = "..kv..".getBytes(UTF_8);
-    Event within =
+    Event slicedEvent =
         new Event(2, ByteBuffer.wrap(bytes, 2, 1), ByteBuffer.wrap(bytes, 3, 1), List.of(), NOW);
 
-    assertThat(new EventChecksum().after(Mark.START, 0, within))
-        .isEqualTo(new EventChecksum().after(Mark.START, 0, event("k", "v", NOW)));
+    assertThat(new EventChecksum().advance(Mark.START, 0, slicedEvent))
+        .isEqualTo(new EventChecksum().advance(Mark.START, 0, event("k", "v", NOW)));
   }
 
   private static Event event(String key, String value, long timestampMs, Header... headers) {
-    return new Event(null, text(key), text(value), List.of(headers), timestampMs);
+    return new Event(null, utf8(key), utf8(value), List.of(headers), timestampMs);
   }
 
   private static Header header(String name, String value) {
     return new Header(name, value == null ? null : value.getBytes(UTF_8));
   }
 
-  private static ByteBuffer text(String text) {
+  private static ByteBuffer utf8(String text) {
     return text == null ? null : ByteBuffer.wrap(text.getBytes(UTF_8));
   }
 }

@@ -15,26 +15,26 @@ class PartitionerTest {
   private static final UUID TOPIC = new UUID(1, 2);
 
   @Test
-  void aKeysPartitionIsTheOneOfKafkasClient() {
+  void partitionForKeyMatchesKafkaClient() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     Random random = new Random(seed);
     for (int i = 0; i < 20_000; i++) {
       byte[] key = new byte[random.nextInt(40)];
       random.nextBytes(key);
       int partitions = 1 + random.nextInt(1000);
-      ByteBuffer within = ByteBuffer.allocate(key.length + 5).position(3).put(key).flip();
-      within.position(3);
+      ByteBuffer keyBuffer = ByteBuffer.allocate(key.length + 5).position(3).put(key).flip();
+      keyBuffer.position(3);
 
-      assertThat(Partitioner.murmur2(within)).as("seed %d", seed).isEqualTo(Utils.murmur2(key));
-      assertThat(new Partitioner().partition(TOPIC, within, partitions))
+      assertThat(Partitioner.murmur2(keyBuffer)).as("seed %d", seed).isEqualTo(Utils.murmur2(key));
+      assertThat(new Partitioner().partition(TOPIC, keyBuffer, partitions))
           .as("seed %d", seed)
           .isEqualTo(BuiltInPartitioner.partitionForKey(key, partitions));
-      assertThat(within.position()).isEqualTo(3);
+      assertThat(keyBuffer.position()).isEqualTo(3);
     }
   }
 
   @Test
-  void eventsWithoutAKeyAreSpreadEvenlyByConcurrentRequests() throws InterruptedException {
+  void distributesKeylessEventsEvenlyUnderConcurrency() throws InterruptedException {
     Partitioner partitioner = new Partitioner();
     int partitions = 7;
     AtomicIntegerArray counts = new AtomicIntegerArray(partitions);
@@ -59,11 +59,11 @@ class PartitionerTest {
   }
 
   @Test
-  void theTurnsOfAllTopicsEverSeenAreNotKept() {
+  void evictsRoundRobinCountersBeyondTopicLimit() {
     Partitioner partitioner = new Partitioner();
     partitioner.partition(TOPIC, null, 3);
 
-    for (int i = 0; i < Partitioner.MOST_TOPICS; i++) {
+    for (int i = 0; i < Partitioner.MAX_TOPICS; i++) {
       partitioner.partition(new UUID(7, i), null, 3);
     }
 
@@ -71,12 +71,12 @@ class PartitionerTest {
   }
 
   @Test
-  void topicsTakeTheirTurnsApart() {
+  void eachTopicHasItsOwnRoundRobinCounter() {
     Partitioner partitioner = new Partitioner();
-    UUID other = new UUID(3, 4);
+    UUID otherTopic = new UUID(3, 4);
 
     assertThat(partitioner.partition(TOPIC, null, 3)).isEqualTo(0);
-    assertThat(partitioner.partition(other, null, 3)).isEqualTo(0);
+    assertThat(partitioner.partition(otherTopic, null, 3)).isEqualTo(0);
     assertThat(partitioner.partition(TOPIC, null, 3)).isEqualTo(1);
     assertThat(partitioner.partition(TOPIC, null, 3)).isEqualTo(2);
     assertThat(partitioner.partition(TOPIC, null, 3)).isEqualTo(0);

@@ -40,142 +40,149 @@ import org.junit.jupiter.api.Test;
 
 class ProduceEventsTest {
   /**
-   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
-   * machine.
+   * Timeout for requests that are meant to time out. Long enough for the first attempt to start
+   * even on a busy machine.
    */
-  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
   private static final long NOW = 1_700_000_000_000L;
 
   private final ScriptedCluster cluster = new ScriptedCluster();
-  private final UUID liked =
+  private final UUID topicId =
       cluster.createTopic(
           "liked",
           4,
           new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
-  private final ProduceEvents produce =
+  private final ProduceEvents service =
       new ProduceEvents(cluster, InstantSource.fixed(Instant.ofEpochMilli(NOW)));
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
   @AfterEach
   void close() {
     cluster.close();
-    threads.shutdownNow();
+    executor.shutdownNow();
   }
 
   @Test
-  void anEventWithAKeyGoesWhereTheKeySays() {
-    var answer = start(request(event("u42", "x")));
-    int partition = Partitioner.ofKey(buffer("u42"), 4);
+  void partitionsKeyedEventByKey() {
+    var future = produceAsync(request(event("u42", "x")));
+    int partition = Partitioner.partitionForKey(buffer("u42"), 4);
     groupOf(partition).next().succeed();
 
-    assertThat(value(answer).events()).containsExactly(new Committed(partition, 0, NOW));
-    assertThat(log(partition)).containsExactly("x");
+    assertThat(value(future).events()).containsExactly(new Committed(partition, 0, NOW));
+    assertThat(loggedValues(partition)).containsExactly("x");
   }
 
   @Test
-  void aBatchIsAnsweredInInputOrderAndAppendedInItPerPartition() {
+  void preservesInputOrderInResultsAndWithinPartitions() {
     List<Event> events = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
       events.add(new Event(i * 7 % 4, null, buffer("v" + i), List.of(), i));
     }
 
-    var answer = start(request(events));
+    var future = produceAsync(request(events));
     cluster.first.next().succeed();
     cluster.second.next().succeed();
 
-    List<EventResult> results = value(answer).events();
+    List<EventResult> results = value(future).events();
     for (int i = 0; i < 100; i++) {
       Committed committed = (Committed) results.get(i);
       assertThat(committed.timestampMs()).isEqualTo(i);
       assertThat(committed.partition()).isEqualTo(i * 7 % 4);
-      assertThat(log(committed.partition()).get((int) committed.offset())).isEqualTo("v" + i);
+      assertThat(loggedValues(committed.partition()).get((int) committed.offset()))
+          .isEqualTo("v" + i);
     }
     for (int p = 0; p < 4; p++) {
-      assertThat(log(p)).hasSize(25);
+      assertThat(loggedValues(p)).hasSize(25);
     }
   }
 
   @Test
-  void eventsWithoutAKeyTakeTurns() {
-    var answer = start(request(event(null, "a"), event(null, "b"), event(null, "c")));
+  void distributesKeylessEventsRoundRobin() {
+    var future = produceAsync(request(event(null, "a"), event(null, "b"), event(null, "c")));
     cluster.first.next().succeed();
     cluster.second.next().succeed();
 
-    assertThat(value(answer).events())
+    assertThat(value(future).events())
         .containsExactly(
             new Committed(0, 0, NOW), new Committed(1, 0, NOW), new Committed(2, 0, NOW));
   }
 
   @Test
-  void whatIsWrongWithOneEventRefusesAllBeforeAnythingIsAppended() {
+  void oneInvalidEventRejectsRequestBeforeAnyAppend() {
     cluster.createTopic(
         "compacted",
         1,
         new TopicConfig(-1, -1, 4096, Compression.NONE, CleanupPolicy.COMPACT, 1000));
-    Event good = event("k", "v");
-    Event elsewhere = new Event(4, null, buffer("v"), List.of(), 1);
+    Event valid = event("k", "v");
+    Event outOfRange = new Event(4, null, buffer("v"), List.of(), 1);
     Event negative = new Event(-1, null, buffer("v"), List.of(), 1);
     Event large = event("k", "v".repeat(1000));
     Event largeHeader = new Event(null, null, null, List.of(new Header("name", new byte[997])), 1);
 
-    check(request(good, elsewhere), ErrorCode.PARTITION_OUT_OF_RANGE, 1);
-    check(request(negative), ErrorCode.PARTITION_OUT_OF_RANGE, 0);
-    check(request(good, good, large), ErrorCode.RECORD_TOO_LARGE, 2);
-    check(request(largeHeader), ErrorCode.RECORD_TOO_LARGE, 0);
-    check(request("compacted", List.of(good, event(null, "v"))), ErrorCode.KEY_REQUIRED, 1);
-    check(request("__consumer_offsets", List.of(good)), ErrorCode.INTERNAL_TOPIC, null);
-    check(request("unheard-of", List.of(good)), ErrorCode.TOPIC_NOT_FOUND, null);
+    assertRejected(request(valid, outOfRange), ErrorCode.PARTITION_OUT_OF_RANGE, 1);
+    assertRejected(request(negative), ErrorCode.PARTITION_OUT_OF_RANGE, 0);
+    assertRejected(request(valid, valid, large), ErrorCode.RECORD_TOO_LARGE, 2);
+    assertRejected(request(largeHeader), ErrorCode.RECORD_TOO_LARGE, 0);
+    assertRejected(
+        request("compacted", List.of(valid, event(null, "v"))), ErrorCode.KEY_REQUIRED, 1);
+    assertRejected(request("__consumer_offsets", List.of(valid)), ErrorCode.INTERNAL_TOPIC, null);
+    assertRejected(request("unheard-of", List.of(valid)), ErrorCode.TOPIC_NOT_FOUND, null);
     assertThat(cluster.first.isIdle() && cluster.second.isIdle()).isTrue();
   }
 
-  private void check(ProduceRequest request, ErrorCode code, Integer index) {
-    ServiceError refusal = refusal(start(request));
-    assertThat(refusal.code()).isEqualTo(code);
-    assertThat(refusal.appended()).contains(Appended.NO);
-    assertThat(refusal.attributes().stream().filter(ErrorDetail.Index.class::isInstance).toList())
-        .isEqualTo(index == null ? List.of() : List.of(new ErrorDetail.Index(index)));
+  /**
+   * Asserts that the request fails with {@code code} and appends nothing.
+   *
+   * @param eventIndex index of the offending event, or null if the error must not identify one
+   */
+  private void assertRejected(ProduceRequest request, ErrorCode code, Integer eventIndex) {
+    ServiceError error = error(produceAsync(request));
+    assertThat(error.code()).isEqualTo(code);
+    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.attributes().stream().filter(ErrorDetail.Index.class::isInstance).toList())
+        .isEqualTo(eventIndex == null ? List.of() : List.of(new ErrorDetail.Index(eventIndex)));
   }
 
   @Test
-  void aShareThatFitsNoEntryRefusesAllBeforeAnythingIsAppended() {
-    UUID wide =
+  void oversizedPartitionBatchRejectsRequestBeforeAnyAppend() {
+    UUID wideTopicId =
         cluster.createTopic(
             "wide",
             2,
             new TopicConfig(-1, -1, 1 << 20, Compression.NONE, CleanupPolicy.DELETE, 3 << 20));
-    assertThat(wide).isNotEqualTo(liked);
-    byte[] noise = new byte[2 << 20];
-    new Random(1).nextBytes(noise);
+    assertThat(wideTopicId).isNotEqualTo(topicId);
+    byte[] incompressible = new byte[2 << 20];
+    new Random(1).nextBytes(incompressible);
     Event small = new Event(0, null, buffer("small"), List.of(), 1);
-    Event large = new Event(1, null, ByteBuffer.wrap(noise), List.of(), 1);
+    Event large = new Event(1, null, ByteBuffer.wrap(incompressible), List.of(), 1);
 
-    ServiceError refusal = refusal(start(request("wide", List.of(small, large, large))));
+    ServiceError error = error(produceAsync(request("wide", List.of(small, large, large))));
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
-    assertThat(refusal.appended()).contains(Appended.NO);
+    assertThat(error.code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+    assertThat(error.appended()).contains(Appended.NO);
     assertThat(cluster.first.isIdle() && cluster.second.isIdle()).isTrue();
   }
 
   @Test
-  void aShareThatFitsOnceItIsCompressedIsAppended() {
+  void appendsBatchThatFitsOnlyAfterCompression() {
     cluster.createTopic(
         "even",
         1,
         new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 3 << 20));
     Event large = event("k", "v".repeat(2 << 20));
 
-    var answer = start(request("even", List.of(large, large, large)));
+    var future = produceAsync(request("even", List.of(large, large, large)));
     cluster.first.next().succeed();
 
-    assertThat(value(answer).allCommitted()).isTrue();
+    assertThat(value(future).allCommitted()).isTrue();
   }
 
   @Test
-  void aPartitionsEventsAreOneBatchOfOneEntry() {
+  void appendsEventsOfOnePartitionAsSingleBatch() {
     for (int size : new int[] {1, 500}) {
-      var answer =
-          start(
+      var future =
+          produceAsync(
               request(
                   new Event(0, null, buffer("a".repeat(size)), List.of(), 1),
                   new Event(1, null, buffer("b".repeat(size)), List.of(), 1),
@@ -186,36 +193,36 @@ class ProduceEventsTest {
       cluster.second.next().succeed();
 
       assertThat(entry.commands()).hasSize(1);
-      assertThat(value(answer).allCommitted()).isTrue();
+      assertThat(value(future).allCommitted()).isTrue();
       assertThat(cluster.first.isIdle()).isTrue();
     }
   }
 
   @Test
-  void whatIsNotCommittedInTimeMayBeAppended() {
-    var answer =
-        start(
+  void commitTimeoutReportsUnknownOutcome() {
+    var future =
+        produceAsync(
             new ProduceRequest(
                 Optional.empty(),
                 "liked",
                 List.of(new Event(0, null, buffer("a"), List.of(), 1)),
-                WAITED_OUT,
+                SHORT_TIMEOUT,
                 Optional.empty()));
     ScriptedGroup.Submission inFlight = cluster.first.next();
 
-    ServiceError refusal = refusal(answer);
+    ServiceError error = error(future);
     inFlight.succeed();
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-    assertThat(refusal.appended()).contains(Appended.UNKNOWN);
-    assertThat(refusal.attributes()).contains(new ErrorDetail.RetryAfter(1));
-    assertThat(log(0)).containsExactly("a");
+    assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
+    assertThat(error.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.attributes()).contains(new ErrorDetail.RetryAfter(1));
+    assertThat(loggedValues(0)).containsExactly("a");
   }
 
   @Test
-  void whatFailsInOneGroupLeavesTheOthersEventsCommitted() {
-    var answer =
-        start(
+  void failureInOneDataGroupDoesNotAffectOthers() {
+    var future =
+        produceAsync(
             request(
                 new Event(1, null, buffer("a"), List.of(), 1),
                 new Event(0, null, buffer("b"), List.of(), 1),
@@ -223,136 +230,136 @@ class ProduceEventsTest {
     cluster.first.next().succeed();
     cluster.second.next().completeAsUnknown(true);
 
-    List<EventResult> results = value(answer).events();
+    List<EventResult> results = value(future).events();
 
     assertThat(results.get(1)).isEqualTo(new Committed(0, 0, 1));
     for (int i : new int[] {0, 2}) {
-      ServiceError refusal = ((Failed) results.get(i)).refusal();
-      assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-      assertThat(refusal.appended()).contains(Appended.UNKNOWN);
+      ServiceError error = ((Failed) results.get(i)).error();
+      assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
+      assertThat(error.appended()).contains(Appended.UNKNOWN);
     }
   }
 
   @Test
-  void anUnknownOutcomeOutweighsACertainOne() {
+  void unknownOutcomeTakesPrecedenceOverDefiniteFailure() {
     cluster.first.setLeadership(null);
-    var answer =
-        start(
+    var future =
+        produceAsync(
             new ProduceRequest(
                 Optional.empty(),
                 "liked",
                 List.of(
                     new Event(0, null, buffer("a"), List.of(), 1),
                     new Event(1, null, buffer("b"), List.of(), 1)),
-                WAITED_OUT,
+                SHORT_TIMEOUT,
                 Optional.empty()));
     cluster.second.next().completeAsUnknown(false);
 
-    ServiceError refusal = refusal(answer);
+    ServiceError error = error(future);
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-    assertThat(refusal.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
+    assertThat(error.appended()).contains(Appended.UNKNOWN);
   }
 
   @Test
-  void withoutALeaderItTriesAgainUntilThereIsOne() {
+  void retriesUntilLeaderIsAvailable() {
     cluster.first.setLeadership(null);
-    var answer = start(request(new Event(0, null, buffer("a"), List.of(), 1)));
+    var future = produceAsync(request(new Event(0, null, buffer("a"), List.of(), 1)));
 
     cluster.first.setLeadership(new Leadership(2, 2));
     cluster.first.next().reject();
     cluster.first.next().succeed();
 
-    assertThat(value(answer).events()).containsExactly(new Committed(0, 0, 1));
-    assertThat(log(0)).containsExactly("a");
+    assertThat(value(future).events()).containsExactly(new Committed(0, 0, 1));
+    assertThat(loggedValues(0)).containsExactly("a");
   }
 
   @Test
-  void withoutALeaderInTimeNothingIsAppended() {
+  void appendsNothingWhenNoLeaderIsElectedBeforeTimeout() {
     cluster.first.setLeadership(null);
 
-    ServiceError refusal =
-        refusal(
-            start(
+    ServiceError error =
+        error(
+            produceAsync(
                 new ProduceRequest(
                     Optional.empty(),
                     "liked",
                     List.of(new Event(0, null, buffer("a"), List.of(), 1)),
-                    WAITED_OUT,
+                    SHORT_TIMEOUT,
                     Optional.empty())));
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(refusal.appended()).contains(Appended.NO);
-    assertThat(refusal.attributes()).contains(new ErrorDetail.RetryAfter(1));
+    assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
+    assertThat(error.appended()).contains(Appended.NO);
+    assertThat(error.attributes()).contains(new ErrorDetail.RetryAfter(1));
     assertThat(cluster.first.isIdle()).isTrue();
   }
 
-  /** A further attempt would show, as it would meet a closed accumulator. */
+  /** Another attempt would hit a closed accumulator and so produce a different error. */
   @Test
-  void noAttemptBeginsAfterTheDeadline() {
+  void doesNotRetryAfterDeadline() {
     cluster.first.setLeadership(null);
     cluster.betweenAttempts =
         () -> {
-          Awaitility.await().pollDelay(WAITED_OUT).until(() -> true);
+          Awaitility.await().pollDelay(SHORT_TIMEOUT).until(() -> true);
           cluster.close();
         };
     var events = List.of(new Event(0, null, buffer("a"), List.of(), 1));
 
-    ServiceError refusal =
-        refusal(
-            start(
+    ServiceError error =
+        error(
+            produceAsync(
                 new ProduceRequest(
-                    Optional.empty(), "liked", events, WAITED_OUT, Optional.empty())));
+                    Optional.empty(), "liked", events, SHORT_TIMEOUT, Optional.empty())));
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.NO_LEADER);
-    assertThat(refusal.appended()).contains(Appended.NO);
+    assertThat(error.code()).isEqualTo(ErrorCode.NO_LEADER);
+    assertThat(error.appended()).contains(Appended.NO);
   }
 
   @Test
-  void aTopicDeletedMeanwhileIsNotFound() {
+  void reportsConcurrentlyDeletedTopicAsNotFound() {
     cluster.first.missingPartitions.add(0);
-    var answer = start(request(new Event(0, null, buffer("a"), List.of(), 1)));
+    var future = produceAsync(request(new Event(0, null, buffer("a"), List.of(), 1)));
     ScriptedGroup.Submission inFlight = cluster.first.next();
 
-    cluster.change(new MetadataCommand.DeleteTopic(liked));
+    cluster.applyCommand(new MetadataCommand.DeleteTopic(topicId));
     inFlight.succeed();
 
-    ServiceError refusal = refusal(answer);
-    assertThat(refusal.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
-    assertThat(refusal.appended()).contains(Appended.NO);
+    ServiceError error = error(future);
+    assertThat(error.code()).isEqualTo(ErrorCode.TOPIC_NOT_FOUND);
+    assertThat(error.appended()).contains(Appended.NO);
   }
 
   @Test
-  void aPartitionThatIsNotReadyYetIsTriedAgain() {
+  void retriesPartitionThatIsNotYetCreated() {
     cluster.first.missingPartitions.add(0);
-    var answer = start(request(new Event(0, null, buffer("a"), List.of(), 1)));
+    var future = produceAsync(request(new Event(0, null, buffer("a"), List.of(), 1)));
 
     cluster.first.next().succeed();
     cluster.first.missingPartitions.clear();
-    ScriptedGroup.Submission again = cluster.first.next();
-    again.succeed();
+    ScriptedGroup.Submission retry = cluster.first.next();
+    retry.succeed();
 
-    assertThat(value(answer).events()).containsExactly(new Committed(0, 0, 1));
+    assertThat(value(future).events()).containsExactly(new Committed(0, 0, 1));
   }
 
-  private CompletableFuture<ServiceResult<ProduceResult>> start(ProduceRequest request) {
-    return CompletableFuture.supplyAsync(() -> produce.produce(request), threads);
+  private CompletableFuture<ServiceResult<ProduceResult>> produceAsync(ProduceRequest request) {
+    return CompletableFuture.supplyAsync(() -> service.produce(request), executor);
   }
 
-  private static ProduceResult value(CompletableFuture<ServiceResult<ProduceResult>> answer) {
-    return ((ServiceResult.Ok<ProduceResult>) answer.join()).value();
+  private static ProduceResult value(CompletableFuture<ServiceResult<ProduceResult>> future) {
+    return ((ServiceResult.Ok<ProduceResult>) future.join()).value();
   }
 
-  private static ServiceError refusal(CompletableFuture<ServiceResult<ProduceResult>> answer) {
-    return ((ServiceResult.Rejected<ProduceResult>) answer.join()).error();
+  private static ServiceError error(CompletableFuture<ServiceResult<ProduceResult>> future) {
+    return ((ServiceResult.Rejected<ProduceResult>) future.join()).error();
   }
 
   private ScriptedGroup groupOf(int partition) {
     return partition % 2 == 0 ? cluster.first : cluster.second;
   }
 
-  private List<String> log(int partition) {
-    return groupOf(partition).values.get(new PartitionId(liked, partition));
+  private List<String> loggedValues(int partition) {
+    return groupOf(partition).values.get(new PartitionId(topicId, partition));
   }
 
   private static ProduceRequest request(Event... events) {

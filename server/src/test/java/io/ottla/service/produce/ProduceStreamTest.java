@@ -34,7 +34,10 @@ import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Streams over groups that answer by themselves: mostly well, sometimes not. */
+/**
+ * Tests streaming produce requests. Background threads complete the proposals of the scripted data
+ * groups and can inject random failures.
+ */
 class ProduceStreamTest {
   private static final int PARTITIONS = 4;
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
@@ -42,30 +45,30 @@ class ProduceStreamTest {
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
   private final ScriptedCluster cluster = new ScriptedCluster();
-  private final UUID topic =
+  private final UUID topicId =
       cluster.createTopic(
           "liked",
           PARTITIONS,
           new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
-  private final long producer =
+  private final long producerId =
       ((MetadataResult.ProducerRegistered)
-              cluster.change(new MetadataCommand.RegisterProducer("web-1")))
+              cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1")))
           .producer()
           .id();
-  private final ProduceEvents produce = new ProduceEvents(cluster, InstantSource.system());
-  private volatile boolean faulty;
+  private final ProduceEvents service = new ProduceEvents(cluster, InstantSource.system());
+  private volatile boolean injectFaults;
   private volatile boolean closed;
-  private final List<Thread> answering =
+  private final List<Thread> responders =
       List.of(
-          Thread.ofVirtual().start(() -> answer(cluster.first, new Random(seed + 1))),
-          Thread.ofVirtual().start(() -> answer(cluster.second, new Random(seed + 2))));
+          Thread.ofVirtual().start(() -> completeProposals(cluster.first, new Random(seed + 1))),
+          Thread.ofVirtual().start(() -> completeProposals(cluster.second, new Random(seed + 2))));
 
-  private void answer(ScriptedGroup group, Random dice) {
+  private void completeProposals(ScriptedGroup group, Random faultRandom) {
     try {
       while (!closed) {
         ScriptedGroup.Submission entry = group.poll(10);
         if (entry != null) {
-          switch (faulty ? dice.nextInt(6) : 5) {
+          switch (injectFaults ? faultRandom.nextInt(6) : 5) {
             case 0 -> entry.reject();
             case 1 -> entry.completeAsUnknown(true);
             case 2 -> entry.completeAsUnknown(false);
@@ -81,14 +84,14 @@ class ProduceStreamTest {
   @AfterEach
   void close() throws InterruptedException {
     closed = true;
-    for (Thread thread : answering) {
+    for (Thread thread : responders) {
       thread.join();
     }
     cluster.close();
   }
 
   @Test
-  void eventsAreAppendedInOrderAndWhatIsCommittedIsTold() {
+  void appendsEventsInOrderAndReportsProgress() {
     ProduceStream stream = open(Optional.empty());
 
     assertThat(stream.append(body("x", 0, 10))).isEmpty();
@@ -96,46 +99,54 @@ class ProduceStreamTest {
     assertThat(stream.finish()).isEmpty();
 
     assertThat(stream.progress().count()).isEqualTo(30);
-    assertThat(stream.progress()).isEqualTo(progressOf("x", 30));
+    assertThat(stream.progress()).isEqualTo(expectedProgress("x", 30));
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      assertThat(log(partition)).isEqualTo(valuesOf("x", 30, partition));
+      assertThat(loggedValues(partition)).isEqualTo(expectedValues("x", 30, partition));
     }
   }
 
   @Test
-  void aBodyThatIsSentAgainGoesOnWhereItStoppedWhateverThePiecesAre() {
-    faulty = true;
+  void retriedBodyResumesRegardlessOfChunkBoundaries() {
+    injectFaults = true;
     for (int body = 0; body < 60; body++) {
       String name = "b" + body;
       int lines = 1 + random.nextInt(200);
-      Optional<ProducerSequence> sequence = Optional.of(new ProducerSequence(producer, body));
-      ProduceStream last = null;
+      Optional<ProducerSequence> sequence = Optional.of(new ProducerSequence(producerId, body));
+      ProduceStream lastAttempt = null;
       for (boolean done = false; !done; ) {
-        int cutAt = random.nextInt(3) == 0 ? random.nextInt(lines + 1) : lines;
-        last = open(sequence);
-        boolean sent = send(last, name, cutAt, () -> random.nextInt(20) == 0);
-        done = sent && cutAt == lines && last.finish().isEmpty();
+        int linesToSend = random.nextInt(3) == 0 ? random.nextInt(lines + 1) : lines;
+        lastAttempt = open(sequence);
+        boolean sent = send(lastAttempt, name, linesToSend, () -> random.nextInt(20) == 0);
+        done = sent && linesToSend == lines && lastAttempt.finish().isEmpty();
       }
-      ProduceStream again = open(sequence);
-      assertThat(send(again, name, lines, () -> false)).as("seed %d", seed).isTrue();
-      assertThat(again.finish()).as("seed %d", seed).isEmpty();
+      ProduceStream retry = open(sequence);
+      assertThat(send(retry, name, lines, () -> false)).as("seed %d", seed).isTrue();
+      assertThat(retry.finish()).as("seed %d", seed).isEmpty();
 
-      assertThat(last.progress()).as("seed %d", seed).isEqualTo(progressOf(name, lines));
-      assertThat(again.progress()).as("seed %d", seed).isEqualTo(last.progress());
+      assertThat(lastAttempt.progress())
+          .as("seed %d", seed)
+          .isEqualTo(expectedProgress(name, lines));
+      assertThat(retry.progress()).as("seed %d", seed).isEqualTo(lastAttempt.progress());
       for (int partition = 0; partition < PARTITIONS; partition++) {
-        assertThat(log(partition).stream().filter(value -> value.startsWith(name + "-")))
+        assertThat(loggedValues(partition).stream().filter(value -> value.startsWith(name + "-")))
             .as("seed %d", seed)
-            .isEqualTo(valuesOf(name, lines, partition));
+            .isEqualTo(expectedValues(name, lines, partition));
       }
     }
   }
 
-  /** Sends the first lines in random pieces; others' events come in between. False: it failed. */
-  private boolean send(ProduceStream stream, String name, int lines, BooleanSupplier breaksOff) {
+  /**
+   * Sends the first {@code lines} lines of a body in chunks of random size, interleaved with events
+   * from other streams.
+   *
+   * @return false if an append failed or a disconnect was simulated
+   */
+  private boolean send(
+      ProduceStream stream, String name, int lines, BooleanSupplier shouldDisconnect) {
     int from = 0;
     while (from < lines) {
       int to = Math.min(lines, from + 1 + random.nextInt(60));
-      if (breaksOff.getAsBoolean() || stream.append(body(name, from, to)).isPresent()) {
+      if (shouldDisconnect.getAsBoolean() || stream.append(body(name, from, to)).isPresent()) {
         return false;
       }
       if (random.nextInt(4) == 0) {
@@ -147,31 +158,31 @@ class ProduceStreamTest {
   }
 
   @Test
-  void anotherBodyUnderTheSameSequenceIsRefused() {
-    ProducerSequence sequence = new ProducerSequence(producer, 5);
+  void rejectsDifferentBodyWithSameSequence() {
+    ProducerSequence sequence = new ProducerSequence(producerId, 5);
     ProduceStream first = open(Optional.of(sequence));
     assertThat(first.append(body("x", 0, 40))).isEmpty();
-    int before = total();
+    int countBefore = totalEvents();
 
     List<NumberedEvent> changed = body("x", 0, 40);
     changed.set(17, new NumberedEvent(17, event("changed", 17)));
-    List<NumberedEvent> without = body("x", 0, 40);
-    without.remove(20);
+    List<NumberedEvent> missingLine = body("x", 0, 40);
+    missingLine.remove(20);
     List<NumberedEvent> shifted = body("x", 1, 41);
 
-    for (List<NumberedEvent> other : List.of(changed, without, shifted)) {
+    for (List<NumberedEvent> otherBody : List.of(changed, missingLine, shifted)) {
       ProduceStream stream = open(Optional.of(sequence));
-      ServiceError refusal = stream.append(other).orElseThrow();
-      assertThat(refusal.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-      assertThat(refusal.appended()).contains(Appended.NO);
+      ServiceError error = stream.append(otherBody).orElseThrow();
+      assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
+      assertThat(error.appended()).contains(Appended.NO);
       assertThat(stream.progress().count()).isLessThan(40);
     }
-    assertThat(total()).isEqualTo(before);
+    assertThat(totalEvents()).isEqualTo(countBefore);
   }
 
   @Test
-  void aShorterBodyUnderTheSameSequenceIsRefusedAtItsEnd() {
-    ProducerSequence sequence = new ProducerSequence(producer, 5);
+  void rejectsShorterBodyWithSameSequenceOnFinish() {
+    ProducerSequence sequence = new ProducerSequence(producerId, 5);
     assertThat(open(Optional.of(sequence)).append(body("x", 0, 40))).isEmpty();
 
     ProduceStream shorter = open(Optional.of(sequence));
@@ -179,87 +190,89 @@ class ProduceStreamTest {
 
     assertThat(shorter.finish().orElseThrow().code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
     assertThat(shorter.progress().count()).isZero();
-    assertThat(total()).isEqualTo(40);
+    assertThat(totalEvents()).isEqualTo(40);
   }
 
   @Test
-  void aLongerBodyUnderTheSameSequenceGoesOn() {
-    ProducerSequence sequence = new ProducerSequence(producer, 5);
+  void longerBodyWithSameSequenceAppendsRemainingLines() {
+    ProducerSequence sequence = new ProducerSequence(producerId, 5);
     assertThat(open(Optional.of(sequence)).append(body("x", 0, 40))).isEmpty();
 
     ProduceStream longer = open(Optional.of(sequence));
     assertThat(longer.append(body("x", 0, 50))).isEmpty();
     assertThat(longer.finish()).isEmpty();
 
-    assertThat(longer.progress()).isEqualTo(progressOf("x", 50));
+    assertThat(longer.progress()).isEqualTo(expectedProgress("x", 50));
   }
 
   @Test
-  void linesWithoutAKeyGoAgainWhereTheirSequenceSays() {
-    ProducerSequence sequence = new ProducerSequence(producer, 6);
+  void retryRoutesKeylessLinesToSamePartitions() {
+    ProducerSequence sequence = new ProducerSequence(producerId, 6);
     List<NumberedEvent> lines = new ArrayList<>();
     for (int line = 0; line < 10; line++) {
       lines.add(new NumberedEvent(line, keyless("x-" + line)));
     }
-    ProduceStream half = open(Optional.of(sequence));
-    assertThat(half.append(lines.subList(0, 5))).isEmpty();
+    ProduceStream partial = open(Optional.of(sequence));
+    assertThat(partial.append(lines.subList(0, 5))).isEmpty();
     assertThat(open(Optional.empty()).append(List.of(new NumberedEvent(0, keyless("other")))))
         .isEmpty();
 
-    ProduceStream whole = open(Optional.of(sequence));
-    assertThat(whole.append(lines)).isEmpty();
-    assertThat(whole.finish()).isEmpty();
+    ProduceStream complete = open(Optional.of(sequence));
+    assertThat(complete.append(lines)).isEmpty();
+    assertThat(complete.finish()).isEmpty();
 
-    assertThat(whole.progress().count()).isEqualTo(10);
-    assertThat(log(2)).containsExactly("x-0", "x-4", "x-8");
-    assertThat(log(3)).containsExactly("x-1", "x-5", "x-9");
-    assertThat(log(0)).containsExactly("x-2", "other", "x-6");
-    assertThat(log(1)).containsExactly("x-3", "x-7");
+    assertThat(complete.progress().count()).isEqualTo(10);
+    assertThat(loggedValues(2)).containsExactly("x-0", "x-4", "x-8");
+    assertThat(loggedValues(3)).containsExactly("x-1", "x-5", "x-9");
+    assertThat(loggedValues(0)).containsExactly("x-2", "other", "x-6");
+    assertThat(loggedValues(1)).containsExactly("x-3", "x-7");
   }
 
   private static Event keyless(String value) {
-    return new Event(null, null, text(value), List.of(), Event.NO_TIMESTAMP);
+    return new Event(null, null, utf8(value), List.of(), Event.NO_TIMESTAMP);
   }
 
   @Test
-  void anUnknownProducerIsRefusedBeforeTheBodyIsRead() {
-    ServiceError refusal =
+  void rejectsUnknownProducerBeforeReadingBody() {
+    ServiceError error =
         error(
-            produce.open(
+            service.openStream(
                 new StreamRequest(
                     Optional.empty(),
                     "liked",
                     TIMEOUT,
-                    Optional.of(new ProducerSequence(producer + 1, 0)))));
+                    Optional.of(new ProducerSequence(producerId + 1, 0)))));
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-    assertThat(refusal.appended()).contains(Appended.NO);
+    assertThat(error.code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+    assertThat(error.appended()).contains(Appended.NO);
   }
 
   @Test
-  void twoTriesAtOnceAppendEveryLineOnce() throws InterruptedException {
-    faulty = true;
-    ProducerSequence sequence = new ProducerSequence(producer, 9);
-    List<Thread> tries = new ArrayList<>();
+  void concurrentRetriesAppendEachLineOnce() throws InterruptedException {
+    injectFaults = true;
+    ProducerSequence sequence = new ProducerSequence(producerId, 9);
+    List<Thread> senders = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      Random pieces = new Random(seed + 10 + i);
-      tries.add(Thread.ofVirtual().start(() -> untilItWorks(sequence, pieces)));
+      Random chunkRandom = new Random(seed + 10 + i);
+      senders.add(Thread.ofVirtual().start(() -> sendUntilSuccess(sequence, chunkRandom)));
     }
-    for (Thread thread : tries) {
+    for (Thread thread : senders) {
       thread.join();
     }
 
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      assertThat(log(partition)).as("seed %d", seed).isEqualTo(valuesOf("x", 300, partition));
+      assertThat(loggedValues(partition))
+          .as("seed %d", seed)
+          .isEqualTo(expectedValues("x", 300, partition));
     }
   }
 
-  private void untilItWorks(ProducerSequence sequence, Random pieces) {
+  private void sendUntilSuccess(ProducerSequence sequence, Random chunkRandom) {
     while (true) {
       ProduceStream stream = open(Optional.of(sequence));
       int from = 0;
       while (from < 300) {
-        int to = Math.min(300, from + 1 + pieces.nextInt(30));
+        int to = Math.min(300, from + 1 + chunkRandom.nextInt(30));
         if (stream.append(body("x", from, to)).isPresent()) {
           break;
         }
@@ -272,18 +285,18 @@ class ProduceStreamTest {
   }
 
   @Test
-  void whatATopicDoesNotTakeIsToldBeforeItIsSent() {
+  void rejectsInvalidEventsAndInternalTopicBeforeAppending() {
     ProduceStream stream = open(Optional.empty());
     byte[] large = new byte[1001];
 
-    assertThat(stream.check(event("x", 1))).isNull();
-    assertThat(stream.check(new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)).code())
+    assertThat(stream.validate(event("x", 1))).isNull();
+    assertThat(stream.validate(new Event(null, null, ByteBuffer.wrap(large), List.of(), 1)).code())
         .isEqualTo(ErrorCode.RECORD_TOO_LARGE);
-    assertThat(stream.check(new Event(4, null, null, List.of(), 1)).code())
+    assertThat(stream.validate(new Event(4, null, null, List.of(), 1)).code())
         .isEqualTo(ErrorCode.PARTITION_OUT_OF_RANGE);
     assertThat(
             error(
-                    produce.open(
+                    service.openStream(
                         new StreamRequest(
                             Optional.empty(), "__consumer_offsets", TIMEOUT, Optional.empty())))
                 .code())
@@ -291,7 +304,8 @@ class ProduceStreamTest {
   }
 
   private ProduceStream open(Optional<ProducerSequence> sequence) {
-    return value(produce.open(new StreamRequest(Optional.empty(), "liked", TIMEOUT, sequence)));
+    return value(
+        service.openStream(new StreamRequest(Optional.empty(), "liked", TIMEOUT, sequence)));
   }
 
   private static List<NumberedEvent> body(String name, int from, int to) {
@@ -302,21 +316,25 @@ class ProduceStreamTest {
     return events;
   }
 
-  /** Line 3, 6, … have keys; the others name their partition. */
+  /**
+   * Creates the event for a line. Every third line has a key; the others specify their partition.
+   */
   private static Event event(String name, int line) {
     return new Event(
         line % 3 == 0 ? null : line % PARTITIONS,
-        line % 3 == 0 ? text("key" + line) : null,
-        text(name + "-" + line),
+        line % 3 == 0 ? utf8("key" + line) : null,
+        utf8(name + "-" + line),
         List.of(),
         Event.NO_TIMESTAMP);
   }
 
   private static int partitionOf(int line) {
-    return line % 3 == 0 ? Partitioner.ofKey(text("key" + line), PARTITIONS) : line % PARTITIONS;
+    return line % 3 == 0
+        ? Partitioner.partitionForKey(utf8("key" + line), PARTITIONS)
+        : line % PARTITIONS;
   }
 
-  private static List<String> valuesOf(String name, int lines, int partition) {
+  private static List<String> expectedValues(String name, int lines, int partition) {
     List<String> values = new ArrayList<>();
     for (int line = 0; line < lines; line++) {
       if (partitionOf(line) == partition) {
@@ -326,36 +344,39 @@ class ProduceStreamTest {
     return values;
   }
 
-  /** What is committed of that body, counted in the logs. */
-  private Progress progressOf(String name, int lines) {
-    SortedMap<Integer, CommittedRange> extents = new TreeMap<>();
+  /**
+   * Returns the progress of a fully committed body, with the offsets looked up in the partition
+   * logs.
+   */
+  private Progress expectedProgress(String name, int lines) {
+    SortedMap<Integer, CommittedRange> ranges = new TreeMap<>();
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      List<String> log = log(partition);
-      List<String> values = valuesOf(name, lines, partition);
+      List<String> log = loggedValues(partition);
+      List<String> values = expectedValues(name, lines, partition);
       if (!values.isEmpty()) {
-        extents.put(
+        ranges.put(
             partition,
             new CommittedRange(
                 log.indexOf(values.getFirst()), log.indexOf(values.getLast()), values.size()));
       }
     }
-    return new Progress(lines, extents);
+    return new Progress(lines, ranges);
   }
 
-  private int total() {
+  private int totalEvents() {
     int total = 0;
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      total += log(partition).size();
+      total += loggedValues(partition).size();
     }
     return total;
   }
 
-  private List<String> log(int partition) {
+  private List<String> loggedValues(int partition) {
     ScriptedGroup group = partition % 2 == 0 ? cluster.first : cluster.second;
-    return group.values.getOrDefault(new PartitionId(topic, partition), List.of());
+    return group.values.getOrDefault(new PartitionId(topicId, partition), List.of());
   }
 
-  private static ByteBuffer text(String text) {
+  private static ByteBuffer utf8(String text) {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 }

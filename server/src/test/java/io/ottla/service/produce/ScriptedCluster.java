@@ -34,7 +34,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * A cluster of two scripted data groups; partition p of its first topic is in group 1 + p mod 2.
+ * A fake cluster with two scripted data groups. Partition {@code p} of the first topic belongs to
+ * group {@code 1 + p % 2}.
  */
 final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoCloseable {
   final ScriptedGroup first = new ScriptedGroup();
@@ -45,9 +46,11 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
   private final PartitionWaiters waiters = new PartitionWaiters();
   private final GuardedClock clock =
       GuardedClock.start(TimeSource.of(InstantSource.system()), Optional.empty());
-  private long index;
+  private long lastIndex;
 
-  /** Runs after an attempt of a publish, if another one may follow. */
+  /**
+   * Hook intended to run between the attempts of a produce request. Nothing currently invokes it.
+   */
   volatile Runnable betweenAttempts = () -> {};
 
   private record ScriptedDataGroup(
@@ -75,22 +78,22 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
   ScriptedCluster() {
     List<BrokerIdentity> brokers =
         List.of(new BrokerIdentity(1, "h", 1, 0), new BrokerIdentity(2, "h", 1, 0));
-    change(
+    applyCommand(
         new MetadataCommand.InitializeCluster(
             new ClusterIdentity(
                 id(), 0, name(), "c1", 3, -1, new UUID(8, 8), brokers, 0, false, List.of())));
   }
 
   UUID createTopic(String name, int partitions, TopicConfig config) {
-    UUID id = new UUID(4, index);
-    change(new MetadataCommand.CreateTopic(id, name, partitions, config));
+    UUID id = new UUID(4, lastIndex);
+    applyCommand(new MetadataCommand.CreateTopic(id, name, partitions, config));
     return id;
   }
 
-  MetadataResult change(MetadataCommand command) {
+  MetadataResult applyCommand(MetadataCommand command) {
     try {
-      index++;
-      return metadata.apply(new Entry(index, 1, 0, MetadataCodec.encode(command)));
+      lastIndex++;
+      return metadata.apply(new Entry(lastIndex, 1, 0, MetadataCodec.encode(command)));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -101,7 +104,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
     return view()
         .topic(topic)
         .<ServiceResult<TopicRef>>map(found -> ServiceResult.ok(new TopicRef(this, found)))
-        .orElse(ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "no topic " + topic));
+        .orElse(ServiceResult.rejected(ErrorCode.TOPIC_NOT_FOUND, "unknown topic " + topic));
   }
 
   @Override
@@ -146,7 +149,7 @@ final class ScriptedCluster implements FakeServingCluster, TopicDirectory, AutoC
 
   @Override
   public ServiceResult<MetadataResult> submit(MetadataCommand command, Duration timeout) {
-    return ServiceResult.ok(change(command));
+    return ServiceResult.ok(applyCommand(command));
   }
 
   @Override

@@ -40,61 +40,64 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Requests with a producer id and a sequence, over groups whose outcomes the test decides. */
+/**
+ * Tests idempotent produce requests, which carry a producer id and a sequence. The test decides the
+ * outcome of each proposal.
+ */
 class SequencedProduceTest {
   /**
-   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
-   * machine.
+   * Timeout for requests that are meant to time out. Long enough for the first attempt to start
+   * even on a busy machine.
    */
-  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
   private final AtomicLong nowMs = new AtomicLong(1_700_000_000_000L);
   private final InstantSource clock = () -> Instant.ofEpochMilli(nowMs.get());
   private final ScriptedCluster cluster = new ScriptedCluster();
-  private final UUID topic =
+  private final UUID topicId =
       cluster.createTopic(
           "liked",
           4,
           new TopicConfig(-1, -1, 1 << 20, Compression.LZ4, CleanupPolicy.DELETE, 1000));
-  private final long producer =
+  private final long producerId =
       ((MetadataResult.ProducerRegistered)
-              cluster.change(new MetadataCommand.RegisterProducer("web-1")))
+              cluster.applyCommand(new MetadataCommand.RegisterProducer("web-1")))
           .producer()
           .id();
-  private final ProduceEvents produce = new ProduceEvents(cluster, clock);
-  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+  private final ProduceEvents service = new ProduceEvents(cluster, clock);
+  private final ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor();
 
   @AfterEach
   void close() {
     cluster.close();
-    threads.shutdownNow();
+    executor.shutdownNow();
   }
 
   @Test
-  void aRetryGetsTheFirstAnswerAndAppendsNothing() {
-    var first = start(7, event(0, "a"), event(0, "b"));
-    cluster.first.next().succeed();
-    var answer = value(first.join());
-    nowMs.addAndGet(60_000);
-
-    var retry = start(7, event(0, "a"), event(0, "b"));
-    cluster.first.next().succeed();
-
-    assertThat(value(retry.join())).isEqualTo(answer);
-    assertThat(log(0)).containsExactly("a", "b");
-  }
-
-  @Test
-  void aRetryAppendsOnlyTheSharesThatFailed() {
-    cluster.second.setLeadership(null);
-    var first = start(WAITED_OUT, 7, event(0, "a"), event(1, "b"), event(0, "c"));
+  void retryReturnsOriginalResultWithoutAppending() {
+    var first = produceAsync(7, event(0, "a"), event(0, "b"));
     cluster.first.next().succeed();
     var firstResult = value(first.join());
-    // The last attempt may still be in a round, which must end before there is a leader.
+    nowMs.addAndGet(60_000);
+
+    var retry = produceAsync(7, event(0, "a"), event(0, "b"));
+    cluster.first.next().succeed();
+
+    assertThat(value(retry.join())).isEqualTo(firstResult);
+    assertThat(loggedValues(0)).containsExactly("a", "b");
+  }
+
+  @Test
+  void retryAppendsOnlyToPartitionsThatFailed() {
+    cluster.second.setLeadership(null);
+    var first = produceAsync(SHORT_TIMEOUT, 7, event(0, "a"), event(1, "b"), event(0, "c"));
+    cluster.first.next().succeed();
+    var firstResult = value(first.join());
+    // The last attempt may still be in flight. Let it fail before the group gets a leader.
     cluster.dataGroup(2).accumulator().submitAndAwait(List.of());
     cluster.second.setLeadership(new Leadership(2, 2));
 
-    var retry = start(7, event(0, "a"), event(1, "b"), event(0, "c"));
+    var retry = produceAsync(7, event(0, "a"), event(1, "b"), event(0, "c"));
     cluster.first.next().succeed();
     cluster.second.next().succeed();
 
@@ -104,138 +107,138 @@ class SequencedProduceTest {
             firstResult.events().get(0),
             new Committed(1, 0, nowMs.get()),
             firstResult.events().get(2));
-    assertThat(log(0)).containsExactly("a", "c");
-    assertThat(log(1)).containsExactly("b");
+    assertThat(loggedValues(0)).containsExactly("a", "c");
+    assertThat(loggedValues(1)).containsExactly("b");
   }
 
   @Test
-  void aStreamWithOthersEventsBetweenIsNotCalledNotAppended() {
+  void batchRetryOfInterleavedStreamReportsUnknownOutcome() {
     var stream =
         value(
-            produce.open(
+            service.openStream(
                 new StreamRequest(
                     Optional.empty(),
                     "liked",
                     Duration.ofSeconds(20),
-                    Optional.of(new ProducerSequence(producer, 7)))));
+                    Optional.of(new ProducerSequence(producerId, 7)))));
     var first =
         CompletableFuture.supplyAsync(
-            () -> stream.append(List.of(new NumberedEvent(0, event(0, "a")))), threads);
+            () -> stream.append(List.of(new NumberedEvent(0, event(0, "a")))), executor);
     cluster.first.next().succeed();
     assertThat(first.join()).isEmpty();
-    var other = start(8, event(0, "between"));
+    var interleaved = produceAsync(8, event(0, "between"));
     cluster.first.next().succeed();
-    value(other.join());
+    value(interleaved.join());
     var second =
         CompletableFuture.supplyAsync(
-            () -> stream.append(List.of(new NumberedEvent(1, event(0, "b")))), threads);
+            () -> stream.append(List.of(new NumberedEvent(1, event(0, "b")))), executor);
     cluster.first.next().succeed();
     assertThat(second.join()).isEmpty();
 
-    var asJson = start(7, event(0, "a"), event(0, "b"));
+    var batchRetry = produceAsync(7, event(0, "a"), event(0, "b"));
     cluster.first.next().succeed();
-    ServiceError there = error(asJson.join());
-    var others = start(7, event(0, "a"), event(0, "x"));
+    ServiceError retryError = error(batchRetry.join());
+    var differentEvents = produceAsync(7, event(0, "a"), event(0, "x"));
     cluster.first.next().succeed();
 
-    assertThat(there.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-    assertThat(there.appended()).contains(Appended.UNKNOWN);
-    assertThat(error(others.join()).appended()).contains(Appended.NO);
-    assertThat(log(0)).containsExactly("a", "between", "b");
+    assertThat(retryError.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
+    assertThat(retryError.appended()).contains(Appended.UNKNOWN);
+    assertThat(error(differentEvents.join()).appended()).contains(Appended.NO);
+    assertThat(loggedValues(0)).containsExactly("a", "between", "b");
   }
 
   @Test
-  void whatMayHaveBeenAppendedIsSentAgainByTheServerItself() {
+  void serverRetriesAppendWithUnknownOutcome() {
     for (boolean applied : new boolean[] {true, false}) {
       long sequence = applied ? 1 : 2;
-      var answer = start(sequence, event(0, "v" + sequence));
+      var future = produceAsync(sequence, event(0, "v" + sequence));
 
       cluster.first.next().completeAsUnknown(applied);
       cluster.first.next().succeed();
 
-      assertThat(value(answer.join()).events())
+      assertThat(value(future.join()).events())
           .containsExactly(new Committed(0, sequence - 1, nowMs.get()));
     }
-    assertThat(log(0)).containsExactly("v1", "v2");
+    assertThat(loggedValues(0)).containsExactly("v1", "v2");
   }
 
   @Test
-  void whatMayHaveBeenAppendedStaysUnknownWhateverTheLastTrySays() {
-    var answer = start(WAITED_OUT, 1, event(0, "a"));
+  void outcomeStaysUnknownWhenLaterAttemptsFail() {
+    var future = produceAsync(SHORT_TIMEOUT, 1, event(0, "a"));
     var entry = cluster.first.next();
     cluster.first.setLeadership(null);
     entry.completeAsUnknown(true);
 
-    ServiceError refusal = error(answer.join());
+    ServiceError error = error(future.join());
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
-    assertThat(refusal.appended()).contains(Appended.UNKNOWN);
+    assertThat(error.code()).isEqualTo(ErrorCode.NOT_COMMITTED);
+    assertThat(error.appended()).contains(Appended.UNKNOWN);
   }
 
   @Test
-  void otherEventsUnderAUsedSequenceAreRefused() {
-    var first = start(7, event(0, "a"), event(0, "b"));
+  void rejectsDifferentEventsWithSameSequence() {
+    var first = produceAsync(7, event(0, "a"), event(0, "b"));
     cluster.first.next().succeed();
     value(first.join());
 
-    for (List<Event> other :
+    for (List<Event> differentEvents :
         List.of(
             List.of(event(0, "a")),
             List.of(event(0, "b"), event(0, "a")),
             List.of(event(0, "a"), event(0, "c")),
             List.of(event(0, "a"), event(0, "b"), event(0, "c")),
-            List.of(event(0, "a"), new Event(0, text("k"), text("b"), List.of(), 1)),
-            List.of(event(0, "a"), new Event(0, null, text("b"), List.of(), 1)),
+            List.of(event(0, "a"), new Event(0, utf8("k"), utf8("b"), List.of(), 1)),
+            List.of(event(0, "a"), new Event(0, null, utf8("b"), List.of(), 1)),
             List.of(
                 event(0, "a"),
-                new Event(0, null, text("b"), List.of(new Header("h", null)), NO_TIME)),
-            List.of(event(0, "a"), new Event(0, null, null, List.of(), NO_TIME)))) {
-      var retry = start(Duration.ofSeconds(20), 7, other.toArray(new Event[0]));
+                new Event(0, null, utf8("b"), List.of(new Header("h", null)), NO_TIMESTAMP)),
+            List.of(event(0, "a"), new Event(0, null, null, List.of(), NO_TIMESTAMP)))) {
+      var retry = produceAsync(Duration.ofSeconds(20), 7, differentEvents.toArray(new Event[0]));
       cluster.first.next().succeed();
 
-      ServiceError refusal = error(retry.join());
-      assertThat(refusal.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
-      assertThat(refusal.appended()).contains(Appended.NO);
+      ServiceError error = error(retry.join());
+      assertThat(error.code()).isEqualTo(ErrorCode.SEQUENCE_REUSED);
+      assertThat(error.appended()).contains(Appended.NO);
     }
-    assertThat(log(0)).containsExactly("a", "b");
+    assertThat(loggedValues(0)).containsExactly("a", "b");
   }
 
   @Test
-  void withoutAKeyThePartitionFollowsFromTheSequence() {
+  void partitionsKeylessEventBySequence() {
     for (int attempt = 0; attempt < 2; attempt++) {
       for (long sequence = 0; sequence < 8; sequence++) {
-        var answer = start(sequence, event(null, "s" + sequence));
+        var future = produceAsync(sequence, event(null, "s" + sequence));
         (sequence % 2 == 0 ? cluster.first : cluster.second).next().succeed();
 
-        assertThat(value(answer.join()).events())
+        assertThat(value(future.join()).events())
             .containsExactly(new Committed((int) sequence % 4, sequence / 4, nowMs.get()));
       }
     }
   }
 
   @Test
-  void aBatchWithoutKeysIsDividedByItsSequenceWhateverCameBetween() {
+  void keylessBatchPartitioningIsUnaffectedByInterleavedRequests() {
     Event[] batch = {
       event(null, "a"), event(null, "b"), event(null, "c"), event(null, "d"), event(null, "e")
     };
-    var first = start(6, batch);
+    var first = produceAsync(6, batch);
     cluster.first.next().succeed();
     cluster.second.next().succeed();
-    var between =
-        CompletableFuture.supplyAsync(() -> produce.produce(unsequenced("x", "y", "z")), threads);
+    var interleaved =
+        CompletableFuture.supplyAsync(() -> service.produce(unsequenced("x", "y", "z")), executor);
     cluster.first.next().succeed();
     cluster.second.next().succeed();
-    value(between.join());
+    value(interleaved.join());
 
-    var retry = start(6, batch);
+    var retry = produceAsync(6, batch);
     cluster.first.next().succeed();
     cluster.second.next().succeed();
 
     assertThat(value(retry.join())).isEqualTo(value(first.join()));
-    assertThat(log(2)).containsExactly("a", "e", "z");
-    assertThat(log(3)).containsExactly("b");
-    assertThat(log(0)).containsExactly("c", "x");
-    assertThat(log(1)).containsExactly("d", "y");
+    assertThat(loggedValues(2)).containsExactly("a", "e", "z");
+    assertThat(loggedValues(3)).containsExactly("b");
+    assertThat(loggedValues(0)).containsExactly("c", "x");
+    assertThat(loggedValues(1)).containsExactly("d", "y");
   }
 
   private static ProduceRequest unsequenced(String... values) {
@@ -248,71 +251,72 @@ class SequencedProduceTest {
   }
 
   @Test
-  void twoRequestsInOneRoundKeepTheirOwnBatches() throws InterruptedException {
-    var hold = start(100, event(0, "hold"));
-    var held = cluster.first.next();
-    var first = start(1, event(0, "a"));
-    var second = start(2, event(0, "b"));
-    var again = start(1, event(0, "a"));
-    held.succeed();
-    value(hold.join());
-    while (!(first.isDone() && second.isDone() && again.isDone())) {
+  void requestsInSameProposalKeepSeparateBatches() throws InterruptedException {
+    var blocker = produceAsync(100, event(0, "hold"));
+    var blockingEntry = cluster.first.next();
+    var first = produceAsync(1, event(0, "a"));
+    var second = produceAsync(2, event(0, "b"));
+    var duplicate = produceAsync(1, event(0, "a"));
+    blockingEntry.succeed();
+    value(blocker.join());
+    while (!(first.isDone() && second.isDone() && duplicate.isDone())) {
       var entry = cluster.first.poll(50);
       if (entry != null) {
         entry.succeed();
       }
     }
 
-    assertThat(value(again.join())).isEqualTo(value(first.join()));
-    assertThat(log(0)).containsExactlyInAnyOrder("hold", "a", "b");
+    assertThat(value(duplicate.join())).isEqualTo(value(first.join()));
+    assertThat(loggedValues(0)).containsExactlyInAnyOrder("hold", "a", "b");
   }
 
   @Test
-  void anUnknownProducerIsRefusedBeforeAnythingIsSent() {
-    var answer =
-        produce.produce(
+  void rejectsUnknownProducerBeforeProposing() {
+    var result =
+        service.produce(
             new ProduceRequest(
                 Optional.empty(),
                 "liked",
                 List.of(event(0, "a")),
                 Duration.ofSeconds(20),
-                Optional.of(new ProducerSequence(producer + 1, 0))));
+                Optional.of(new ProducerSequence(producerId + 1, 0))));
 
-    assertThat(error(answer).code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
-    assertThat(error(answer).appended()).contains(Appended.NO);
+    assertThat(error(result).code()).isEqualTo(ErrorCode.UNKNOWN_PRODUCER);
+    assertThat(error(result).appended()).contains(Appended.NO);
     assertThat(cluster.first.isIdle()).isTrue();
   }
 
-  private static final long NO_TIME = Event.NO_TIMESTAMP;
+  private static final long NO_TIMESTAMP = Event.NO_TIMESTAMP;
 
-  private CompletableFuture<ServiceResult<ProduceResult>> start(long sequence, Event... events) {
-    return start(Duration.ofSeconds(20), sequence, events);
+  private CompletableFuture<ServiceResult<ProduceResult>> produceAsync(
+      long sequence, Event... events) {
+    return produceAsync(Duration.ofSeconds(20), sequence, events);
   }
 
-  private CompletableFuture<ServiceResult<ProduceResult>> start(
+  private CompletableFuture<ServiceResult<ProduceResult>> produceAsync(
       Duration timeout, long sequence, Event... events) {
     return CompletableFuture.supplyAsync(
         () ->
-            produce.produce(
+            service.produce(
                 new ProduceRequest(
                     Optional.empty(),
                     "liked",
                     List.of(events),
                     timeout,
-                    Optional.of(new ProducerSequence(producer, sequence)))),
-        threads);
+                    Optional.of(new ProducerSequence(producerId, sequence)))),
+        executor);
   }
 
-  private List<String> log(int partition) {
+  private List<String> loggedValues(int partition) {
     ScriptedGroup group = partition % 2 == 0 ? cluster.first : cluster.second;
-    return group.values.get(new PartitionId(topic, partition));
+    return group.values.get(new PartitionId(topicId, partition));
   }
 
   private static Event event(Integer partition, String value) {
-    return new Event(partition, null, text(value), List.of(), NO_TIME);
+    return new Event(partition, null, utf8(value), List.of(), NO_TIMESTAMP);
   }
 
-  private static ByteBuffer text(String text) {
+  private static ByteBuffer utf8(String text) {
     return ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8));
   }
 }

@@ -34,72 +34,80 @@ import org.junit.jupiter.api.io.TempDir;
 
 class QueueMemoryTest {
   @Test
-  void whileTheirMemoryIsFullDelaysAreRefusedAndQueuesGoOnSlowly(@TempDir Path data)
+  void fullQueueMemoryRejectsDelayedEventsAndThrottlesTakes(@TempDir Path dataDir)
       throws Exception {
     BrokerSettings settings =
         BrokerSettings.production()
             .withMemory(MemoryBudget.ofHeap(1L << 30).withBrokers(1).withProducers(3000, 10));
     var config =
         new Deployment.Config(
-            List.of(data), "127.0.0.1", 8080, new SystemDisk(), InstantSource.system(), settings);
+            List.of(dataDir),
+            "127.0.0.1",
+            8080,
+            new SystemDisk(),
+            InstantSource.system(),
+            settings);
     try (var deployment = TestDeployment.open(config);
-        var use = Services.of(deployment.deployment(), InstantSource.system())) {
+        var services = Services.of(deployment.deployment(), InstantSource.system())) {
       deployment.createCluster("c1", 1);
       deployment.createTopic("t", 1);
-      value(publish(use, 0));
-      var alternating =
+      value(publish(services, 0));
+      var alternatingDelays =
           IntStream.range(0, 10)
               .mapToObj(i -> new Event(0, null, null, List.of(), 1, null, 60_000L << (i % 2)));
-      assertThat(TestDeployment.error(publish(use, alternating.toList())).code())
-          .as("one request that would fill the memory")
+      assertThat(TestDeployment.error(publish(services, alternatingDelays.toList())).code())
+          .as("a single request that would exhaust queue memory")
           .isEqualTo(ErrorCode.TOO_MANY_DELAYED);
-      ServedQueue hoarding = create(use, "hoarding");
-      ServedQueue other = create(use, "other");
-      int held = 0;
+      ServedQueue greedyQueue = createQueue(services, "hoarding");
+      ServedQueue otherQueue = createQueue(services, "other");
+      int leasedEvents = 0;
 
-      while (take(use, hoarding, 1) > 0) {
-        held++;
+      while (take(services, greedyQueue, 1) > 0) {
+        leasedEvents++;
       }
 
-      assertThat(held).isBetween(5, 10);
-      assertThat(TestDeployment.error(publish(use, 60_000)).code())
+      assertThat(leasedEvents).isBetween(5, 10);
+      assertThat(TestDeployment.error(publish(services, 60_000)).code())
           .isEqualTo(ErrorCode.TOO_MANY_DELAYED);
-      assertThat(take(use, other, 50)).isEqualTo(4);
-      value(use.queues(Permissions.ALL, Action.OPERATE).delete(hoarding));
-      await().until(() -> other.cluster().queueMemoryUsed(0) < 0.5);
-      value(publish(use, 60_000));
-      assertThat(take(use, other, 50)).isEqualTo(50);
+      assertThat(take(services, otherQueue, 50)).isEqualTo(4);
+      value(services.queues(Permissions.ALL, Action.OPERATE).delete(greedyQueue));
+      await().until(() -> otherQueue.cluster().queueMemoryUsed(0) < 0.5);
+      value(publish(services, 60_000));
+      assertThat(take(services, otherQueue, 50)).isEqualTo(50);
     }
   }
 
-  private static ServiceResult<?> publish(Services use, long delayMs) {
+  private static ServiceResult<?> publish(Services services, long delayMs) {
     return publish(
-        use, Collections.nCopies(100, new Event(0, null, null, List.of(), 1, null, delayMs)));
+        services, Collections.nCopies(100, new Event(0, null, null, List.of(), 1, null, delayMs)));
   }
 
-  private static ServiceResult<?> publish(Services use, List<Event> events) {
-    return use.produceEvents(Permissions.ALL)
+  private static ServiceResult<?> publish(Services services, List<Event> events) {
+    return services
+        .produceEvents(Permissions.ALL)
         .produce(
             new ProduceRequest(
                 Optional.empty(), "t", events, Duration.ofSeconds(30), Optional.empty()));
   }
 
-  private static ServedQueue create(Services use, String name) {
+  private static ServedQueue createQueue(Services services, String name) {
     var settings = QueueSettings.defaults(QueueSettings.EARLIEST);
     return value(
-        use.queues(Permissions.ALL, Action.OPERATE)
+        services
+            .queues(Permissions.ALL, Action.OPERATE)
             .create(Optional.empty(), name, List.of("t"), settings, Optional.empty())
-            .then(ServedQueue::whenReady));
+            .then(ServedQueue::awaitReady));
   }
 
-  private static int take(Services use, ServedQueue queue, int most) throws InterruptedException {
+  private static int take(Services services, ServedQueue queue, int maxEvents)
+      throws InterruptedException {
     var request =
         new TakeRequest(
-            Lease.random(),
+            Lease.randomId(),
             LeaseScope.ATTEMPT,
             Map.of(),
-            new ReadLimits(most, 1 << 20, Duration.ZERO),
-            WaitingClient.PATIENT);
-    return use.takeEvents().take(queue.current().orElseThrow(), request).events().size();
+            new ReadLimits(maxEvents, 1 << 20, Duration.ZERO),
+            WaitingClient.ALWAYS_CONNECTED);
+    return services.takeEvents().take(queue.refresh().orElseThrow(), request).events().size();
   }
 }

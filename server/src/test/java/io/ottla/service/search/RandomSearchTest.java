@@ -29,29 +29,32 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Random searches of random logs find what a simple model finds, in any number of requests, while
- * the logs are appended to, trimmed and compacted.
+ * Compares random paginated searches with a reference model, while the logs are appended to,
+ * trimmed and compacted.
  */
 class RandomSearchTest {
   private static final List<String> KEYS = List.of("", "a", "ab", "key", "\u00ff\u0000");
-  private static final List<String> WORDS = List.of("be", "bee", "eb", "\u00fe", "", "beebe", " ");
+  private static final List<String> FRAGMENTS =
+      List.of("be", "bee", "eb", "\u00fe", "", "beebe", " ");
   private static final List<String> HEADERS = List.of("h", "h:1", "h:1:2", "g");
 
   @TempDir Path directory;
 
   private Random random;
-  private SearchedLogs logs;
+  private TestPartitionLogs logs;
   private long nowMs = 1_000_000;
 
-  /** The events by partition and offset. */
+  /** The expected events, by partition and offset. */
   private final List<TreeMap<Long, Event>> model = new ArrayList<>();
 
-  /** An event; each character of a key or value is a byte. */
+  /**
+   * An event in the model. Each character of the key and value represents one byte (ISO-8859-1).
+   */
   private record Event(long timestampMs, String key, String value, String header) {}
 
-  /** Conditions, null where there is none. */
-  private record Wanted(String key, String text, String header, Long sinceMs, Long untilMs) {
-    boolean isMetBy(Event event) {
+  /** Search criteria. A null component matches every event. */
+  private record Criteria(String key, String text, String header, Long sinceMs, Long untilMs) {
+    boolean matches(Event event) {
       return (key == null || key.equals(event.key))
           && (text == null || (event.value != null && event.value.contains(text)))
           && (header == null
@@ -78,28 +81,28 @@ class RandomSearchTest {
 
   @ParameterizedTest
   @MethodSource("seeds")
-  void findsWhatAModelFinds(int seed) throws IOException {
+  void searchResultsMatchModel(int seed) throws IOException {
     random = new Random(seed);
     int partitions = 1 + random.nextInt(4);
-    boolean mayBeLate = random.nextBoolean();
+    boolean allowOutOfOrder = random.nextBoolean();
     LogConfig config = new LogConfig(500 + random.nextInt(5_000), Long.MAX_VALUE, 100);
-    logs = new SearchedLogs(directory, partitions, config);
+    logs = new TestPartitionLogs(directory, partitions, config);
     for (int i = 0; i < partitions; i++) {
       model.add(new TreeMap<>());
     }
-    try (SearchedLogs opened = logs) {
+    try (TestPartitionLogs opened = logs) {
       for (int i = 0; i < 40; i++) {
-        append(mayBeLate);
+        append(allowOutOfOrder);
       }
       for (int i = 0; i < 15; i++) {
-        search(mayBeLate);
-        append(mayBeLate);
+        searchAndVerify(allowOutOfOrder);
+        append(allowOutOfOrder);
       }
       assertThat(opened.sources()).hasSize(partitions);
     }
   }
 
-  private void append(boolean mayBeLate) throws IOException {
+  private void append(boolean allowOutOfOrder) throws IOException {
     int partition = random.nextInt(model.size());
     PartitionLog log = logs.log(partition);
     Compression[] codecs = {Compression.NONE, Compression.LZ4, Compression.GZIP};
@@ -107,13 +110,13 @@ class RandomSearchTest {
     int count = 1 + random.nextInt(random.nextInt(5) == 0 ? 100 : 10);
     for (int i = 0; i < count; i++) {
       nowMs += random.nextInt(3);
-      boolean isLate = mayBeLate && random.nextInt(20) == 0;
+      boolean outOfOrder = allowOutOfOrder && random.nextInt(20) == 0;
       Event event =
           new Event(
-              isLate ? nowMs - random.nextInt(5_000) : nowMs,
-              oneOf(KEYS, 3),
-              random.nextInt(10) == 0 ? null : oneOf(WORDS, 0) + oneOf(WORDS, 0),
-              random.nextInt(3) == 0 ? oneOf(List.of("1", "1:2", "3"), 0) : null);
+              outOfOrder ? nowMs - random.nextInt(5_000) : nowMs,
+              pick(KEYS, 3),
+              random.nextInt(10) == 0 ? null : pick(FRAGMENTS, 0) + pick(FRAGMENTS, 0),
+              random.nextInt(3) == 0 ? pick(List.of("1", "1:2", "3"), 0) : null);
       model.get(partition).put(log.endOffset() + i, event);
       builder.append(
           event.timestampMs,
@@ -126,63 +129,66 @@ class RandomSearchTest {
     log.append(builder.build(), 1, nowMs);
   }
 
-  /** Searches to the end, while the logs change between the requests. */
-  private void search(boolean mayBeLate) throws IOException {
-    Wanted wanted =
-        new Wanted(
-            oneOf(KEYS, 2),
-            oneOf(WORDS, 2),
-            oneOf(HEADERS, 6),
+  /**
+   * Pages through a random search, optionally changing the logs between requests, and compares the
+   * results with the model.
+   */
+  private void searchAndVerify(boolean allowOutOfOrder) throws IOException {
+    Criteria criteria =
+        new Criteria(
+            pick(KEYS, 2),
+            pick(FRAGMENTS, 2),
+            pick(HEADERS, 6),
             random.nextInt(4) == 0 ? nowMs - random.nextInt(5_000) : null,
             random.nextInt(4) == 0 ? nowMs - random.nextInt(5_000) : null);
-    Set<String> before = matching(wanted);
-    long mostNanos = random.nextInt(3) == 0 ? 0 : Long.MAX_VALUE;
-    boolean changes = random.nextInt(3) == 0;
+    Set<String> initialMatches = expectedMatches(criteria);
+    long maxNanos = random.nextInt(3) == 0 ? 0 : Long.MAX_VALUE;
+    boolean mutateLogs = random.nextInt(3) == 0;
     int maxEvents = 1 + random.nextInt(random.nextBoolean() ? 5 : 500);
     List<FoundEvent> found = new ArrayList<>();
-    SearchPlan plan = SearchPlan.begin(logs.sources(), wanted.filter());
+    SearchPlan plan = SearchPlan.create(logs.sources(), criteria.filter());
     List<Long> offsets = List.of();
     boolean hasMore = true;
     while (hasMore) {
-      TopicSearch search = new TopicSearch(plan.searches(), maxEvents, mostNanos);
+      TopicSearch search = new TopicSearch(plan.searches(), maxEvents, maxNanos);
       search.run();
       assertThat(search.events()).hasSizeLessThanOrEqualTo(maxEvents);
       assertThat(plan.offsets()).as("progress").isNotEqualTo(offsets);
       offsets = plan.offsets();
       found.addAll(search.events());
-      hasMore = search.remaining() > 0;
-      SearchCursor cursor = new SearchCursor(SearchedLogs.TOPIC, 7, plan.offsets());
+      hasMore = search.remainingOffsets() > 0;
+      SearchCursor cursor = new SearchCursor(TestPartitionLogs.TOPIC, 7, plan.offsets());
       assertThat(SearchCursor.decode(cursor.encode())).contains(cursor);
-      if (changes) {
-        change();
+      if (mutateLogs) {
+        maybeTrimAndCompact();
       }
-      plan = SearchPlan.resume(logs.sources(), wanted.filter(), cursor.offsets());
+      plan = SearchPlan.resume(logs.sources(), criteria.filter(), cursor.offsets());
     }
 
-    List<String> names =
-        found.stream().map(each -> each.partition() + "-" + each.event().offset()).toList();
-    Set<String> both = matching(wanted);
-    both.retainAll(before);
-    assertThat(names).as("%s", wanted).doesNotHaveDuplicates().containsAll(both);
-    assertThat(before).as("%s", wanted).containsAll(names);
-    if (!mayBeLate && mostNanos > 0) {
-      assertThat(found.stream().map(each -> -each.event().timestampMs())).isSorted();
+    List<String> eventIds =
+        found.stream().map(match -> match.partition() + "-" + match.event().offset()).toList();
+    Set<String> survivingMatches = expectedMatches(criteria);
+    survivingMatches.retainAll(initialMatches);
+    assertThat(eventIds).as("%s", criteria).doesNotHaveDuplicates().containsAll(survivingMatches);
+    assertThat(initialMatches).as("%s", criteria).containsAll(eventIds);
+    if (!allowOutOfOrder && maxNanos > 0) {
+      assertThat(found.stream().map(match -> -match.event().timestampMs())).isSorted();
     }
   }
 
-  private Set<String> matching(Wanted wanted) {
-    Set<String> names = new HashSet<>();
+  private Set<String> expectedMatches(Criteria criteria) {
+    Set<String> eventIds = new HashSet<>();
     for (int i = 0; i < model.size(); i++) {
-      for (Map.Entry<Long, Event> each : model.get(i).entrySet()) {
-        if (wanted.isMetBy(each.getValue())) {
-          names.add(i + "-" + each.getKey());
+      for (Map.Entry<Long, Event> entry : model.get(i).entrySet()) {
+        if (criteria.matches(entry.getValue())) {
+          eventIds.add(i + "-" + entry.getKey());
         }
       }
     }
-    return names;
+    return eventIds;
   }
 
-  private void change() throws IOException {
+  private void maybeTrimAndCompact() throws IOException {
     int partition = random.nextInt(model.size());
     PartitionLog log = logs.log(partition);
     TreeMap<Long, Event> events = model.get(partition);
@@ -197,22 +203,26 @@ class RandomSearchTest {
     if (segments.size() > 2 && random.nextInt(4) == 0) {
       long from = segments.get(0).baseOffset();
       long to = segments.get(2).baseOffset();
-      RetainedOffsets.Builder kept = new RetainedOffsets.Builder(from);
+      RetainedOffsets.Builder retained = new RetainedOffsets.Builder(from);
       for (long offset = from; offset < to; offset++) {
         if (random.nextInt(10) > 0 || !events.containsKey(offset)) {
-          kept.retain(offset);
-        } else if (kept.remove(offset)) {
+          retained.retain(offset);
+        } else if (retained.remove(offset)) {
           events.remove(offset);
         }
       }
-      assertThat(log.compact(new Compaction(from, to, Compression.LZ4, kept.build()))).isTrue();
+      assertThat(log.compact(new Compaction(from, to, Compression.LZ4, retained.build()))).isTrue();
     }
   }
 
-  /** One of the texts, or null once in {@code outOf} times more often than each of them. */
-  private String oneOf(List<String> texts, int outOf) {
-    int index = random.nextInt(texts.size() * (1 + outOf));
-    return index < texts.size() ? texts.get(index) : outOf == 0 ? texts.get(0) : null;
+  /**
+   * Returns a random element of {@code texts}, or null.
+   *
+   * @param nullOdds how many times more likely null is than an element; 0 for never null
+   */
+  private String pick(List<String> texts, int nullOdds) {
+    int index = random.nextInt(texts.size() * (1 + nullOdds));
+    return index < texts.size() ? texts.get(index) : nullOdds == 0 ? texts.get(0) : null;
   }
 
   private static ByteBuffer bytes(String text) {

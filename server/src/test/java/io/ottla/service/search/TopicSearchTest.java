@@ -15,87 +15,87 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a search does with damage, large events and too little time. */
+/** Tests searching with corrupt batches, large events and an exhausted time budget. */
 class TopicSearchTest {
-  private static final LogConfig LARGE = new LogConfig(1 << 30, Long.MAX_VALUE, 4096);
+  private static final LogConfig LARGE_SEGMENTS = new LogConfig(1 << 30, Long.MAX_VALUE, 4096);
 
   @TempDir Path directory;
 
-  private static void append(SearchedLogs logs, int partition, long timestampMs, byte[] value)
+  private static void append(TestPartitionLogs logs, int partition, long timestampMs, byte[] value)
       throws IOException {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE);
     batch.append(timestampMs, null, ByteBuffer.wrap(value), List.of());
     logs.log(partition).append(batch.build(), 1, timestampMs);
   }
 
-  private static List<Long> timesOf(TopicSearch search) {
+  private static List<Long> timestampsOf(TopicSearch search) {
     return search.events().stream().map(found -> found.event().timestampMs()).toList();
   }
 
   @Test
-  void damagedEventsAreNamedAndAllOthersAreFound() throws IOException {
-    try (SearchedLogs logs = new SearchedLogs(directory, 1, LARGE)) {
+  void reportsCorruptOffsetsAndFindsRemainingEvents() throws IOException {
+    try (TestPartitionLogs logs = new TestPartitionLogs(directory, 1, LARGE_SEGMENTS)) {
       for (int i = 0; i < 9; i++) {
         append(logs, 0, i, "value".getBytes(StandardCharsets.UTF_8));
       }
       Path file = directory.resolve("t-0/00000000000000000000.log");
       long batchBytes = logs.log(0).sizeBytes() / 9;
-      try (RandomAccessFile bytes = new RandomAccessFile(file.toFile(), "rw")) {
-        bytes.seek(4 * batchBytes + batchBytes - 3);
-        bytes.write(99);
+      try (RandomAccessFile segment = new RandomAccessFile(file.toFile(), "rw")) {
+        segment.seek(4 * batchBytes + batchBytes - 3);
+        segment.write(99);
       }
 
       TopicSearch search =
           new TopicSearch(
-              SearchPlan.begin(logs.sources(), EventFilter.NONE).searches(), 100, Long.MAX_VALUE);
+              SearchPlan.create(logs.sources(), EventFilter.NONE).searches(), 100, Long.MAX_VALUE);
       search.run();
 
-      assertThat(timesOf(search)).containsExactly(8L, 7L, 6L, 5L, 3L, 2L, 1L, 0L);
-      assertThat(search.damaged()).containsExactly(new DamagedOffsets(0, 4, 5));
-      assertThat(search.remaining()).isZero();
+      assertThat(timestampsOf(search)).containsExactly(8L, 7L, 6L, 5L, 3L, 2L, 1L, 0L);
+      assertThat(search.corruptRanges()).containsExactly(new CorruptOffsetRange(0, 4, 5));
+      assertThat(search.remainingOffsets()).isZero();
     }
   }
 
   @Test
-  void largeEventsAreHeldInBoundedMemoryAndStillSorted() throws IOException {
-    try (SearchedLogs logs = new SearchedLogs(directory, 20, LARGE)) {
-      byte[] large = new byte[1_000_000];
+  void returnsLargeEventsInOrderWithBoundedMemory() throws IOException {
+    try (TestPartitionLogs logs = new TestPartitionLogs(directory, 20, LARGE_SEGMENTS)) {
+      byte[] largeValue = new byte[1_000_000];
       for (int i = 0; i < 40; i++) {
-        append(logs, i % 20, i, large);
+        append(logs, i % 20, i, largeValue);
       }
-      List<Long> times = new ArrayList<>();
-      SearchPlan plan = SearchPlan.begin(logs.sources(), EventFilter.NONE);
-      while (times.size() < 40) {
+      List<Long> timestamps = new ArrayList<>();
+      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE);
+      while (timestamps.size() < 40) {
         TopicSearch search = new TopicSearch(plan.searches(), 100, Long.MAX_VALUE);
         search.run();
-        times.addAll(timesOf(search));
+        timestamps.addAll(timestampsOf(search));
 
         assertThat(search.events()).hasSize(1);
-        assertThat(plan.searches().stream().mapToLong(PartitionSearch::heldBytes).sum())
+        assertThat(plan.searches().stream().mapToLong(PartitionSearch::bufferedBytes).sum())
             .isLessThan(9_000_000);
         plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, plan.offsets());
       }
 
-      assertThat(times.stream().map(time -> -time)).isSorted();
+      assertThat(timestamps.stream().map(time -> -time)).isSorted();
     }
   }
 
   @Test
-  void aSearchAdvancesAlthoughTheTimeIsTooShortForAllPartitions() throws IOException {
-    try (SearchedLogs logs = new SearchedLogs(directory, 50, LARGE)) {
+  void makesProgressWhenTimeBudgetCannotCoverAllPartitions() throws IOException {
+    try (TestPartitionLogs logs = new TestPartitionLogs(directory, 50, LARGE_SEGMENTS)) {
       for (int i = 0; i < 50; i++) {
         append(logs, i, i, new byte[1]);
       }
-      List<Long> times = new ArrayList<>();
-      SearchPlan plan = SearchPlan.begin(logs.sources(), EventFilter.NONE);
+      List<Long> timestamps = new ArrayList<>();
+      SearchPlan plan = SearchPlan.create(logs.sources(), EventFilter.NONE);
       for (int i = 0; i < 50; i++) {
         TopicSearch search = new TopicSearch(plan.searches(), 100, 0);
         search.run();
-        times.addAll(timesOf(search));
+        timestamps.addAll(timestampsOf(search));
         plan = SearchPlan.resume(logs.sources(), EventFilter.NONE, plan.offsets());
       }
 
-      assertThat(times).hasSize(50).doesNotHaveDuplicates();
+      assertThat(timestamps).hasSize(50).doesNotHaveDuplicates();
     }
   }
 }

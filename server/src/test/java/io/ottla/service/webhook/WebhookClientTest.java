@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.platform.disk.SystemDisk;
 import io.ottla.security.tls.CertificateAuthority;
 import io.ottla.security.tls.CertifiedKey;
-import io.ottla.service.webhook.WebhookClient.TargetAnswer;
+import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.state.metadata.Webhook;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -32,9 +32,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 class WebhookClientTest {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
-  private static final TargetRules PUBLIC = new TargetRules(false, List.of("10.9.9.9"));
-  private static final TargetRules LOCAL =
-      new TargetRules(true, List.of(), _ -> new InetAddress[] {LOOPBACK});
+  private static final EndpointPolicy PUBLIC_POLICY =
+      new EndpointPolicy(false, List.of("10.9.9.9"));
+  private static final EndpointPolicy LOOPBACK_POLICY =
+      new EndpointPolicy(true, List.of(), _ -> new InetAddress[] {LOOPBACK});
 
   @ParameterizedTest
   @ValueSource(
@@ -62,44 +63,47 @@ class WebhookClientTest {
         "8.8.8.8/\r\nx",
         ""
       })
-  void addressesInsideAndOddUrlsAreRefused(String host) {
-    assertThatThrownBy(() -> PUBLIC.check("https://" + host)).isInstanceOf(IOException.class);
+  void rejectsInternalAddressesAndMalformedUrls(String host) {
+    assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("https://" + host))
+        .isInstanceOf(IOException.class);
   }
 
   @Test
-  void publicAddressesNeedTlsAndListedHostsNeedNothing() throws IOException {
+  void requiresTlsUnlessHostIsAllowlisted() throws IOException {
     for (String url :
         List.of("https://172.32.0.1/a?b", "https://[2606:4700::1111]:8443", "http://10.9.9.9")) {
-      assertThat(PUBLIC.check(url)).hasSize(1);
+      assertThat(PUBLIC_POLICY.resolveAndValidate(url)).hasSize(1);
     }
-    assertThatThrownBy(() -> PUBLIC.check("http://8.8.8.8")).hasMessageContaining("needs https");
+    assertThatThrownBy(() -> PUBLIC_POLICY.resolveAndValidate("http://8.8.8.8"))
+        .hasMessageContaining("needs https");
   }
 
   @Test
-  void aNameThatLaterAnswersWithAnAddressInsideIsNotConnectedTo() throws IOException {
+  void rejectsDnsRebindingToInternalAddress() throws IOException {
     List<InetAddress> addresses = new ArrayList<>(List.of(InetAddress.ofLiteral("8.8.8.8")));
-    var rules = new TargetRules(false, List.of(), _ -> addresses.toArray(InetAddress[]::new));
-    try (ServerSocket inside = new ServerSocket(0, 1, LOOPBACK)) {
-      String url = "https://shop.example:" + inside.getLocalPort();
-      assertThat(rules.check(url)).hasSize(1);
+    var policy = new EndpointPolicy(false, List.of(), _ -> addresses.toArray(InetAddress[]::new));
+    try (ServerSocket internalServer = new ServerSocket(0, 1, LOOPBACK)) {
+      String url = "https://shop.example:" + internalServer.getLocalPort();
+      assertThat(policy.resolveAndValidate(url)).hasSize(1);
 
       addresses.addFirst(LOOPBACK);
 
-      assertThat(post(new WebhookClient(rules), url, 1).detail()).contains("public address");
-      inside.setSoTimeout(1);
-      assertThatThrownBy(inside::accept).isInstanceOf(SocketTimeoutException.class);
+      assertThat(post(new WebhookClient(policy), url, 1).detail()).contains("public address");
+      internalServer.setSoTimeout(1);
+      assertThatThrownBy(internalServer::accept).isInstanceOf(SocketTimeoutException.class);
     }
   }
 
   @ParameterizedTest
   @ValueSource(ints = {1, 30 << 20})
-  void aTargetThatNeitherReadsNorAnswersIsGivenUp(int bodyBytes) throws IOException {
-    try (ServerSocket hanging = new ServerSocket(0, 1, LOOPBACK)) {
-      var connection =
-          new WebhookClient(LOCAL, Duration.ofMillis(200), SSLSocketFactory::getDefault);
+  void timesOutWhenEndpointNeitherReadsNorResponds(int bodyBytes) throws IOException {
+    try (ServerSocket unresponsiveServer = new ServerSocket(0, 1, LOOPBACK)) {
+      var client =
+          new WebhookClient(LOOPBACK_POLICY, Duration.ofMillis(200), SSLSocketFactory::getDefault);
 
       assertThat(
-              post(connection, "http://shop.example:" + hanging.getLocalPort(), bodyBytes).detail())
+              post(client, "http://shop.example:" + unresponsiveServer.getLocalPort(), bodyBytes)
+                  .detail())
           .startsWith("no answer in");
     }
   }
@@ -116,65 +120,70 @@ class WebhookClientTest {
           SSH-2.0||                                                    ~ 0   ~ 0
           HTTP/1.1 200 OK|Endless: *                                   ~ 0   ~ 0
           """)
-  void onlyTheHeadOfAnAnswerIsRead(String text, int status, long retryAfterMs) throws IOException {
-    try (ServerSocket target = new ServerSocket(0, 1, LOOPBACK)) {
-      answer(target, text.replace("|", "\r\n").replace("*", "x".repeat(50_000)));
+  void readsOnlyStatusLineAndHeadersOfResponse(String response, int status, long retryAfterMs)
+      throws IOException {
+    try (ServerSocket server = new ServerSocket(0, 1, LOOPBACK)) {
+      serveResponse(server, response.replace("|", "\r\n").replace("*", "x".repeat(50_000)));
 
-      TargetAnswer answer =
-          post(new WebhookClient(LOCAL), "http://shop.example:" + target.getLocalPort(), 1);
+      DeliveryAttempt attempt =
+          post(
+              new WebhookClient(LOOPBACK_POLICY),
+              "http://shop.example:" + server.getLocalPort(),
+              1);
 
-      assertThat(answer.detail())
+      assertThat(attempt.detail())
           .isEqualTo(status == 0 ? "the target has sent no HTTP answer" : "status " + status);
-      assertThat(answer.retryAfterMs()).isEqualTo(retryAfterMs);
+      assertThat(attempt.retryAfterMs()).isEqualTo(retryAfterMs);
     }
   }
 
   @Test
-  void aCertificateMustBeTrustedAndHaveTheNameOfTheHost(@TempDir Path directory) throws Exception {
+  void requiresTrustedCertificateThatMatchesHost(@TempDir Path directory) throws Exception {
     Path file =
         CertificateAuthority.open(new SystemDisk(), directory)
             .issue("shop", List.of("shop.example"));
     CertifiedKey key = CertifiedKey.read(file, directory.resolve("shop-key.pem"));
-    KeyStore store = KeyStore.getInstance("PKCS12");
-    store.load(null, null);
-    store.setKeyEntry(
+    KeyStore keyStore = KeyStore.getInstance("PKCS12");
+    keyStore.load(null, null);
+    keyStore.setKeyEntry(
         "shop", key.key(), new char[0], key.certificates().toArray(Certificate[]::new));
-    var keys = KeyManagerFactory.getInstance("PKIX");
-    keys.init(store, new char[0]);
-    var trust = TrustManagerFactory.getInstance("PKIX");
-    trust.init(store);
+    var keyManagers = KeyManagerFactory.getInstance("PKIX");
+    keyManagers.init(keyStore, new char[0]);
+    var trustManagers = TrustManagerFactory.getInstance("PKIX");
+    trustManagers.init(keyStore);
     SSLContext tls = SSLContext.getInstance("TLS");
-    tls.init(keys.getKeyManagers(), trust.getTrustManagers(), null);
-    var trusting = new WebhookClient(LOCAL, Duration.ofSeconds(30), tls::getSocketFactory);
-    try (ServerSocket target = tls.getServerSocketFactory().createServerSocket(0, 5, LOOPBACK)) {
-      answer(target, "HTTP/1.1 200 OK\r\n\r\n");
-      String rest = ".example:" + target.getLocalPort();
+    tls.init(keyManagers.getKeyManagers(), trustManagers.getTrustManagers(), null);
+    var trustingClient =
+        new WebhookClient(LOOPBACK_POLICY, Duration.ofSeconds(30), tls::getSocketFactory);
+    try (ServerSocket server = tls.getServerSocketFactory().createServerSocket(0, 5, LOOPBACK)) {
+      serveResponse(server, "HTTP/1.1 200 OK\r\n\r\n");
+      String urlSuffix = ".example:" + server.getLocalPort();
 
-      assertThat(post(trusting, "https://shop" + rest, 1).status()).isEqualTo(200);
-      assertThat(post(trusting, "https://bank" + rest, 1).detail())
+      assertThat(post(trustingClient, "https://shop" + urlSuffix, 1).status()).isEqualTo(200);
+      assertThat(post(trustingClient, "https://bank" + urlSuffix, 1).detail())
           .contains("matching bank.example");
-      assertThat(post(new WebhookClient(LOCAL), "https://shop" + rest, 1).detail())
+      assertThat(post(new WebhookClient(LOOPBACK_POLICY), "https://shop" + urlSuffix, 1).detail())
           .contains("certification path");
     }
   }
 
-  private static void answer(ServerSocket target, String text) {
+  private static void serveResponse(ServerSocket server, String response) {
     Thread.startVirtualThread(
         () -> {
-          while (!target.isClosed()) {
-            try (Socket socket = target.accept()) {
-              socket.getOutputStream().write(text.getBytes(UTF_8));
+          while (!server.isClosed()) {
+            try (Socket socket = server.accept()) {
+              socket.getOutputStream().write(response.getBytes(UTF_8));
               socket.getInputStream().readAllBytes();
             } catch (IOException e) {
-              // The sender has hung up, or the test is over.
+              // The client disconnected, or the test closed the server socket.
             }
           }
         });
   }
 
-  private static TargetAnswer post(WebhookClient connection, String url, int bodyBytes) {
-    return connection.post(
-        Webhooks.rotated(new Webhook(url, List.of(), 0)),
+  private static DeliveryAttempt post(WebhookClient client, String url, int bodyBytes) {
+    return client.post(
+        Webhooks.rotateSecret(new Webhook(url, List.of(), 0)),
         new WebhookMessage("msg_1", "", new byte[bodyBytes]));
   }
 }

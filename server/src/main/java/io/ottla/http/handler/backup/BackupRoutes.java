@@ -21,7 +21,7 @@ import io.ottla.service.Services;
 import io.ottla.service.admin.backup.BackupCluster;
 import io.ottla.service.admin.backup.ClusterBackup;
 import io.ottla.service.admin.backup.RestoreBackup;
-import io.ottla.service.admin.backup.RestoreBackup.Restored;
+import io.ottla.service.admin.backup.RestoreBackup.RestoreResult;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
@@ -93,23 +93,23 @@ public final class BackupRoutes {
     var wanted =
         new RestoreBackup.RestoreRequest(
             fields.text("cluster"), topics(fields), fields.text("as"), fields.bool("commits"));
-    CompletableFuture<ServiceResult<Restored>> answer = new CompletableFuture<>();
+    CompletableFuture<ServiceResult<RestoreResult>> answer = new CompletableFuture<>();
     body.readBy(() -> run(wanted, body, answer));
-    Restored restored = orProblem(await(answer, body));
+    RestoreResult restored = orProblem(await(answer, body));
     return Reply.json(
         201,
         new RestoredJson(
             restored.cluster(),
             restored.topics(),
             restored.groups(),
-            restored.leftOut(),
+            restored.skippedTopics(),
             restored.missingQueues()));
   }
 
   private void run(
       RestoreBackup.RestoreRequest wanted,
       StreamingRequestBody body,
-      CompletableFuture<ServiceResult<Restored>> answer) {
+      CompletableFuture<ServiceResult<RestoreResult>> answer) {
     try {
       answer.complete(use.restoreBackup().restore(wanted, new BodyInput(body)));
     } catch (IOException | RuntimeException | Error e) {
@@ -117,8 +117,8 @@ public final class BackupRoutes {
     }
   }
 
-  private static ServiceResult<Restored> await(
-      CompletableFuture<ServiceResult<Restored>> answer, StreamingRequestBody body)
+  private static ServiceResult<RestoreResult> await(
+      CompletableFuture<ServiceResult<RestoreResult>> answer, StreamingRequestBody body)
       throws ProblemException, InterruptedException {
     try {
       while (true) {
@@ -222,7 +222,7 @@ public final class BackupRoutes {
 
     @Override
     public void end() {
-      backup.end();
+      backup.cancel();
     }
 
     @Override

@@ -37,7 +37,8 @@ final class EventLines {
   static EventLines of(RecordRun run, NamedPartition partition, boolean text) {
     return text || run.batch().isLarge()
         ? make(run.records(), run.from(), partition, text)
-        : run.batch().form(EventLines.class, batch -> make(batch.records(), 0, partition, false));
+        : run.batch()
+            .encoded(EventLines.class, batch -> make(batch.records(), 0, partition, false));
   }
 
   private static EventLines make(

@@ -11,7 +11,7 @@ import io.ottla.service.consumer.poll.PollEvents.PollRequest;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.WaitingClient;
 import io.ottla.service.consumer.stream.EventStream;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.consumer.stream.StreamReader;
 import io.ottla.service.fetch.FetchRequest;
 import io.ottla.service.fetch.FetchResult;
@@ -145,17 +145,17 @@ public final class GetEvents implements RequestHandler {
     }
 
     @Override
-    public void readBy(StreamReader reader) {
+    public void attachReader(StreamReader reader) {
       // There is nothing to read.
     }
 
     @Override
-    public ServiceResult<StreamPart> next(Duration maxWait) {
+    public ServiceResult<Chunk> next(Duration maxWait) {
       return ServiceResult.rejected(refusal);
     }
 
     @Override
-    public void end() {}
+    public void cancel() {}
 
     @Override
     public void close() {}

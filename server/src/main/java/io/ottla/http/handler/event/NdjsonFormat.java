@@ -4,7 +4,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 
 /**
@@ -24,7 +24,7 @@ final class NdjsonFormat implements StreamFormat {
   }
 
   @Override
-  public void write(StreamPart part, StreamOutput out) {
+  public void write(Chunk part, StreamOutput out) {
     boolean saysWhereItIs = cursors && part.ids().start().length > 0;
     if (part.isEmpty() && begun && !saysWhereItIs) {
       out.write(SIGN_OF_LIFE, 0, SIGN_OF_LIFE.length);

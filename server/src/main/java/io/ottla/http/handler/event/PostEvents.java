@@ -115,7 +115,7 @@ public final class PostEvents implements RequestHandler {
           EventJson.writeCommitted(out, result.topic(), committed, result.idWindowMs());
           yield Reply.json(201, out);
         }
-        case EventResult.Failed failed -> throw new ProblemException(Problem.of(failed.refusal()));
+        case EventResult.Failed failed -> throw new ProblemException(Problem.of(failed.error()));
       };
     }
 

@@ -5,7 +5,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import java.util.Arrays;
 
@@ -31,7 +31,7 @@ final class SseFormat implements StreamFormat {
   }
 
   @Override
-  public void write(StreamPart part, StreamOutput out) {
+  public void write(Chunk part, StreamOutput out) {
     JsonBuffer text = begin(512);
     byte[] start = part.ids().start();
     if (start.length > 0 && !Arrays.equals(start, lastId)) {

@@ -6,7 +6,7 @@ import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.stream.EventStream;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
 import java.io.IOException;
 import java.time.Duration;
 
@@ -26,7 +26,7 @@ final class StreamedEvents implements StreamBody {
 
   @Override
   public void writeTo(StreamOutput out) throws IOException, InterruptedException {
-    events.readBy(out);
+    events.attachReader(out);
     // The first part comes at once, even if it only says where the stream begins.
     Duration wait = Duration.ZERO;
     while (!ended && !isWhole()) {
@@ -39,8 +39,8 @@ final class StreamedEvents implements StreamBody {
 
   private void gatherNext(StreamOutput out, Duration wait) throws InterruptedException {
     switch (events.next(wait)) {
-      case ServiceResult.Ok<StreamPart>(StreamPart part) -> form.write(part, out);
-      case ServiceResult.Rejected<StreamPart>(ServiceError refusal) -> {
+      case ServiceResult.Ok<Chunk>(Chunk part) -> form.write(part, out);
+      case ServiceResult.Rejected<Chunk>(ServiceError refusal) -> {
         // If the coordinator has moved, the client connects again, and is passed on to it.
         if (!refusal.requiresForwarding()) {
           form.write(Problem.of(refusal), out);
@@ -52,13 +52,13 @@ final class StreamedEvents implements StreamBody {
 
   @Override
   public boolean isWhole() {
-    return events.isWhole();
+    return events.isComplete();
   }
 
   @Override
   public void end() {
     ended = true;
-    events.end();
+    events.cancel();
   }
 
   @Override

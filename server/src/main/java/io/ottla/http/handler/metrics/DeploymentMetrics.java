@@ -6,11 +6,11 @@ import io.ottla.cluster.maintenance.MaintenanceStats;
 import io.ottla.cluster.runtime.BrokerState;
 import io.ottla.platform.metrics.TopicTraffic;
 import io.ottla.service.monitoring.ClusterStats;
+import io.ottla.service.monitoring.ClusterStats.BrokerStats;
+import io.ottla.service.monitoring.ClusterStats.GroupStats;
 import io.ottla.service.monitoring.ClusterStats.Lag;
-import io.ottla.service.monitoring.ClusterStats.OfBroker;
-import io.ottla.service.monitoring.ClusterStats.OfGroup;
-import io.ottla.service.monitoring.ClusterStats.OfReplica;
-import io.ottla.service.monitoring.ClusterStats.OfTopic;
+import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
+import io.ottla.service.monitoring.ClusterStats.TopicStats;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,14 +33,14 @@ final class DeploymentMetrics {
       String name = cluster.cluster();
       cluster.groups().forEach(group -> add(name, group));
       cluster.replicas().forEach(replica -> add(name, replica));
-      for (OfBroker broker : cluster.brokers()) {
+      for (BrokerStats broker : cluster.brokers()) {
         String id = Integer.toString(broker.broker());
         scrape.add(Metric.BROKER_UP, broker.state() == BrokerState.RUNNING, name, id);
         scrape.add(Metric.REBUILDS, broker.rebuilds(), name, id);
         scrape.add(Metric.REBUILDING, broker.rebuilding(), name, id);
         broker.space().ifPresent(space -> disks.put(broker.dataDirectory().toString(), space));
       }
-      for (OfTopic topic : cluster.topics()) {
+      for (TopicStats topic : cluster.topics()) {
         scrape.add(Metric.TOPIC_DISK, topic.diskBytes(), name, topic.name());
       }
       for (Lag lag : cluster.lags()) {
@@ -49,7 +49,7 @@ final class DeploymentMetrics {
         lag.ageMs()
             .ifPresent(ms -> scrape.add(Metric.LAG_TIME, ms / 1e3, name, lag.group(), lag.topic()));
       }
-      add(name, cluster.upkeep());
+      add(name, cluster.maintenance());
     }
     disks.forEach(
         (directory, space) -> {
@@ -58,11 +58,11 @@ final class DeploymentMetrics {
         });
   }
 
-  private void add(String cluster, OfGroup group) {
+  private void add(String cluster, GroupStats group) {
     String number = Integer.toString(group.group());
     scrape.add(Metric.HAS_LEADER, group.hasLeader(), cluster, number);
-    if (group.rounds().isPresent()) {
-      ProposalHistograms rounds = group.rounds().get();
+    if (group.proposals().isPresent()) {
+      ProposalHistograms rounds = group.proposals().get();
       scrape.set(Metric.ROUND_REQUESTS, rounds.requests(), cluster, number);
       scrape.set(Metric.ROUND_BYTES, rounds.bytes(), cluster, number);
       scrape.set(Metric.ROUND_LINGER, rounds.lingerNanos(), cluster, number);
@@ -70,13 +70,13 @@ final class DeploymentMetrics {
     }
   }
 
-  private void add(String cluster, OfReplica replica) {
+  private void add(String cluster, ReplicaStats replica) {
     String[] labels = {
       cluster, Integer.toString(replica.group()), Integer.toString(replica.broker())
     };
     scrape.add(Metric.REPLICA_UP, replica.running(), labels);
     if (replica.running()) {
-      scrape.add(Metric.REPLICA_LEADS, replica.leads(), labels);
+      scrape.add(Metric.REPLICA_LEADS, replica.isLeader(), labels);
       scrape.add(Metric.REPLICA_TERM, replica.term(), labels);
       scrape.add(Metric.REPLICA_COMMITTED, replica.committedIndex(), labels);
       scrape.add(Metric.REPLICA_APPLIED, replica.appliedIndex(), labels);
@@ -102,7 +102,7 @@ final class DeploymentMetrics {
   void addTraffic(TopicTraffic traffic, Metric events, Metric bytes) {
     Map<UUID, String[]> names = new HashMap<>();
     for (ClusterStats cluster : clusters) {
-      for (OfTopic topic : cluster.topics()) {
+      for (TopicStats topic : cluster.topics()) {
         names.put(topic.id(), new String[] {cluster.cluster(), topic.name()});
       }
     }

@@ -94,30 +94,30 @@ public final class GetMetrics implements RequestHandler {
     addRequests(scrape);
     for (ServingCluster cluster : use.servedClusters()) {
       use.queues(Permissions.ALL, Action.DESCRIBE)
-          .in(cluster)
+          .listCached(cluster)
           .forEach(one -> addQueue(scrape, one));
       addTransactions(scrape, cluster);
     }
     use.transactionCounts()
-        .ends()
+        .completed()
         .forEach(
             (labels, count) ->
                 scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
-    scrape.set(Metric.TRANSACTION_TIME, use.transactionCounts().httpNanos());
+    scrape.set(Metric.TRANSACTION_TIME, use.transactionCounts().httpLatencyNanos());
     counts.kafka().ifPresent(numbers -> addKafka(scrape, numbers));
     use.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
-    scrape.set(Metric.PRODUCE_TIME, use.produceEvents(Permissions.ALL).counts().nanos());
-    scrape.set(Metric.COMMIT_TIME, use.commitOffsets(Permissions.ALL).nanos());
-    scrape.set(Metric.POLL_TIME, use.pollEvents(Permissions.ALL).nanos());
-    scrape.set(Metric.FSYNC_TIME, use.observeDeployment().journalForceTimes(), "journal");
+    scrape.set(Metric.PRODUCE_TIME, use.produceEvents(Permissions.ALL).metrics().latencyNanos());
+    scrape.set(Metric.COMMIT_TIME, use.commitOffsets(Permissions.ALL).latencyNanos());
+    scrape.set(Metric.POLL_TIME, use.pollEvents(Permissions.ALL).latencyNanos());
+    scrape.set(Metric.FSYNC_TIME, use.observeDeployment().journalFsyncTimes(), "journal");
     use.observeDeployment()
-        .fileForceTimes()
+        .fileFsyncTimes()
         .ifPresent(times -> scrape.set(Metric.FSYNC_TIME, times, "other"));
     List<ClusterStats> clusters = use.observeDeployment().clusters();
     DeploymentMetrics deployment = new DeploymentMetrics(clusters, scrape);
     deployment.add();
     deployment.addTraffic(
-        use.produceEvents(Permissions.ALL).counts().traffic(),
+        use.produceEvents(Permissions.ALL).metrics().traffic(),
         Metric.PUBLISHED_EVENTS,
         Metric.PUBLISHED_BYTES);
     deployment.addTraffic(
@@ -175,7 +175,8 @@ public final class GetMetrics implements RequestHandler {
           .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
       Map.of("accepted", n.accepted(), "failed", n.failed(), "expired", n.expired())
           .forEach((kind, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, kind));
-      long age = queue.oldest().map(at -> at.until(Instant.now()).toSeconds()).orElse(0L);
+      long age =
+          queue.oldestPendingTime().map(at -> at.until(Instant.now()).toSeconds()).orElse(0L);
       scrape.add(Metric.QUEUE_OLDEST, Math.max(0, age), cluster, name);
     }
   }

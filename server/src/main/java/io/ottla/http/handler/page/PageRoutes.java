@@ -71,7 +71,7 @@ public final class PageRoutes {
   private String state(Permissions caller) {
     List<String> reasons = use.readiness().reasonsNotReady();
     List<String> names =
-        use.describeClusters(caller).all().stream().map(ClusterDescription::name).toList();
+        use.describeClusters(caller).describeAll().stream().map(ClusterDescription::name).toList();
     String served =
         names.isEmpty()
             ? "It has no cluster yet: POST /topic or POST /cluster makes one."

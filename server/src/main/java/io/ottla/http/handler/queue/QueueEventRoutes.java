@@ -48,7 +48,7 @@ import java.util.stream.Stream;
 public final class QueueEventRoutes {
   private static final int MAX_BYTES = 4 << 20;
   private static final int MAX_REASON_CHARS = 200;
-  private static final int MOST_ACKS = 2 * Lease.MOST_EVENTS;
+  private static final int MOST_ACKS = 2 * Lease.MAX_EVENTS;
   private static final List<String> VERDICTS = List.of("reject", "release", "accept", "renew");
   private static final KnownFields ACK = known("cluster", "delay_ms", "reason");
   private static final KnownFields TAKE =
@@ -92,28 +92,29 @@ public final class QueueEventRoutes {
         .map(SentAck::text)
         .distinct()
         .forEach(identity::append);
-    ServedQueue queue = orProblem(QueueRoutes.find(use, request, fields, CONSUME).forWorkers());
+    ServedQueue queue =
+        orProblem(QueueRoutes.find(use, request, fields, CONSUME).requireNotWebhook());
     Map<Long, QueueKey> places = new HashMap<>();
-    queue.partitions().forEach(one -> places.put(Lease.placeOf(one.key()), one.key()));
+    queue.partitions().forEach(one -> places.put(Lease.partitionHashOf(one.key()), one.key()));
     Map<QueueKey, List<Ack>> acks = new HashMap<>();
     for (SentAck one : sent) {
-      QueueKey key = places.get(one.lease.place());
+      QueueKey key = places.get(one.lease.partitionHash());
       if (key != null) {
         acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(one.ack);
       }
     }
-    long lease = identity.isEmpty() ? Lease.random() : Lease.of(identity.toString());
+    long lease = identity.isEmpty() ? Lease.randomId() : Lease.idForRequest(identity.toString());
     LeaseScope scope = identity.isEmpty() ? LeaseScope.ATTEMPT : LeaseScope.REQUEST;
     TakeResult result =
         use.takeEvents().take(queue, new TakeRequest(lease, scope, acks, limits, request.caller()));
-    if (result.refusal().isPresent()) {
-      throw new ProblemException(Problem.of(result.refusal().get()));
+    if (result.error().isPresent()) {
+      throw new ProblemException(Problem.of(result.error().get()));
     }
 
     Set<String> lost = new LinkedHashSet<>();
     for (SentAck one : sent) {
-      QueueKey key = places.get(one.lease.place());
-      if (key == null || result.acked().get(key).staleAcks().contains(one.ack)) {
+      QueueKey key = places.get(one.lease.partitionHash());
+      if (key == null || result.ackResults().get(key).staleAcks().contains(one.ack)) {
         lost.add('"' + one.text + '"');
       }
     }
@@ -126,18 +127,19 @@ public final class QueueEventRoutes {
                 ? queue.queue().settings().leaseMs()
                 : events.getFirst().partition().rules().leaseMs());
     if (takes) {
-      out.raw(",\"lease\":").raw(events.isEmpty() ? "null" : '"' + Lease.text(lease, events) + '"');
+      out.raw(",\"lease\":")
+          .raw(events.isEmpty() ? "null" : '"' + Lease.encode(lease, events) + '"');
       write(
           out,
           events,
-          one -> out.raw(",\"lease\":\"").raw(Lease.text(lease, List.of(one))).raw('"'));
+          one -> out.raw(",\"lease\":\"").raw(Lease.encode(lease, List.of(one))).raw('"'));
     }
     return Reply.json(200, out.raw('}'));
   }
 
   private static ReadLimits limits(Request request, Fields fields, int usualEvents)
       throws InvalidJsonException {
-    int maxEvents = fields.integer("max_events", 1, Lease.MOST_EVENTS).orElse(usualEvents);
+    int maxEvents = fields.integer("max_events", 1, Lease.MAX_EVENTS).orElse(usualEvents);
     return new ReadLimits(maxEvents, MAX_BYTES, fields.maxWait(), request.memory().answer());
   }
 
@@ -163,7 +165,7 @@ public final class QueueEventRoutes {
           acks.add(new SentAck(text, lease, ack));
           events += ack.end() - ack.first();
         }
-        if (acks.size() > MOST_ACKS || events > ServedQueue.ROOM) {
+        if (acks.size() > MOST_ACKS || events > ServedQueue.PARTITION_CAPACITY) {
           throw fields.invalid(
               name, "is too long: a request may name 2,000 leases with 10,000 events");
         }
@@ -187,7 +189,7 @@ public final class QueueEventRoutes {
       }
       EventJson.writeEvent(out.raw(i > 0 ? "," : ""), start, event.record(), false);
       out.truncateTo(out.lengthBytes() - 1);
-      out.raw(",\"delivery\":").number(event.run().deliveries());
+      out.raw(",\"delivery\":").number(event.range().deliveries());
       more.accept(event);
       out.raw('}');
     }
@@ -204,7 +206,9 @@ public final class QueueEventRoutes {
     ServedQueue queue = QueueRoutes.find(use, request, fields, CONSUME);
     int from = Integer.parseInt(cursor.group(1));
     List<QueueEvent> events =
-        orProblem(use.queueReader().dead(queue, from, Long.parseLong(cursor.group(2)), limits));
+        orProblem(
+            use.queueReader()
+                .readDeadLetters(queue, from, Long.parseLong(cursor.group(2)), limits));
     JsonBuffer out = new JsonBuffer(512).raw("{\"cursor\":");
     if (events.isEmpty()) {
       out.raw("null");
@@ -218,7 +222,7 @@ public final class QueueEventRoutes {
         event -> {
           long keptMs = event.partition().topic().config().retentionMs();
           Instant expiry = Instant.ofEpochMilli(event.record().timestampMs()).plusMillis(keptMs);
-          out.raw(",\"reason\":").string(event.run().reason());
+          out.raw(",\"reason\":").string(event.range().reason());
           out.raw(",\"expires_at\":").raw(keptMs < 0 ? "null" : "\"" + expiry + "\"");
         });
     return Reply.json(200, out.raw('}'));

@@ -65,9 +65,9 @@ public final class QueueRoutes {
       Map<String, CountsJson> byTopic) {
     static QueueJson of(ServedQueue served) throws ProblemException {
       Map<String, CountsJson> byTopic = new LinkedHashMap<>();
-      Queue queue = orProblem(served.whenReady()).queue();
+      Queue queue = orProblem(served.awaitReady()).queue();
       for (Topic topic : served.topics()) {
-        byTopic.put(topic.name(), CountsJson.of(served.in(topic)));
+        byTopic.put(topic.name(), CountsJson.of(served.forTopic(topic)));
       }
       QueueSettings settings = queue.settings();
       return new QueueJson(
@@ -102,7 +102,7 @@ public final class QueueRoutes {
           n.dead(),
           n.accepted(),
           n.expired(),
-          queue.oldest(),
+          queue.oldestPendingTime(),
           n.failing());
     }
   }
@@ -123,8 +123,8 @@ public final class QueueRoutes {
       throws InvalidJsonException, ProblemException {
     String name = fields.requiredText("name");
     List<String> topics = fields.texts("topics");
-    if (topics.isEmpty() || topics.size() > Queues.MOST_TOPICS) {
-      throw fields.invalid("topics", "must list 1 to " + Queues.MOST_TOPICS + " topics");
+    if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
+      throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");
     }
     QueueSettings settings = settings(fields).apply(usual);
     return orProblem(queues.create(fields.text("cluster"), name, topics, settings, webhook));

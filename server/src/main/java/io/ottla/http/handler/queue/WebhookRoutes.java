@@ -17,7 +17,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.Services;
 import io.ottla.service.queue.ServedQueue;
-import io.ottla.service.webhook.WebhookClient.TargetAnswer;
+import io.ottla.service.webhook.WebhookClient.DeliveryAttempt;
 import io.ottla.service.webhook.Webhooks;
 import io.ottla.state.metadata.Queue;
 import io.ottla.state.metadata.Queue.QueueSettings;
@@ -57,7 +57,7 @@ public final class WebhookRoutes {
       Optional<String> url,
       Optional<String> secret,
       String state,
-      List<TargetAnswer> answers) {}
+      List<DeliveryAttempt> answers) {}
 
   private WebhookJson json(Request request, ServedQueue queue) throws ProblemException {
     Optional<Webhook> shown = queue.queue().webhook().filter(_ -> request.rights().allows(OPERATE));
@@ -66,17 +66,18 @@ public final class WebhookRoutes {
         shown.map(Webhook::url),
         shown.map(one -> one.secrets().getFirst()),
         use.webhooks().state(queue),
-        use.webhooks().answers(queue));
+        use.webhooks().recentAttempts(queue));
   }
 
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
             Set.of("name", "cluster", "topics", "from", "max_deliveries", "ordered", "url"));
-    String url = orProblem(use.webhooks().check(fields.requiredText("url")));
-    var webhook = Optional.of(Webhooks.rotated(new Webhook(url, List.of(), 0)));
+    String url = orProblem(use.webhooks().validateUrl(fields.requiredText("url")));
+    var webhook = Optional.of(Webhooks.rotateSecret(new Webhook(url, List.of(), 0)));
     var made =
-        QueueRoutes.create(use.queues(request.rights(), OPERATE), fields, Webhooks.USUAL, webhook);
+        QueueRoutes.create(
+            use.queues(request.rights(), OPERATE), fields, Webhooks.DEFAULT_SETTINGS, webhook);
     return Reply.json(201, json(request, made));
   }
 
@@ -103,7 +104,7 @@ public final class WebhookRoutes {
     boolean rotates = fields.bool("new_secret").orElse(false);
     Optional<String> url = fields.text("url");
     if (url.isPresent()) {
-      orProblem(use.webhooks().check(url.get()));
+      orProblem(use.webhooks().validateUrl(url.get()));
     }
     UnaryOperator<Queue> change =
         queue -> {
@@ -111,7 +112,7 @@ public final class WebhookRoutes {
           Webhook moved = new Webhook(url.orElse(old.url()), old.secrets(), old.rotatedAtMs());
           return queue
               .with(settings.apply(queue.settings()))
-              .with(rotates ? Webhooks.rotated(moved) : moved);
+              .with(rotates ? Webhooks.rotateSecret(moved) : moved);
         };
     var altered = use.queues(request.rights(), OPERATE).alter(find(request, fields), change);
     return Reply.json(200, json(request, orProblem(altered)));
@@ -123,7 +124,7 @@ public final class WebhookRoutes {
   }
 
   private Reply test(Request request) throws InvalidJsonException, ProblemException {
-    return Reply.json(200, use.webhooks().test(find(request, request.fields(CLUSTER))));
+    return Reply.json(200, use.webhooks().sendTestMessage(find(request, request.fields(CLUSTER))));
   }
 
   private ServedQueue find(Request request, Fields fields)

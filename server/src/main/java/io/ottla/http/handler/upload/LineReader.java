@@ -203,7 +203,8 @@ final class LineReader implements Runnable {
       return;
     }
     long held =
-        (long) EVENT_BYTES * parsed.size() + NumberedEvent.ids(parsed) * Event.ID_HEAP_BYTES;
+        (long) EVENT_BYTES * parsed.size()
+            + NumberedEvent.countWithIds(parsed) * Event.ID_HEAP_BYTES;
     if (!memory.tryReserve(held)) {
       pieces.awaitIdle();
       held = 0;

@@ -54,8 +54,8 @@ public final class PostEventItems implements RequestHandler {
     ProduceStream stream =
         RequestHandler.orProblem(open.open(request.rights(), query.streamRequest()));
     List<NumberedEvent> events =
-        JsonItems.read(request.body(), request.bodyLengthBytes(), query.parser(), stream::check);
-    long idBytes = ProduceBody.heapBytesOfIds(NumberedEvent.ids(events));
+        JsonItems.read(request.body(), request.bodyLengthBytes(), query.parser(), stream::validate);
+    long idBytes = ProduceBody.heapBytesOfIds(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       throw ProblemException.overloaded().notAppended();
     }

@@ -47,7 +47,7 @@ public final class PostEventLines implements StreamingRequestHandler {
         RequestHandler.orProblem(open.open(request.rights(), query.streamRequest()));
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
       UploadChunks pieces = new UploadChunks(memory);
-      body.readBy(new LineReader(body, query.parser(), stream::check, pieces, memory));
+      body.readBy(new LineReader(body, query.parser(), stream::validate, pieces, memory));
       return new Upload(query.streamRequest().topic(), stream, pieces, body).commit();
     }
   }

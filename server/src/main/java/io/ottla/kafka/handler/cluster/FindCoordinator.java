@@ -54,7 +54,9 @@ final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
     return switch (call.body().keyType()) {
       case GROUP -> ofGroup(call, brokers, key);
       case TRANSACTION ->
-          call.useCases().describeTransactions(call.rights()).shows(call.seat().cluster(), key)
+          call.useCases()
+                  .describeTransactions(call.rights())
+                  .canDescribe(call.seat().cluster(), key)
               ? leader(call.seat().cluster(), brokers, key)
               : none(
                   key,

@@ -4,9 +4,9 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.service.fetch.FetchBatches;
-import io.ottla.service.fetch.FetchBatches.Fetching;
-import io.ottla.service.fetch.FetchBatches.WantedBatches;
-import io.ottla.service.fetch.ReadBuffers;
+import io.ottla.service.fetch.FetchBatches.PartitionFetch;
+import io.ottla.service.fetch.FetchBatches.PendingFetch;
+import io.ottla.service.fetch.ReadBufferPool;
 import io.ottla.service.fetch.RequestedPartition;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -28,9 +28,9 @@ final class Fetch implements Handler<FetchRequestData> {
   /** The first version that names topics by their ids. */
   static final short TOPIC_IDS = 13;
 
-  private final ReadBuffers buffers;
+  private final ReadBufferPool buffers;
 
-  Fetch(ReadBuffers buffers) {
+  Fetch(ReadBufferPool buffers) {
     this.buffers = buffers;
   }
 
@@ -42,7 +42,7 @@ final class Fetch implements Handler<FetchRequestData> {
           FetchResponse.of(
               new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
     }
-    Fetching fetching =
+    PendingFetch fetching =
         call.useCases()
             .fetchBatches(call.rights())
             .begin(
@@ -53,14 +53,14 @@ final class Fetch implements Handler<FetchRequestData> {
                     Math.max(0, request.minBytes()),
                     request.maxBytes(),
                     Duration.ofMillis(Math.max(0, request.maxWaitMs()))));
-    return fetching.waits()
-        ? new Response.Pending(() -> read(call, fetching), fetching::endWait)
+    return fetching.needsWait()
+        ? new Response.Pending(() -> read(call, fetching), fetching::cancelWait)
         : read(call, fetching);
   }
 
-  private Response read(Call<FetchRequestData> call, Fetching fetching)
+  private Response read(Call<FetchRequestData> call, PendingFetch fetching)
       throws InterruptedException {
-    ReadBuffers.BufferLease lease = buffers.lease();
+    ReadBufferPool.BufferLease lease = buffers.lease();
     boolean answered = false;
     try {
       FetchResponseData answer = new FetchResponses(call).of(fetching.read(lease));
@@ -73,13 +73,13 @@ final class Fetch implements Handler<FetchRequestData> {
     }
   }
 
-  private static List<WantedBatches> wanted(FetchRequestData request, short version) {
-    List<WantedBatches> wanted = new ArrayList<>();
+  private static List<PartitionFetch> wanted(FetchRequestData request, short version) {
+    List<PartitionFetch> wanted = new ArrayList<>();
     for (FetchTopic topic : request.topics()) {
       for (FetchPartition partition : topic.partitions()) {
         wanted.add(
-            new WantedBatches(
-                asked(topic, partition, version).atIsolation(request.isolationLevel()),
+            new PartitionFetch(
+                asked(topic, partition, version).withIsolationLevel(request.isolationLevel()),
                 partition.fetchOffset(),
                 partition.partitionMaxBytes()));
       }

@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.fetch;
 
 import io.ottla.kafka.request.Api;
-import io.ottla.service.fetch.ReadBuffers;
+import io.ottla.service.fetch.ReadBufferPool;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 
@@ -18,7 +18,7 @@ public final class FetchApis {
   /** Returns the rows of these APIs. All callers of the result share the memory for answers. */
   public static List<Api<?>> all() {
     return List.of(
-        Api.ofRead(ApiKeys.FETCH, 4, 18, new Fetch(new ReadBuffers(BUFFERS, PIECES))),
+        Api.ofRead(ApiKeys.FETCH, 4, 18, new Fetch(new ReadBufferPool(BUFFERS, PIECES))),
         Api.ofRead(ApiKeys.LIST_OFFSETS, 1, 11, new ListOffsets()),
         Api.ofRead(ApiKeys.DESCRIBE_PRODUCERS, 0, 0, new ProducerStates()),
         Api.ofRead(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 2, 4, new OffsetForLeaderEpoch()));

@@ -78,8 +78,8 @@ final class FetchResponses {
         Records.put(batches.bytes(), data);
       }
       case FetchedPartition.OutOfRange _ -> fail(data, Errors.OFFSET_OUT_OF_RANGE);
-      case FetchedPartition.Damaged _ -> fail(data, Errors.CORRUPT_MESSAGE);
-      case FetchedPartition.Absent(PartitionUnavailable absence) -> {
+      case FetchedPartition.Corrupt _ -> fail(data, Errors.CORRUPT_MESSAGE);
+      case FetchedPartition.Unavailable(PartitionUnavailable absence) -> {
         fail(data, PartitionErrors.of(absence));
         absence.leader().ifPresent(leader -> name(leader, data));
       }

@@ -3,8 +3,8 @@ package io.ottla.kafka.handler.fetch;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.service.fetch.FindOffsets.FoundOffset;
-import io.ottla.service.fetch.FindOffsets.WantedOffset;
+import io.ottla.service.fetch.FindOffsets.OffsetResult;
+import io.ottla.service.fetch.FindOffsets.OffsetSpec;
 import io.ottla.service.fetch.RequestedPartition;
 import java.util.ArrayList;
 import java.util.List;
@@ -51,44 +51,44 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
                 topic,
                 partition.partitionIndex(),
                 PartitionErrors.epoch(partition.currentLeaderEpoch()))
-            .atIsolation(call.body().isolationLevel());
-    FoundOffset found =
+            .withIsolationLevel(call.body().isolationLevel());
+    OffsetResult found =
         call.useCases()
             .findOffsets(call.rights())
             .find(
                 call.seat().cluster(),
                 call.seat().brokerId(),
                 asked,
-                wanted(partition.timestamp()).orElse(new WantedOffset.Latest()));
+                wanted(partition.timestamp()).orElse(new OffsetSpec.Latest()));
     ListOffsetsPartitionResponse answer =
         new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
     return switch (found) {
-      case FoundOffset.At _ when wanted(partition.timestamp()).isEmpty() -> answer;
-      case FoundOffset.At(long offset, long timestampMs, int epoch) -> {
+      case OffsetResult.Found _ when wanted(partition.timestamp()).isEmpty() -> answer;
+      case OffsetResult.Found(long offset, long timestampMs, int epoch) -> {
         answer.setOffset(offset).setTimestamp(timestampMs);
         yield call.version() < EPOCHS ? answer : answer.setLeaderEpoch(epoch);
       }
-      case FoundOffset.Nothing() -> answer;
-      case FoundOffset.Absent absent ->
-          answer.setErrorCode(PartitionErrors.of(absent.absence()).code());
-      case FoundOffset.Damaged _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
+      case OffsetResult.NotFound() -> answer;
+      case OffsetResult.Unavailable absent ->
+          answer.setErrorCode(PartitionErrors.of(absent.cause()).code());
+      case OffsetResult.Corrupt _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }
 
   /** Returns what a time stands for; empty for the ends of storage that does not exist here. */
-  private static Optional<WantedOffset> wanted(long timestamp) {
+  private static Optional<OffsetSpec> wanted(long timestamp) {
     if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
       return Optional.empty();
     }
     if (timestamp == LATEST) {
-      return Optional.of(new WantedOffset.Latest());
+      return Optional.of(new OffsetSpec.Latest());
     }
     if (timestamp == EARLIEST || timestamp == EARLIEST_LOCAL) {
-      return Optional.of(new WantedOffset.Earliest());
+      return Optional.of(new OffsetSpec.Earliest());
     }
     return Optional.of(
         timestamp == LARGEST_TIME
-            ? new WantedOffset.LargestTime()
-            : new WantedOffset.Since(timestamp));
+            ? new OffsetSpec.MaxTimestamp()
+            : new OffsetSpec.ForTimestamp(timestamp));
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.kafka.handler.fetch;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
-import io.ottla.service.fetch.FindOffsets.FoundOffset;
+import io.ottla.service.fetch.FindOffsets.OffsetResult;
 import io.ottla.service.fetch.RequestedPartition;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,12 +48,12 @@ final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestD
         .findOffsets(call.rights())
         .endOfEpoch(
             call.seat().cluster(), call.seat().brokerId(), asked, partition.leaderEpoch())) {
-      case FoundOffset.At(long offset, _, int epoch) ->
+      case OffsetResult.Found(long offset, _, int epoch) ->
           answer.setEndOffset(offset).setLeaderEpoch(epoch);
-      case FoundOffset.Nothing() -> answer;
-      case FoundOffset.Absent absent ->
-          answer.setErrorCode(PartitionErrors.of(absent.absence()).code());
-      case FoundOffset.Damaged _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
+      case OffsetResult.NotFound() -> answer;
+      case OffsetResult.Unavailable absent ->
+          answer.setErrorCode(PartitionErrors.of(absent.cause()).code());
+      case OffsetResult.Corrupt _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }
 }

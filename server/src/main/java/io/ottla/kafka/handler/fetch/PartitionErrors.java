@@ -15,7 +15,7 @@ final class PartitionErrors {
       case NO_SUCH_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
       case NO_SUCH_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
       case NOT_LEADER -> Errors.NOT_LEADER_OR_FOLLOWER;
-      case OLD_EPOCH -> Errors.FENCED_LEADER_EPOCH;
+      case FENCED_EPOCH -> Errors.FENCED_LEADER_EPOCH;
       case UNKNOWN_EPOCH -> Errors.UNKNOWN_LEADER_EPOCH;
     };
   }

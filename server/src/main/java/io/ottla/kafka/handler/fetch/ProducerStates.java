@@ -4,7 +4,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
 import io.ottla.service.fetch.FindOffsets.ActiveProducer;
-import io.ottla.service.fetch.FindOffsets.FoundProducers;
+import io.ottla.service.fetch.FindOffsets.ProducersResult;
 import io.ottla.service.fetch.RequestedPartition;
 import java.util.HashSet;
 import java.util.OptionalInt;
@@ -40,24 +40,24 @@ final class ProducerStates implements Handler<DescribeProducersRequestData> {
   }
 
   private static PartitionResponse answer(Call<?> call, RequestedPartition asked) {
-    FoundProducers found =
+    ProducersResult found =
         call.useCases()
             .findOffsets(call.rights())
-            .producers(call.seat().cluster(), call.seat().brokerId(), asked);
+            .describeProducers(call.seat().cluster(), call.seat().brokerId(), asked);
     return new PartitionResponse()
         .setPartitionIndex(asked.partition())
-        .setErrorCode(found.absence().map(PartitionErrors::of).orElse(Errors.NONE).code())
+        .setErrorCode(found.unavailable().map(PartitionErrors::of).orElse(Errors.NONE).code())
         .setActiveProducers(found.producers().stream().map(ProducerStates::state).toList());
   }
 
   /** Kafka takes the coordinator's epoch from the last marker, and there are none here. */
   private static ProducerState state(ActiveProducer producer) {
     return new ProducerState()
-        .setProducerId(producer.last().producerId())
-        .setProducerEpoch(producer.last().epoch())
-        .setLastSequence(producer.last().sequence())
-        .setLastTimestamp(producer.last().timeMs())
+        .setProducerId(producer.lastWrite().producerId())
+        .setProducerEpoch(producer.lastWrite().epoch())
+        .setLastSequence(producer.lastWrite().sequence())
+        .setLastTimestamp(producer.lastWrite().timeMs())
         .setCoordinatorEpoch(-1)
-        .setCurrentTxnStartOffset(producer.openOffset().orElse(-1));
+        .setCurrentTxnStartOffset(producer.transactionStartOffset().orElse(-1));
   }
 }

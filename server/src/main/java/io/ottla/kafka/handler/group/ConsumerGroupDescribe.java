@@ -76,7 +76,7 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
   }
 
   private static DescribedGroup describe(CoordinatedGroup group) {
-    Group recorded = group.recorded();
+    Group recorded = group.persisted();
     return new DescribedGroup()
         .setGroupId(recorded.name())
         .setGroupState(GroupStates.state(group))

@@ -40,7 +40,7 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
         cluster.view().queue(name).isPresent()
             ? queues
                 .find(cluster, name)
-                .then(call.useCases().shareMembers()::ifEmpty)
+                .then(call.useCases().shareMembers()::requireNoMembers)
                 .then(queues::delete)
             : call.useCases().coordinatedGroups(call.rights()).delete(cluster, name);
     return switch (deleted) {

@@ -68,7 +68,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
   private static DescribedGroup describe(CoordinatedGroup group) {
     DescribedGroup described =
         new DescribedGroup()
-            .setGroupId(group.recorded().name())
+            .setGroupId(group.persisted().name())
             .setGroupState(GroupStates.state(group))
             .setProtocolType(GroupStates.protocolType(group));
     return group
@@ -83,7 +83,7 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
                 described
                     .setProtocolData("ottla")
                     .setMembers(
-                        group.recorded().members().values().stream()
+                        group.persisted().members().values().stream()
                             .filter(Member::active)
                             .map(DescribeGroups::member)
                             .toList()));

@@ -17,7 +17,7 @@ final class GroupStates {
   /** Returns the kind of the group. */
   static String type(CoordinatedGroup group) {
     return group
-            .recorded()
+            .persisted()
             .header()
             .filter(header -> header.protocol().equals(GroupHeader.CONSUMER))
             .isPresent()
@@ -27,7 +27,7 @@ final class GroupStates {
 
   static String state(CoordinatedGroup group) {
     if (group.classic().isEmpty()) {
-      return group.recorded().hasActiveMembers() ? "Stable" : "Empty";
+      return group.persisted().hasActiveMembers() ? "Stable" : "Empty";
     }
     return switch (group.classic().get().phase()) {
       case EMPTY -> "Empty";

@@ -39,9 +39,10 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
       }
     }
     for (ServedQueue queue :
-        call.useCases().queues(call.rights(), Action.DESCRIBE).in(call.seat().cluster())) {
+        call.useCases().queues(call.rights(), Action.DESCRIBE).listCached(call.seat().cluster())) {
       if (GroupErrors.elsewhere(call.seat(), queue.queue().name()).isEmpty()) {
-        String state = call.useCases().shareMembers().of(queue).isEmpty() ? "Empty" : "Stable";
+        String state =
+            call.useCases().shareMembers().membersOf(queue).isEmpty() ? "Empty" : "Stable";
         ListedGroup group = new ListedGroup().setProtocolType("share").setGroupType("share");
         listed.add(group.setGroupId(queue.queue().name()).setGroupState(state));
       }
@@ -54,7 +55,7 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
 
   private static ListedGroup listed(CoordinatedGroup group) {
     return new ListedGroup()
-        .setGroupId(group.recorded().name())
+        .setGroupId(group.persisted().name())
         .setProtocolType(GroupStates.protocolType(group))
         .setGroupState(GroupStates.state(group))
         .setGroupType(GroupStates.type(group));

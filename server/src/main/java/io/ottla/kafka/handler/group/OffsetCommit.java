@@ -63,7 +63,7 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
         boolean isOld = error == Errors.GROUP_ID_NOT_FOUND && call.version() < UNKNOWN_GROUP;
         Errors all = isOld ? Errors.ILLEGAL_GENERATION : error;
         yield answer(
-            asked, i -> all == Errors.NONE ? of(outcome.refusals().get(i), names.byId()) : all);
+            asked, i -> all == Errors.NONE ? of(outcome.errors().get(i), names.byId()) : all);
       }
     };
   }

@@ -39,7 +39,7 @@ final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
     var answer =
         call.useCases()
             .groupOffsets(call.rights())
-            .forget(call.seat().cluster(), asked.groupId(), partitions);
+            .deleteOffsets(call.seat().cluster(), asked.groupId(), partitions);
     return new Response.Ready(
         new OffsetDeleteResponse(
             GroupErrors.value(answer)

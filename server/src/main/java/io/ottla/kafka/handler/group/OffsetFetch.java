@@ -79,10 +79,11 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
     TopicNames names =
         new TopicNames(call.seat().cluster(), call.version() >= OffsetCommit.TOPIC_IDS);
     GroupOffsets offsets = call.useCases().groupOffsets(call.rights());
-    Predicate<String> isShown = topic -> offsets.shows(names.cluster(), group.groupId(), topic);
+    Predicate<String> isShown =
+        topic -> offsets.canDescribe(names.cluster(), group.groupId(), topic);
     Optional<Set<NamedTopicPartition>> unstable =
         call.body().requireStable()
-            ? offsets.unstable(names.cluster(), group.groupId())
+            ? offsets.unstablePartitions(names.cluster(), group.groupId())
             : Optional.of(Set.of());
     if (unstable.isEmpty()) {
       return answer.setErrorCode(Errors.NOT_COORDINATOR.code());

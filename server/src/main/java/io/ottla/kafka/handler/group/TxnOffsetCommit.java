@@ -13,7 +13,7 @@ import io.ottla.service.consumer.kafka.GroupOffsets.CommitOutcome;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommit;
 import io.ottla.service.consumer.kafka.GroupOffsets.KafkaCommitRequest;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.group.classic.ClassicRequest.NamedTopicPartition;
 import io.ottla.state.group.classic.ClassicRequest.RequestingMember;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
@@ -72,10 +72,10 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
     ProducerKey producer = new ProducerKey(asked.producerId(), asked.producerEpoch());
-    ServiceResult<WriteLeave> leave =
+    ServiceResult<WritePermit> leave =
         call.useCases()
             .kafkaTransactions(call.rights())
-            .write(
+            .acquireWritePermit(
                 cluster,
                 asked.transactionalId(),
                 producer,
@@ -95,14 +95,14 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
         given ->
             call.useCases()
                 .groupOffsets(call.rights())
-                .hold(cluster, request, producer, given.number()))) {
+                .commitInTransaction(cluster, request, producer, given.transactionNumber()))) {
       case ServiceResult.Rejected<CommitOutcome>(ServiceError refusal) ->
           _ -> GroupErrors.of(refusal.code());
       // Producers know fewer errors of groups than consumers do.
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) ->
           i ->
               switch (GroupErrors.ofReply(outcome.reply())) {
-                case NONE -> OffsetCommit.of(outcome.refusals().get(i), false);
+                case NONE -> OffsetCommit.of(outcome.errors().get(i), false);
                 case GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, REBALANCE_IN_PROGRESS ->
                     Errors.ILLEGAL_GENERATION;
                 case Errors other -> other;

@@ -50,7 +50,7 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
       Call<InitProducerIdRequestData> call, InitProducerIdResponseData answer) {
     var asked = call.body();
     if (asked.transactionTimeoutMs() <= 0
-        || asked.transactionTimeoutMs() > KafkaTransactions.LONGEST_TIMEOUT_MS) {
+        || asked.transactionTimeoutMs() > KafkaTransactions.MAX_TIMEOUT_MS) {
       return answer.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
     }
     var enter =
@@ -65,7 +65,7 @@ final class InitProducerId implements Handler<InitProducerIdRequestData> {
             () ->
                 call.useCases()
                     .kafkaTransactions(call.rights())
-                    .enter(call.seat().cluster(), asked.transactionalId(), enter));
+                    .initProducer(call.seat().cluster(), asked.transactionalId(), enter));
     Errors error = TransactionErrors.ofStep(entered, call.version() >= FENCED);
     if (error == Errors.NONE
         && entered instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)) {

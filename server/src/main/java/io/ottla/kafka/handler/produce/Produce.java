@@ -99,7 +99,7 @@ final class Produce implements Handler<ProduceRequestData> {
     }
     answer.await(asked, Errors.NOT_LEADER_OR_FOLLOWER);
     return client.batches().isOldest(asked, batch.topic().id(), sequence.get())
-        ? batch.asOldest()
+        ? batch.asOldestInFlight()
         : batch;
   }
 

@@ -10,7 +10,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.produce.AppendBatches;
 import io.ottla.service.produce.AppendBatches.Batch;
-import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
 import io.ottla.storage.record.BatchValidationResult;
@@ -42,7 +42,7 @@ final class ProduceCheck {
   private final ListenerBroker seat;
   private final AppendBatches append;
   private final short version;
-  private final Map<GroupWriter, ServiceResult<WriteLeave>> leaves = new HashMap<>();
+  private final Map<GroupWriter, ServiceResult<WritePermit>> leaves = new HashMap<>();
 
   private record GroupWriter(int dataGroup, ProducerKey producer) {}
 
@@ -73,12 +73,12 @@ final class ProduceCheck {
 
   private ServiceResult<Topic> find(TopicProduceData asked) {
     if (version < TOPIC_IDS) {
-      return append.topic(seat.cluster(), asked.name());
+      return append.writableTopic(seat.cluster(), asked.name());
     }
     UUID id =
         new UUID(
             asked.topicId().getMostSignificantBits(), asked.topicId().getLeastSignificantBits());
-    return append.topic(seat.cluster(), id);
+    return append.writableTopic(seat.cluster(), id);
   }
 
   private Errors errorOf(ErrorCode code) {
@@ -106,7 +106,7 @@ final class ProduceCheck {
           Optional.of(dataGroup));
     }
     ByteBuffer bytes = Records.of(partition);
-    return switch (append.check(found, bytes, version >= ZSTD)) {
+    return switch (append.validate(found, bytes, version >= ZSTD)) {
       case BatchValidationResult.Valid sound when bytes != null ->
           inTransaction(new Batch(found, number, bytes, sound), dataGroup);
       case BatchValidationResult.Valid _ ->
@@ -135,17 +135,18 @@ final class ProduceCheck {
     if (id == null) {
       return new Checked.Sound(batch);
     }
-    ServiceResult<WriteLeave> leave =
+    ServiceResult<WritePermit> leave =
         leaves.computeIfAbsent(
             new GroupWriter(
                 dataGroup, new ProducerKey(header.producerId(), header.producerEpoch())),
             writer ->
                 call.useCases()
                     .kafkaTransactions(call.rights())
-                    .write(seat.cluster(), id, writer.producer(), dataGroup, version >= BEGINS));
+                    .acquireWritePermit(
+                        seat.cluster(), id, writer.producer(), dataGroup, version >= BEGINS));
     Errors error = TransactionErrors.ofWrite(leave, Errors.NOT_ENOUGH_REPLICAS);
-    return error == Errors.NONE && leave instanceof ServiceResult.Ok<WriteLeave>(WriteLeave given)
-        ? new Checked.Sound(batch.inTransaction(given.number()))
+    return error == Errors.NONE && leave instanceof ServiceResult.Ok<WritePermit>(WritePermit given)
+        ? new Checked.Sound(batch.inTransaction(given.transactionNumber()))
         : new Checked.Refused(
             error,
             error.message(),

@@ -92,10 +92,9 @@ final class ShareFetch {
     boolean takes = !asked.isRenewAck() && asked.shareSessionEpoch() != ShareSession.LAST_EPOCH;
     var limits =
         new ReadLimits(
-            takes ? Math.clamp(asked.maxRecords(), 0, ServedQueue.ROOM) : 0,
-            Math.clamp(asked.maxBytes(), 1, FetchBatches.MOST_PARTITION_BYTES),
-            Duration.ofMillis(
-                Math.clamp(asked.maxWaitMs(), 0, FetchBatches.LONGEST_WAIT.toMillis())),
+            takes ? Math.clamp(asked.maxRecords(), 0, ServedQueue.PARTITION_CAPACITY) : 0,
+            Math.clamp(asked.maxBytes(), 1, FetchBatches.MAX_PARTITION_BYTES),
+            Duration.ofMillis(Math.clamp(asked.maxWaitMs(), 0, FetchBatches.MAX_WAIT.toMillis())),
             new MemoryReservation(answerMemory));
     CompletableFuture<Boolean> ended = new CompletableFuture<>();
     return new Response.Pending(
@@ -127,7 +126,7 @@ final class ShareFetch {
         }
       }
     }
-    fetch.run(new ReadLimits(0, 0, Duration.ZERO), WaitingClient.PATIENT);
+    fetch.run(new ReadLimits(0, 0, Duration.ZERO), WaitingClient.ALWAYS_CONNECTED);
     return new Response.Ready(fetch.acknowledged());
   }
 
@@ -135,7 +134,7 @@ final class ShareFetch {
   private Set<PartitionId> open(@Nullable String group, int askedEpoch) {
     epoch = askedEpoch;
     switch (ShareGroups.find(call, group == null ? "" : group, Action.CONSUME)
-        .then(ServedQueue::forWorkers)) {
+        .then(ServedQueue::requireNotWebhook)) {
       case ServiceResult.Rejected<ServedQueue>(ServiceError refusal) ->
           error =
               refusal.code() == ErrorCode.FORBIDDEN
@@ -168,7 +167,7 @@ final class ShareFetch {
             && first <= last
             && last < Long.MAX_VALUE
             && (types.size() == 1 || types.size() == last - first + 1)
-            && list.size() + types.size() <= 2 * ServedQueue.ROOM
+            && list.size() + types.size() <= 2 * ServedQueue.PARTITION_CAPACITY
             && types.stream().allMatch(type -> type >= 0 && type < TYPES.size());
     if (!isValid) {
       error = Errors.INVALID_REQUEST;
@@ -191,7 +190,7 @@ final class ShareFetch {
     Set<PartitionId> wanted = session.partitions;
     // Acks count at any broker of this node, also if the lead has moved since their fetch.
     ServedQueue here =
-        queue.only(
+        queue.filtered(
             one ->
                 (wanted.contains(one.id()) && call.seat().leads(one.group().number()))
                     || (acks.containsKey(one.id()) && one.group().localLeader().isPresent()));
@@ -214,7 +213,7 @@ final class ShareFetch {
             .takeEvents()
             .take(here, new TakeRequest(session.lease, LeaseScope.SESSION, byKey, allowed, client));
     result
-        .acked()
+        .ackResults()
         .forEach(
             (key, done) -> {
               PartitionId id = new PartitionId(key.topicId(), key.partition());
@@ -230,7 +229,7 @@ final class ShareFetch {
     if (!result.events().isEmpty()) {
       put(result.events(), answerOf(result.events().getFirst().partition().id()));
     }
-    if (epoch == ShareSession.LAST_EPOCH || wanted.size() > ServedQueue.ROOM) {
+    if (epoch == ShareSession.LAST_EPOCH || wanted.size() > ServedQueue.PARTITION_CAPACITY) {
       replaceSession(Optional.empty());
     }
   }
@@ -249,13 +248,13 @@ final class ShareFetch {
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
     for (int i = 0; i < events.size(); i++) {
       StoredRecord one = events.get(i).record();
-      int deliveries = events.get(i).run().deliveries();
+      int deliveries = events.get(i).range().deliveries();
       long first =
           one.offset() - builder.append(one.timestampMs(), one.key(), one.value(), one.headers());
       QueueEvent next = i + 1 < events.size() ? events.get(i + 1) : null;
       if (next == null
           || next.offset() != one.offset() + 1
-          || next.run().deliveries() != deliveries) {
+          || next.range().deliveries() != deliveries) {
         batches.add(builder.build().putLong(0, first)); // no checksum covers the base offset
         answer
             .acquiredRecords()

@@ -132,7 +132,7 @@ public final class ShareGroups {
         names.stream().distinct().flatMap(name -> cluster.view().topic(name).stream()).toList();
     String host = call.client().address().toString();
     return queues
-        .provide(cluster, group, names, queue -> queue)
+        .createOrUpdate(cluster, group, names, queue -> queue)
         .then(
             _ -> {
               members.put(cluster, group, id, new ShareMember(id, call.client().id(), host, names));
@@ -160,10 +160,11 @@ public final class ShareGroups {
 
   private static void fill(
       DescribedGroup group, Call<ShareGroupDescribeRequestData> call, ServedQueue queue) {
-    for (ShareMember member : call.useCases().shareMembers().of(queue)) {
+    for (ShareMember member : call.useCases().shareMembers().membersOf(queue)) {
       var described = new ShareGroupDescribeResponseData.Member().setMemberId(member.id());
       described.setMemberEpoch(EPOCH).setClientId(member.clientId()).setClientHost(member.host());
-      for (Topic topic : queue.only(one -> member.topics().contains(one.topic().name())).topics()) {
+      for (Topic topic :
+          queue.filtered(one -> member.topics().contains(one.topic().name())).topics()) {
         var assigned =
             new ShareGroupDescribeResponseData.TopicPartitions().setTopicName(topic.name());
         assigned.setTopicId(kafkaId(topic.id())).setPartitions(partitions(topic));

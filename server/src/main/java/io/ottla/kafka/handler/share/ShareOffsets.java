@@ -57,11 +57,13 @@ final class ShareOffsets {
       var found =
           coordinated(call, asked.groupId(), Action.DESCRIBE)
               .then(all -> all.find(call.seat().cluster(), asked.groupId()))
-              .then(ServedQueue::whenReady);
+              .then(ServedQueue::awaitReady);
       orError(found, group::setErrorCode, group::setErrorMessage)
           .ifPresent(
               queue ->
-                  queue.topics().forEach(t -> group.topics().add(places(t, queue.only(isAsked)))));
+                  queue
+                      .topics()
+                      .forEach(t -> group.topics().add(places(t, queue.filtered(isAsked)))));
     }
     var answer =
         new DescribeShareGroupOffsetsResponseData().setGroups(List.copyOf(groups.values()));
@@ -70,11 +72,11 @@ final class ShareOffsets {
 
   private static DescribeShareGroupOffsetsResponseTopic places(Topic topic, ServedQueue queue) {
     var places = new DescribeShareGroupOffsetsResponseTopic();
-    for (QueuePartition one : queue.in(topic).partitions()) {
+    for (QueuePartition one : queue.forTopic(topic).partitions()) {
       var lag =
-          one.look(new QueueQuery.CountEvents()).map(n -> n.ready() + n.inFlight() + n.waiting());
+          one.query(new QueueQuery.CountEvents()).map(n -> n.ready() + n.inFlight() + n.waiting());
       var place = new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
-      place.setStartOffset(one.look(new QueueQuery.FirstUnfinished()).orElse(-1L));
+      place.setStartOffset(one.query(new QueueQuery.FirstUnfinished()).orElse(-1L));
       places.partitions().add(place.setPartitionIndex(one.key().partition()).setLeaderEpoch(-1));
     }
     return places.setTopicName(topic.name()).setTopicId(kafkaId(topic.id()));
@@ -87,7 +89,7 @@ final class ShareOffsets {
     var found =
         coordinated(call, group, Action.OPERATE)
             .then(queues -> addTopicsIfEmpty(call, queues, group, names))
-            .then(ServedQueue::whenReady);
+            .then(ServedQueue::awaitReady);
     Optional<ServedQueue> queue = orError(found, answer::setErrorCode, answer::setErrorMessage);
     for (var topic : call.body().topics()) {
       var results = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
@@ -109,9 +111,9 @@ final class ShareOffsets {
       Call<?> call, Queues queues, String group, List<String> topics) {
     ServingCluster cluster = call.seat().cluster();
     return queues
-        .provide(cluster, group, List.of(), same -> same)
-        .then(call.useCases().shareMembers()::ifEmpty)
-        .then(_ -> queues.provide(cluster, group, topics, same -> same));
+        .createOrUpdate(cluster, group, List.of(), same -> same)
+        .then(call.useCases().shareMembers()::requireNoMembers)
+        .then(_ -> queues.createOrUpdate(cluster, group, topics, same -> same));
   }
 
   /** Takes topics from the queue. A member that subscribes to one again begins anew. */
@@ -136,7 +138,7 @@ final class ShareOffsets {
       Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
     return queues
         .find(call.seat().cluster(), group)
-        .then(call.useCases().shareMembers()::ifEmpty)
+        .then(call.useCases().shareMembers()::requireNoMembers)
         .then(queue -> queues.alter(queue, change));
   }
 }

@@ -21,7 +21,7 @@ final class ShareSession implements Client.ConnectionSession {
   static final int FIRST_EPOCH = 0;
   static final int LAST_EPOCH = -1;
 
-  final long lease = Lease.random();
+  final long lease = Lease.randomId();
   final Set<PartitionId> partitions = new HashSet<>();
   private final ServedQueue queue;
   private int epoch = FIRST_EPOCH;
@@ -45,8 +45,8 @@ final class ShareSession implements Client.ConnectionSession {
   @Override
   public void end() {
     Ack all = new Ack(AckType.RELEASE, lease, 0, Long.MAX_VALUE, 0, "its worker has left");
-    for (QueuePartition one : queue.current().map(ServedQueue::partitions).orElse(List.of())) {
-      if (one.holds(lease)) {
+    for (QueuePartition one : queue.refresh().map(ServedQueue::partitions).orElse(List.of())) {
+      if (one.hasLeasedEvents(lease)) {
         var _ = one.ack(List.of(all)); // if this fails, they come again when the lease ends
       }
     }

@@ -69,7 +69,7 @@ public final class Administration {
   /** Describes the cluster to which the port belongs, if the caller may see anything in it. */
   static ServiceResult<ClusterDescription> cluster(Call<?> call) {
     UUID id = call.seat().cluster().id();
-    return call.useCases().describeClusters(call.rights()).all().stream()
+    return call.useCases().describeClusters(call.rights()).describeAll().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
         .findAny()
         .map(ServiceResult::ok)

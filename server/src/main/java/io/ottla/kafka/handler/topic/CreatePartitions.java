@@ -62,10 +62,10 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
     Topics topics = call.useCases().topics();
     var request =
-        Topics.TopicRequest.toPartitions(
+        Topics.TopicRequest.increasePartitions(
             Administration.clusterName(call), topic.name(), topic.count());
     return call.body().validateOnly()
-        ? topics.checkChange(request)
+        ? topics.validateAlter(request)
         : topics.alter(request).then(altered -> ServiceResult.ok(Done.DONE));
   }
 }

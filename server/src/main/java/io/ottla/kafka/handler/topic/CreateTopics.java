@@ -161,7 +161,7 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
             Optional.of(config.timestampType()));
     if (call.body().validateOnly()) {
       return topics
-          .checkCreation(request)
+          .validateCreate(request)
           .map(plan -> made(cluster, topic, plan.partitions(), plan.config()));
     }
     return topics

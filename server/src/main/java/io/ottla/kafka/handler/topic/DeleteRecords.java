@@ -7,7 +7,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.admin.TrimTopic;
-import io.ottla.service.admin.TrimTopic.Trimmed;
+import io.ottla.service.admin.TrimTopic.TrimmedPartition;
 import io.ottla.state.metadata.Topic;
 import java.util.List;
 import java.util.Optional;
@@ -54,14 +54,14 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     if (error != Errors.NONE) {
       return result.setLowWatermark(NONE).setErrorCode(error.code());
     }
-    ServiceResult<List<Trimmed>> trimmed =
+    ServiceResult<List<TrimmedPartition>> trimmed =
         System.nanoTime() > deadlineNanos
             ? Administration.timedOut()
             : Administration.permitted(call, name).then(_ -> trim(call, name, partition));
     return switch (trimmed) {
-      case ServiceResult.Ok<List<Trimmed>>(List<Trimmed> one) ->
+      case ServiceResult.Ok<List<TrimmedPartition>>(List<TrimmedPartition> one) ->
           result.setLowWatermark(one.getFirst().startOffset());
-      case ServiceResult.Rejected<List<Trimmed>>(ServiceError refusal) ->
+      case ServiceResult.Rejected<List<TrimmedPartition>>(ServiceError refusal) ->
           result.setLowWatermark(NONE).setErrorCode(ErrorCodes.of(refusal.code()).code());
     };
   }
@@ -79,7 +79,7 @@ final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
     return partition.offset() < TO_END ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
   }
 
-  private static ServiceResult<List<Trimmed>> trim(
+  private static ServiceResult<List<TrimmedPartition>> trim(
       Call<DeleteRecordsRequestData> call, String name, DeleteRecordsPartition partition) {
     return call.useCases()
         .trimTopic()

@@ -98,7 +98,7 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
       Call<DescribeConfigsRequestData> call, String name) {
     return call.useCases()
         .describeTopics(call.rights())
-        .one(Administration.clusterName(call), name)
+        .describe(Administration.clusterName(call), name)
         .then(topic -> describeSettings(call, topic.config()));
   }
 

@@ -43,7 +43,7 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
       Call<DescribeLogDirsRequestData> call, ClusterDescription cluster) {
     return call.useCases()
         .describeTopics(call.rights())
-        .all(Administration.clusterName(call))
+        .describeAll(Administration.clusterName(call))
         .map(topics -> directory(call, cluster.brokers()).setTopics(held(call, topics)));
   }
 

@@ -72,7 +72,7 @@ final class GroupSettings {
     Queues queues = call.useCases().queues(call.rights(), Action.OPERATE);
     return isTrial
         ? ServiceResult.ok(Done.DONE)
-        : queues.provide(
+        : queues.createOrUpdate(
             call.seat().cluster(),
             asked.resourceName(),
             List.of(),

@@ -70,7 +70,7 @@ final class SettingChanges {
       Call<?> call, ClusterDescription cluster, String name, boolean isTrial, ConfigChange change) {
     return call.useCases()
         .describeTopics(call.rights())
-        .one(Administration.clusterName(call), name)
+        .describe(Administration.clusterName(call), name)
         .then(topic -> applyChange(call, cluster, topic, isTrial, change));
   }
 
@@ -106,7 +106,7 @@ final class SettingChanges {
                 : OptionalInt.of(wanted.maxRecordBytes()),
             Optional.of(wanted.timestampType()).filter(type -> type != present.timestampType()));
     return isTrial || wanted.equals(present)
-        ? topics.checkChange(request)
+        ? topics.validateAlter(request)
         : topics.alter(request).map(altered -> Done.DONE);
   }
 

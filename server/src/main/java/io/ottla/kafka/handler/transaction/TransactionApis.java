@@ -61,7 +61,9 @@ public final class TransactionApis {
     for (var topic : asked.v3AndBelowTopics()) {
       var ofTopic = new AddPartitionsToTxnTopicResult().setName(topic.name());
       ServiceResult<Topic> found =
-          call.useCases().appendBatches(call.rights()).topic(call.seat().cluster(), topic.name());
+          call.useCases()
+              .appendBatches(call.rights())
+              .writableTopic(call.seat().cluster(), topic.name());
       for (int partition : topic.partitions()) {
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(partition);
         switch (found) {
@@ -114,7 +116,8 @@ public final class TransactionApis {
             () ->
                 call.useCases()
                     .kafkaTransactions(call.rights())
-                    .join(call.seat().cluster(), id, new AddParticipants(producer, groups, true))),
+                    .addParticipants(
+                        call.seat().cluster(), id, new AddParticipants(producer, groups, true))),
         call.version() >= FENCED);
   }
 
@@ -132,7 +135,7 @@ public final class TransactionApis {
             () ->
                 call.useCases()
                     .kafkaTransactions(call.rights())
-                    .finish(call.seat().cluster(), asked.transactionalId(), finish));
+                    .endTransaction(call.seat().cluster(), asked.transactionalId(), finish));
     Errors error = TransactionErrors.ofStep(ended, call.version() >= FENCED);
     var answer = new EndTxnResponseData().setErrorCode(error.code());
     if (error == Errors.NONE

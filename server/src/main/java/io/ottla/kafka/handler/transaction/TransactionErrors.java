@@ -6,7 +6,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.GroupCoordinators;
-import io.ottla.service.transaction.KafkaTransactions.WriteLeave;
+import io.ottla.service.transaction.KafkaTransactions.WritePermit;
 import io.ottla.state.partition.CommandResult.TransactionOutcome;
 import io.ottla.state.transaction.TransactionResult;
 import java.util.function.Supplier;
@@ -49,10 +49,10 @@ public final class TransactionErrors {
    *
    * @param passing the error after which clients send this kind of write again
    */
-  public static Errors ofWrite(ServiceResult<WriteLeave> answer, Errors passing) {
+  public static Errors ofWrite(ServiceResult<WritePermit> answer, Errors passing) {
     return switch (answer) {
-      case ServiceResult.Ok<WriteLeave>(WriteLeave leave) -> of(leave.verdict());
-      case ServiceResult.Rejected<WriteLeave>(ServiceError refusal) -> of(refusal, passing);
+      case ServiceResult.Ok<WritePermit>(WritePermit leave) -> of(leave.result());
+      case ServiceResult.Rejected<WritePermit>(ServiceError refusal) -> of(refusal, passing);
     };
   }
 

@@ -6,7 +6,7 @@ import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Response;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.transaction.DescribeTransactions;
-import io.ottla.service.transaction.DescribeTransactions.HeldPartition;
+import io.ottla.service.transaction.DescribeTransactions.BlockedPartition;
 import io.ottla.state.transaction.TransactionTable;
 import io.ottla.state.transaction.TransactionalId;
 import java.util.HashMap;
@@ -38,7 +38,7 @@ final class TransactionLists {
         cluster.dataGroups().stream()
             .flatMap(group -> table(call, group).stream())
             .flatMap(table -> table.all().stream())
-            .filter(id -> describe.shows(cluster, id.name()))
+            .filter(id -> describe.canDescribe(cluster, id.name()))
             .filter(
                 id -> asked.stateFilters().isEmpty() || asked.stateFilters().contains(state(id)))
             .filter(
@@ -66,15 +66,15 @@ final class TransactionLists {
   static Response describe(Call<DescribeTransactionsRequestData> call) {
     ServingCluster cluster = call.seat().cluster();
     DescribeTransactions describe = call.useCases().describeTransactions(call.rights());
-    Map<String, List<HeldPartition>> partitions = new HashMap<>();
-    describe.open(cluster).forEach(one -> partitions.put(one.id().name(), one.partitions()));
+    Map<String, List<BlockedPartition>> partitions = new HashMap<>();
+    describe.listOpen(cluster).forEach(one -> partitions.put(one.id().name(), one.partitions()));
     var answer = new DescribeTransactionsResponseData();
     for (String name : new LinkedHashSet<>(call.body().transactionalIds())) {
       var state = new DescribeTransactionsResponseData.TransactionState().setTransactionalId(name);
       answer.transactionStates().add(state);
       Optional<TransactionTable> table = table(call, GroupCoordinators.dataGroupOf(cluster, name));
       TransactionalId id = table.flatMap(known -> known.find(name)).orElse(null);
-      if (!describe.shows(cluster, name)) {
+      if (!describe.canDescribe(cluster, name)) {
         state.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
       } else if (id == null) {
         state.setErrorCode(
@@ -89,8 +89,8 @@ final class TransactionLists {
         partitions.getOrDefault(name, List.of()).stream()
             .collect(
                 Collectors.groupingBy(
-                    HeldPartition::topic,
-                    Collectors.mapping(HeldPartition::partition, Collectors.toList())))
+                    BlockedPartition::topic,
+                    Collectors.mapping(BlockedPartition::partition, Collectors.toList())))
             .forEach(
                 (topic, numbers) ->
                     state

@@ -23,42 +23,43 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides where a backup begins and ends in each partition. The partitions have to be held before.
- * Stateless.
+ * Determines the backup boundary: the offset range of each partition that a backup contains. The
+ * caller must first place holds on the partitions, which prevent the removal of records. Stateless.
  */
 final class BackupBoundary {
   private BackupBoundary() {}
 
   /**
-   * Returns the heading of a backup of these topics. Everything that was acknowledged before the
-   * call lies below the ends in it. No removal of records that was decided earlier is still on its
-   * way when this returns.
+   * Captures the boundary for the given topics and returns it as a backup header. Every record that
+   * was acknowledged before this call is below the header's end offsets. When this method returns,
+   * no earlier removal of records is still in flight.
    */
-  static ServiceResult<BackupHeader> of(Cluster cluster, List<Topic> topics, boolean wholeCluster) {
+  static ServiceResult<BackupHeader> capture(
+      Cluster cluster, List<Topic> topics, boolean isFullBackup) {
     Instant now = Instant.now().truncatedTo(ChronoUnit.SECONDS);
     SortedSet<Integer> groups = new TreeSet<>();
     topics.forEach(topic -> groups.addAll(topic.groupOfPartition()));
     for (int group : groups) {
-      Optional<ServiceError> refusal = settle(cluster, cluster.dataGroup(group));
-      if (refusal.isPresent()) {
-        return ServiceResult.rejected(refusal.get());
+      Optional<ServiceError> error = appendBarrier(cluster, cluster.dataGroup(group));
+      if (error.isPresent()) {
+        return ServiceResult.rejected(error.get());
       }
     }
-    List<BackupHeader.BackedUpTopic> described = new ArrayList<>();
+    List<BackupHeader.BackedUpTopic> backedUpTopics = new ArrayList<>();
     for (Topic topic : topics) {
       List<BackedUpRange> ranges = new ArrayList<>();
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        int number = partition;
+        int partitionIndex = partition;
         ServiceResult<BackedUpRange> range =
-            LeaderRetry.call(cluster, () -> range(cluster, topic, number));
+            LeaderRetry.call(cluster, () -> offsetRange(cluster, topic, partitionIndex));
         switch (range) {
-          case ServiceResult.Ok<BackedUpRange>(BackedUpRange found) -> ranges.add(found);
-          case ServiceResult.Rejected<BackedUpRange>(ServiceError refusal) -> {
-            return ServiceResult.rejected(refusal);
+          case ServiceResult.Ok<BackedUpRange>(BackedUpRange offsets) -> ranges.add(offsets);
+          case ServiceResult.Rejected<BackedUpRange>(ServiceError error) -> {
+            return ServiceResult.rejected(error);
           }
         }
       }
-      described.add(describe(topic, ranges));
+      backedUpTopics.add(describe(topic, ranges));
     }
     List<String> queues =
         cluster.view().queues().stream()
@@ -66,24 +67,24 @@ final class BackupBoundary {
             .map(queue -> queue.name())
             .toList();
     return ServiceResult.ok(
-        new BackupHeader(now.toString(), describe(cluster), wholeCluster, described)
+        new BackupHeader(now.toString(), describe(cluster), isFullBackup, backedUpTopics)
             .withQueues(queues));
   }
 
   /**
-   * Appends an empty entry to the group. Once it is applied, all entries before it are applied or
-   * will never be.
+   * Appends an empty entry to the group as a barrier. Once it is applied, every earlier entry has
+   * either been applied or never will be.
    */
-  private static Optional<ServiceError> settle(Cluster cluster, DataGroup group) {
-    ServiceResult<CommandResult> settled =
+  private static Optional<ServiceError> appendBarrier(Cluster cluster, DataGroup group) {
+    ServiceResult<CommandResult> result =
         LeaderRetry.call(
             cluster,
             () ->
                 group.accumulator().submitAndAwait(List.of()).equals(CommandResult.DONE)
                     ? ServiceResult.ok(CommandResult.DONE)
                     : ServiceResult.rejected(noLeader(group)));
-    return settled instanceof ServiceResult.Rejected<?>(ServiceError refusal)
-        ? Optional.of(refusal)
+    return result instanceof ServiceResult.Rejected<?>(ServiceError error)
+        ? Optional.of(error)
         : Optional.empty();
   }
 
@@ -91,17 +92,20 @@ final class BackupBoundary {
     return CoordinatorErrors.noLeader("data group " + group.number());
   }
 
-  /** Returns the partition's offsets; none if the partition is about to be created. */
-  private static ServiceResult<BackedUpRange> range(Cluster cluster, Topic topic, int partition) {
+  /**
+   * Returns the partition's offset range, which is empty if the partition has not been created yet.
+   */
+  private static ServiceResult<BackedUpRange> offsetRange(
+      Cluster cluster, Topic topic, int partition) {
     DataGroup group = cluster.dataGroup(topic, partition);
     Optional<PartitionReader> leader = group.leaderReader();
-    Optional<BackedUpRange> found =
+    Optional<BackedUpRange> offsets =
         leader
             .flatMap(reader -> reader.range(topic.id(), partition))
             .map(range -> new BackedUpRange(range.startOffset(), range.endOffset()));
-    return found.isPresent()
+    return offsets.isPresent()
             || (leader.isPresent() && cluster.confirmOwnership(group, topic, partition))
-        ? ServiceResult.ok(found.orElse(new BackedUpRange(0, 0)))
+        ? ServiceResult.ok(offsets.orElse(new BackedUpRange(0, 0)))
         : ServiceResult.rejected(noLeader(group));
   }
 

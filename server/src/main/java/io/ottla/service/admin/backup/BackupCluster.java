@@ -18,13 +18,13 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Backs up a cluster while it works. One backup runs at a time, since each reads as much as its
- * disks give. Thread-safe.
+ * Creates online backups of clusters. Only one backup runs at a time, because each can saturate the
+ * disks. Thread-safe.
  */
 public final class BackupCluster {
   private final Deployment deployment;
 
-  /** True while a backup runs, or is about to. */
+  /** True from the moment a backup is being opened until it is closed. */
   private final AtomicBoolean running = new AtomicBoolean();
 
   public BackupCluster(Deployment deployment) {
@@ -32,10 +32,10 @@ public final class BackupCluster {
   }
 
   /**
-   * A request for a backup.
+   * A backup request.
    *
-   * @param topics the names of the topics; empty for all topics of the cluster
-   * @param bytesPerSecond the most bytes of events that are read in a second, on average
+   * @param topics the topic names; empty for all non-internal topics of the cluster
+   * @param bytesPerSecond the maximum average rate at which events are read
    */
   public record BackupRequest(String cluster, List<String> topics, long bytesPerSecond) {
     public BackupRequest {
@@ -44,24 +44,26 @@ public final class BackupCluster {
   }
 
   /**
-   * Decides what the backup holds. Everything that was acknowledged before this call is in it. The
-   * caller has to close the backup, written or not.
+   * Opens a backup, which includes everything that was acknowledged before this call. The caller
+   * must close the backup, even if it is never written.
+   *
+   * @return the backup, or an error such as {@code BACKUP_RUNNING} if another backup is open
    */
   public ServiceResult<ClusterBackup> open(BackupRequest request) throws InterruptedException {
     if (!running.compareAndSet(false, true)) {
       return ServiceResult.rejected(
-          ErrorCode.BACKUP_RUNNING, "a backup is running already, and there is one at a time");
+          ErrorCode.BACKUP_RUNNING, "a backup is already running; only one can run at a time");
     }
     boolean isOpen = false;
     try {
-      ServiceResult<ClusterBackup> opened =
+      ServiceResult<ClusterBackup> result =
           switch (deployment.resolveCluster(Optional.of(request.cluster()))) {
             case ServiceResult.Ok<Cluster>(Cluster cluster) -> open(cluster, request);
-            case ServiceResult.Rejected<Cluster>(ServiceError refusal) ->
-                ServiceResult.rejected(refusal);
+            case ServiceResult.Rejected<Cluster>(ServiceError error) ->
+                ServiceResult.rejected(error);
           };
-      isOpen = opened instanceof ServiceResult.Ok<ClusterBackup>;
-      return opened;
+      isOpen = result instanceof ServiceResult.Ok<ClusterBackup>;
+      return result;
     } finally {
       if (!isOpen) {
         running.set(false);
@@ -69,42 +71,45 @@ public final class BackupCluster {
     }
   }
 
-  /** Looks at the commits before anything else, so that none is newer than topics or events. */
+  /**
+   * Reads the committed offsets first, so that none is newer than the topics and events in the
+   * backup.
+   */
   private ServiceResult<ClusterBackup> open(Cluster cluster, BackupRequest request)
       throws InterruptedException {
-    try (CommitPause pause = new CommitPause(cluster)) {
-      return switch (pause
+    try (CommitPause commitPause = new CommitPause(cluster)) {
+      return switch (commitPause
           .begin()
           .then(_ -> LeaderRetry.call(cluster, () -> namedGroups(cluster)))) {
         case ServiceResult.Ok<List<Group>>(List<Group> groups) ->
-            open(cluster, groups, request, pause);
-        case ServiceResult.Rejected<List<Group>>(ServiceError refusal) ->
-            ServiceResult.rejected(refusal);
+            open(cluster, groups, request, commitPause);
+        case ServiceResult.Rejected<List<Group>>(ServiceError error) ->
+            ServiceResult.rejected(error);
       };
     }
   }
 
   private static ServiceResult<List<Group>> namedGroups(Cluster cluster) {
-    List<Group> named = new ArrayList<>();
+    List<Group> groups = new ArrayList<>();
     for (DataGroup dataGroup : cluster.dataGroups()) {
-      Optional<GroupTable> led = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
-      if (led.isEmpty()) {
+      Optional<GroupTable> groupTable = dataGroup.queryLeader(new LeaderQuery.ConsumerGroups());
+      if (groupTable.isEmpty()) {
         return ServiceResult.rejected(
             CoordinatorErrors.noLeader("data group " + dataGroup.number()));
       }
-      led.get().groups().stream().filter(one -> !one.isImplicit()).forEach(named::add);
+      groupTable.get().groups().stream().filter(group -> !group.isImplicit()).forEach(groups::add);
     }
-    return ServiceResult.ok(named);
+    return ServiceResult.ok(groups);
   }
 
   private ServiceResult<ClusterBackup> open(
-      Cluster cluster, List<Group> groups, BackupRequest request, CommitPause pause)
+      Cluster cluster, List<Group> groups, BackupRequest request, CommitPause commitPause)
       throws InterruptedException {
     if (!cluster.awaitCurrentView()) {
       return ServiceResult.rejected(
           ServiceError.of(
                   ErrorCode.NOT_READY,
-                  "cluster " + cluster.name() + " cannot say yet which topics it has")
+                  "the topic metadata of cluster " + cluster.name() + " is not available yet")
               .retrySoon());
     }
     List<Topic> topics = new ArrayList<>();
@@ -125,8 +130,8 @@ public final class BackupCluster {
         return ServiceResult.rejected(
             ServiceError.of(
                     ErrorCode.INTERNAL_TOPIC,
-                    "topics whose names start with __ are not backed up by themselves: committed"
-                        + " offsets are in every backup")
+                    "internal topics (names that start with __) cannot be backed up directly:"
+                        + " every backup includes the committed offsets")
                 .inField("topics"));
       }
       if (!topics.contains(topic.get())) {
@@ -139,7 +144,7 @@ public final class BackupCluster {
         groups,
         request.topics().isEmpty(),
         request.bytesPerSecond(),
-        pause,
+        commitPause,
         () -> running.set(false));
   }
 }

@@ -42,59 +42,60 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A backup that is about to be written, or is being written.
+ * An open backup, whose boundary is fixed and whose contents can be written to a stream.
  *
- * <h2>Always true</h2>
+ * <h2>Invariants</h2>
  *
- * Below the ends in the heading, all replicas of a partition have the same batches until the
- * partition is written ({@link io.ottla.cluster.api.PartitionHolds}). So it does not matter which
- * replica leads.
+ * <p>Until a partition has been written, all its replicas have the same batches below the end
+ * offset in the header (see {@link io.ottla.cluster.api.PartitionHolds}). A leader change therefore
+ * does not affect the backup.
  *
- * <p>The commits are older than the ends. So the backup has everything that a consumer has
- * published before its commit. A commit beyond an end is written as that end.
+ * <p>Committed offsets are captured before the end offsets, so the backup contains everything that
+ * a consumer published before it committed. A committed offset past a partition's end offset is
+ * clamped to it.
  *
  * <h2>Threads</h2>
  *
- * One thread writes and closes; any thread may {@link #end}.
+ * <p>One thread writes and closes the backup. Any thread may call {@link #cancel}.
  */
 public final class ClusterBackup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterBackup.class);
 
-  /** The longest time for which a partition may be unreadable, such as during elections. */
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  /** How long to retry while a partition is unreadable, for example during an election. */
+  private static final Duration READ_TIMEOUT = Duration.ofMinutes(1);
 
-  private static final Duration PAUSE = Duration.ofMillis(50);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
-  /** The most commits in one line, so that no line is large. */
-  private static final int COMMITS_PER_LINE = 1000;
+  /** Bounds the length of a line of committed offsets in the backup. */
+  private static final int MAX_COMMITS_PER_LINE = 1000;
 
   private final Cluster cluster;
   private final List<Topic> topics;
   private final List<Group> groups;
-  private final BackupHeader heading;
+  private final BackupHeader header;
   private final Runnable onClose;
-  private final BackupPace pace;
-  private final CountDownLatch ended = new CountDownLatch(1);
+  private final Throttler throttler;
+  private final CountDownLatch cancelled = new CountDownLatch(1);
 
-  /** The partitions that are not written yet. Used by the writing thread. */
-  private final Set<PartitionId> held;
+  /** The partitions that have not been written yet. Accessed only by the writing thread. */
+  private final Set<PartitionId> heldPartitions;
 
-  /** The topics that were deleted while the backup was written. */
-  private final Set<Topic> deleted = new LinkedHashSet<>();
-
-  /**
-   * The transactions that were open at the cut. Their records are left out, whatever becomes of
-   * them.
-   */
-  private final Map<PartitionId, List<TransactionRange>> undecided = new HashMap<>();
+  /** The topics that were deleted while the backup was being written. */
+  private final Set<Topic> deletedTopics = new LinkedHashSet<>();
 
   /**
-   * Signals that the backup cannot be completed. The message tells the reader of the backup why.
+   * The transactions that were open at the backup boundary. Their records are excluded, even if
+   * they commit later.
    */
-  private static final class GivenUpException extends Exception {
+  private final Map<PartitionId, List<TransactionRange>> openTransactions = new HashMap<>();
+
+  /**
+   * Thrown when the backup cannot be completed. The message is written to the backup as the reason.
+   */
+  private static final class BackupFailedException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    private GivenUpException(String reason) {
+    private BackupFailedException(String reason) {
       super(reason);
     }
   }
@@ -103,117 +104,118 @@ public final class ClusterBackup implements AutoCloseable {
       Cluster cluster,
       List<Topic> topics,
       List<Group> groups,
-      BackupHeader heading,
-      Set<PartitionId> held,
+      BackupHeader header,
+      Set<PartitionId> heldPartitions,
       long bytesPerSecond,
       Runnable onClose) {
     this.cluster = cluster;
     this.topics = List.copyOf(topics);
     this.groups = List.copyOf(groups);
-    this.heading = heading;
-    this.held = held;
-    this.pace = new BackupPace(bytesPerSecond, ended);
+    this.header = header;
+    this.heldPartitions = heldPartitions;
+    this.throttler = new Throttler(bytesPerSecond, cancelled);
     this.onClose = onClose;
   }
 
   /**
-   * Holds the partitions and decides where the backup ends in them.
+   * Places holds on the partitions and captures the backup boundary.
    *
-   * @param groups the consumer groups, as they were before this call
-   * @param onClose called once, when an opened backup is closed
+   * @param groups a snapshot of the consumer groups, taken before this call
+   * @param onClose called when the backup is closed; not called if opening fails
    */
   static ServiceResult<ClusterBackup> open(
       Cluster cluster,
       List<Topic> topics,
       List<Group> groups,
-      boolean wholeCluster,
+      boolean isFullBackup,
       long bytesPerSecond,
-      CommitPause pause,
+      CommitPause commitPause,
       Runnable onClose)
       throws InterruptedException {
-    Set<PartitionId> held = new HashSet<>();
+    Set<PartitionId> heldPartitions = new HashSet<>();
     for (Topic topic : topics) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        held.add(new PartitionId(topic.id(), partition));
+        heldPartitions.add(new PartitionId(topic.id(), partition));
       }
     }
-    cluster.holds().hold(held);
+    cluster.holds().hold(heldPartitions);
     cluster.broadcastHolds();
     boolean isOpen = false;
     try {
-      ServiceResult<ClusterBackup> opened =
-          BackupBoundary.of(cluster, topics, wholeCluster)
+      ServiceResult<ClusterBackup> result =
+          BackupBoundary.capture(cluster, topics, isFullBackup)
               .map(
-                  heading ->
+                  header ->
                       new ClusterBackup(
-                          cluster, topics, groups, heading, held, bytesPerSecond, onClose))
-              .then(backup -> backup.withoutOpenTransactions(pause));
-      isOpen = opened instanceof ServiceResult.Ok<ClusterBackup>;
-      return opened;
+                          cluster, topics, groups, header, heldPartitions, bytesPerSecond, onClose))
+              .then(backup -> backup.withoutOpenTransactions(commitPause));
+      isOpen = result instanceof ServiceResult.Ok<ClusterBackup>;
+      return result;
     } finally {
       if (!isOpen) {
-        held.forEach(cluster.holds()::release);
+        heldPartitions.forEach(cluster.holds()::release);
       }
     }
   }
 
-  private ServiceResult<ClusterBackup> withoutOpenTransactions(CommitPause pause) {
-    return pause.undecided().then(this::without);
+  private ServiceResult<ClusterBackup> withoutOpenTransactions(CommitPause commitPause) {
+    return commitPause.openTransactions().then(this::excludeTransactions);
   }
 
-  /** Returns the description of what the backup will hold. */
-  BackupHeader heading() {
-    return heading;
+  /** Returns the header, which describes the contents of the backup. */
+  BackupHeader header() {
+    return header;
   }
 
-  /** Returns a name for a file with this backup, after the cluster and the time. */
+  /** Returns a suggested file name, built from the cluster name and the creation time. */
   public String fileName() {
     return "%s-%s.tar"
-        .formatted(heading.cluster().name(), heading.createdAt().replaceAll("[-:]", ""));
+        .formatted(header.cluster().name(), header.createdAt().replaceAll("[-:]", ""));
   }
 
   /**
-   * Writes the backup. If it cannot be completed, its last file says why.
+   * Writes the backup as a tar archive. If it cannot be completed, the last file in the archive
+   * contains the reason.
    *
-   * @return whether the backup is whole
-   * @throws IOException if {@code out} takes nothing more
-   * @throws InterruptedException if the backup was ended
+   * @return true if the backup is complete
+   * @throws IOException if writing to {@code out} fails
+   * @throws InterruptedException if the backup is cancelled or the thread is interrupted
    */
   public boolean writeTo(OutputStream out) throws IOException, InterruptedException {
-    LOG.info("backup begins: cluster={} topics={}", cluster.name(), topics.size());
-    BackupWriter writer = BackupWriter.begin(out, heading);
+    LOG.info("backup started: cluster={} topics={}", cluster.name(), topics.size());
+    BackupWriter writer = BackupWriter.begin(out, header);
     try {
       for (int topic = 0; topic < topics.size(); topic++) {
         for (int partition = 0; partition < topics.get(topic).partitions(); partition++) {
-          write(topic, partition, writer);
+          writePartition(topic, partition, writer);
           release(new PartitionId(topics.get(topic).id(), partition));
         }
       }
       writeIds(writer);
       writeGroups(writer);
-    } catch (GivenUpException e) {
-      LOG.warn("backup given up: cluster={} reason={}", cluster.name(), e.getMessage());
+    } catch (BackupFailedException e) {
+      LOG.warn("backup failed: cluster={} reason={}", cluster.name(), e.getMessage());
       writer.abort(String.valueOf(e.getMessage()));
       return false;
     }
-    topics.stream().filter(this::isDeleted).forEach(deleted::add);
-    writer.finish(deleted.stream().map(Topic::name).toList());
-    LOG.info("backup is whole: cluster={} deletedMeanwhile={}", cluster.name(), deleted.size());
+    topics.stream().filter(this::isDeleted).forEach(deletedTopics::add);
+    writer.finish(deletedTopics.stream().map(Topic::name).toList());
+    LOG.info("backup completed: cluster={} deletedTopics={}", cluster.name(), deletedTopics.size());
     return true;
   }
 
-  private void write(int topicIndex, int partition, BackupWriter writer)
-      throws IOException, InterruptedException, GivenUpException {
+  private void writePartition(int topicIndex, int partition, BackupWriter writer)
+      throws IOException, InterruptedException, BackupFailedException {
     Topic topic = topics.get(topicIndex);
-    BackedUpRange range = heading.topics().get(topicIndex).partitions().get(partition);
+    BackedUpRange range = header.topics().get(topicIndex).partitions().get(partition);
     long offset = range.startOffset();
     while (offset < range.endOffset()) {
-      Optional<ByteBuffer> read = read(topic, partition, offset);
-      if (read.isEmpty()) {
-        deleted.add(topic);
+      Optional<ByteBuffer> result = readWithRetries(topic, partition, offset);
+      if (result.isEmpty()) {
+        deletedTopics.add(topic);
         return;
       }
-      ByteBuffer batches = read.get();
+      ByteBuffer batches = result.get();
       int sizeBytes = 0;
       for (RecordBatch batch : RecordBatches.iterate(batches)) {
         if (batch.baseOffset() >= range.endOffset()) {
@@ -224,79 +226,87 @@ public final class ClusterBackup implements AutoCloseable {
       }
       if (sizeBytes == 0 || offset > range.endOffset()) {
         throw new IllegalStateException(
-            "no batch ends at the cut: topic=%s partition=%d endOffset=%d"
+            "no batch ends at the backup boundary: topic=%s partition=%d endOffset=%d"
                 .formatted(topic.name(), partition, range.endOffset()));
       }
       writer.writeBatches(topicIndex, partition, batches.slice(batches.position(), sizeBytes));
-      pace.took(sizeBytes);
+      throttler.throttle(sizeBytes);
     }
   }
 
-  /** Reads the next batches from the leader; empty if the topic is deleted. */
-  private Optional<ByteBuffer> read(Topic topic, int partition, long offset)
-      throws InterruptedException, GivenUpException {
+  /**
+   * Reads the next batches from the leader, retrying until the timeout. Returns empty if the topic
+   * has been deleted.
+   */
+  private Optional<ByteBuffer> readWithRetries(Topic topic, int partition, long offset)
+      throws InterruptedException, BackupFailedException {
 
-    String where = "topic %s, partition %d, offset %d".formatted(topic.name(), partition, offset);
+    String location =
+        "topic %s, partition %d, offset %d".formatted(topic.name(), partition, offset);
     long startNanos = System.nanoTime();
-    String failure = "there is no leader";
-    while (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
+    String failure = "no leader is available";
+    while (System.nanoTime() - startNanos < READ_TIMEOUT.toNanos()) {
       Optional<PartitionReader> leader = cluster.dataGroup(topic, partition).leaderReader();
       try {
         if (leader.isPresent()) {
-          switch (read(leader.get(), topic, partition, offset)) {
+          switch (readFromLeader(leader.get(), topic, partition, offset)) {
             case PartitionRead.Batches(ByteBuffer bytes, long _, long _)
                 when bytes.hasRemaining() -> {
               return Optional.of(bytes);
             }
-            case PartitionRead.Batches _ -> failure = "the leader does not have it";
+            case PartitionRead.Batches _ -> failure = "the leader does not have this offset";
             case PartitionRead.OutOfRange(long startOffset, long _) when startOffset > offset ->
-                throw new GivenUpException(
-                    where + ": retention had to remove events, since a disk is full");
-            case PartitionRead.OutOfRange _ -> failure = "the leader does not have it";
-            case PartitionRead.NoSuchPartition _ -> failure = "the leader does not have it";
+                throw new BackupFailedException(
+                    location + ": retention deleted the events because a disk is full");
+            case PartitionRead.OutOfRange _ -> failure = "the leader does not have this offset";
+            case PartitionRead.NoSuchPartition _ ->
+                failure = "the leader does not have this partition";
           }
         }
       } catch (CorruptBatchException e) {
-        throw new GivenUpException(where + ": damaged in all replicas: " + e.getMessage());
+        throw new BackupFailedException(location + ": corrupt on all replicas: " + e.getMessage());
       } catch (IOException e) {
-        // The broker stops or its disk fails. Another one leads soon.
-        LOG.debug("not read: {}", where, e);
-        failure = "the leader cannot read it";
+        // The broker is stopping or its disk is failing. Retry with the next leader.
+        LOG.debug("backup read failed: {}", location, e);
+        failure = "the read failed on the leader";
       }
       if (isDeleted(topic)) {
         return Optional.empty();
       }
-      pause(PAUSE);
+      backOff(RETRY_BACKOFF);
     }
-    throw new GivenUpException(where + ": " + failure);
+    throw new BackupFailedException(location + ": " + failure);
   }
 
-  private PartitionRead read(PartitionReader leader, Topic topic, int partition, long offset)
-      throws IOException {
+  private PartitionRead readFromLeader(
+      PartitionReader leader, Topic topic, int partition, long offset) throws IOException {
     PartitionId id = new PartitionId(topic.id(), partition);
-    List<TransactionRange> open = undecided.getOrDefault(id, List.of());
-    PartitionRead read = leader.read(topic.id(), partition, offset, BackupWriter.TARGET_FILE_BYTES);
-    if (open.isEmpty()
-        || !(read instanceof PartitionRead.Batches(ByteBuffer bytes, long start, long end))) {
-      return read;
+    List<TransactionRange> transactions = openTransactions.getOrDefault(id, List.of());
+    PartitionRead result =
+        leader.read(topic.id(), partition, offset, BackupWriter.TARGET_FILE_BYTES);
+    if (transactions.isEmpty()
+        || !(result instanceof PartitionRead.Batches(ByteBuffer bytes, long start, long end))) {
+      return result;
     }
-    // Behind the stable end there may be events that were acked before the cut.
+    // Events that were acknowledged before the backup started may lie past the last stable offset.
     return new PartitionRead.Batches(
         bytes.hasRemaining()
             ? BatchPatch.stripRecords(
-                bytes, batch -> open.stream().anyMatch(range -> range.contains(batch)))
+                bytes, batch -> transactions.stream().anyMatch(range -> range.contains(batch)))
             : cluster
                 .dataGroup(topic, partition)
                 .queryLeader(
-                    new LeaderQuery.BackupBatches(id, offset, BackupWriter.TARGET_FILE_BYTES, open))
-                .flatMap(found -> found)
+                    new LeaderQuery.BackupBatches(
+                        id, offset, BackupWriter.TARGET_FILE_BYTES, transactions))
+                .flatMap(batches -> batches)
                 .orElse(bytes),
         start,
         end);
   }
 
-  private ServiceResult<ClusterBackup> without(Map<PartitionId, List<TransactionRange>> open) {
-    undecided.putAll(open);
+  private ServiceResult<ClusterBackup> excludeTransactions(
+      Map<PartitionId, List<TransactionRange>> transactions) {
+    openTransactions.putAll(transactions);
     return ServiceResult.ok(this);
   }
 
@@ -304,52 +314,52 @@ public final class ClusterBackup implements AutoCloseable {
     return cluster.isViewCurrent() && cluster.view().topic(topic.id()).isEmpty();
   }
 
-  private void pause(Duration longest) throws InterruptedException {
-    if (ended.await(longest.toNanos(), TimeUnit.NANOSECONDS)) {
-      throw new InterruptedException("the backup was ended");
+  private void backOff(Duration duration) throws InterruptedException {
+    if (cancelled.await(duration.toNanos(), TimeUnit.NANOSECONDS)) {
+      throw new InterruptedException("the backup was cancelled");
     }
   }
 
   /**
-   * Writes the ids of the backup's events. The id of a later event would keep that event from being
-   * published again.
+   * Writes the deduplication ids of the events in the backup. Ids of later events are omitted,
+   * because they would prevent those events from being republished after a restore.
    */
   private void writeIds(BackupWriter writer)
-      throws IOException, InterruptedException, GivenUpException {
-    for (int index = 0; index < topics.size(); index++) {
-      Topic topic = topics.get(index);
+      throws IOException, InterruptedException, BackupFailedException {
+    for (int topicIndex = 0; topicIndex < topics.size(); topicIndex++) {
+      Topic topic = topics.get(topicIndex);
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        long endOffset = heading.topics().get(index).partitions().get(partition).endOffset();
-        var question = new LeaderQuery.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
-        for (IdWindow.Snapshot piece : askLeader(topic, partition, question)) {
-          writer.writeIds(index, partition, piece.toBytes());
-          pace.took(piece.sizeBytes());
+        long endOffset = header.topics().get(topicIndex).partitions().get(partition).endOffset();
+        var query = new LeaderQuery.IdsBelow(new PartitionId(topic.id(), partition), endOffset);
+        for (IdWindow.Snapshot chunk : queryLeader(topic, partition, query)) {
+          writer.writeIds(topicIndex, partition, chunk.toBytes());
+          throttler.throttle(chunk.sizeBytes());
         }
       }
     }
   }
 
-  private <T> T askLeader(Topic topic, int partition, LeaderQuery<T> question)
-      throws InterruptedException, GivenUpException {
+  private <T> T queryLeader(Topic topic, int partition, LeaderQuery<T> query)
+      throws InterruptedException, BackupFailedException {
     long startNanos = System.nanoTime();
-    while (System.nanoTime() - startNanos < PATIENCE.toNanos()) {
+    while (System.nanoTime() - startNanos < READ_TIMEOUT.toNanos()) {
       DataGroup group = cluster.dataGroup(topic, partition);
-      Optional<T> answer = group.queryLeader(question);
-      if (answer.isPresent() && cluster.confirmOwnership(group, topic, partition)) {
-        return answer.get();
+      Optional<T> result = group.queryLeader(query);
+      if (result.isPresent() && cluster.confirmOwnership(group, topic, partition)) {
+        return result.get();
       }
-      pause(PAUSE);
+      backOff(RETRY_BACKOFF);
     }
-    throw new GivenUpException(
-        "topic %s, partition %d: there is no leader".formatted(topic.name(), partition));
+    throw new BackupFailedException(
+        "topic %s, partition %d: no leader is available".formatted(topic.name(), partition));
   }
 
   private void writeGroups(BackupWriter writer) throws IOException {
-    Map<TopicPartition, BackedUpCommit> ends = new HashMap<>();
+    Map<TopicPartition, BackedUpCommit> endOffsets = new HashMap<>();
     for (int topic = 0; topic < topics.size(); topic++) {
-      List<BackedUpRange> ranges = heading.topics().get(topic).partitions();
+      List<BackedUpRange> ranges = header.topics().get(topic).partitions();
       for (int partition = 0; partition < ranges.size(); partition++) {
-        ends.put(
+        endOffsets.put(
             new TopicPartition(topics.get(topic).id(), partition),
             new BackedUpCommit(
                 topics.get(topic).name(), partition, ranges.get(partition).endOffset(), ""));
@@ -357,22 +367,25 @@ public final class ClusterBackup implements AutoCloseable {
     }
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (Group group : groups) {
-      write(group, ends, bounds, writer);
+      writeGroup(group, endOffsets, bounds, writer);
     }
   }
 
-  private static void write(
-      Group group, Map<TopicPartition, BackedUpCommit> ends, LogBounds bounds, BackupWriter writer)
+  private static void writeGroup(
+      Group group,
+      Map<TopicPartition, BackedUpCommit> endOffsets,
+      LogBounds bounds,
+      BackupWriter writer)
       throws IOException {
     List<BackedUpCommit> commits = new ArrayList<>();
     for (Map.Entry<TopicPartition, CommittedOffset> entry : group.offsets().entrySet()) {
-      BackedUpCommit end = ends.get(entry.getKey());
+      BackedUpCommit end = endOffsets.get(entry.getKey());
       if (end != null && entry.getValue().offset() >= 0) {
         CommittedOffset committed = entry.getValue();
         long offset = Math.min(bounds.validatedOffset(entry.getKey(), committed), end.offset());
         commits.add(new BackedUpCommit(end.topic(), end.partition(), offset, committed.metadata()));
       }
-      if (commits.size() == COMMITS_PER_LINE) {
+      if (commits.size() == MAX_COMMITS_PER_LINE) {
         writer.writeGroup(new GroupCommits(group.name(), commits));
         commits.clear();
       }
@@ -383,58 +396,62 @@ public final class ClusterBackup implements AutoCloseable {
   }
 
   private void release(PartitionId partition) {
-    if (held.remove(partition)) {
+    if (heldPartitions.remove(partition)) {
       cluster.holds().release(partition);
     }
   }
 
-  /** Ends the writing soon, since nobody takes the backup any more. */
-  public void end() {
-    ended.countDown();
+  /**
+   * Cancels the backup, for example because the client has disconnected. Does not wait for the
+   * writing thread to stop.
+   */
+  public void cancel() {
+    cancelled.countDown();
   }
 
   @Override
   public void close() {
-    held.forEach(cluster.holds()::release);
-    held.clear();
+    heldPartitions.forEach(cluster.holds()::release);
+    heldPartitions.clear();
     onClose.run();
   }
 
-  /** Keeps the rate of a backup below a limit, on average over a second. Has one owner. */
-  private static final class BackupPace {
+  /** Limits the byte rate of a backup, averaged over one second. Not thread-safe. */
+  private static final class Throttler {
     private static final long NANOS_PER_SECOND = TimeUnit.SECONDS.toNanos(1);
 
     private final long bytesPerSecond;
-    private final CountDownLatch ended;
-    private long sinceNanos = System.nanoTime();
-    private long bytes;
+    private final CountDownLatch cancelled;
+    private long windowStartNanos = System.nanoTime();
+    private long windowBytes;
 
     /**
-     * Creates a pace.
+     * Creates a throttler.
      *
-     * @param ended ends every wait
+     * @param cancelled a latch that aborts all waits once it is released
      */
-    BackupPace(long bytesPerSecond, CountDownLatch ended) {
+    Throttler(long bytesPerSecond, CountDownLatch cancelled) {
       this.bytesPerSecond = bytesPerSecond;
-      this.ended = ended;
+      this.cancelled = cancelled;
     }
 
     /**
-     * Counts bytes, and waits if there were too many. Time in which less was read is not made up
-     * for.
+     * Records bytes, and blocks as long as needed to stay within the rate. Unused allowance does
+     * not carry over to the next window.
      *
-     * @throws InterruptedException if the backup was ended
+     * @throws InterruptedException if the backup is cancelled
      */
-    void took(long more) throws InterruptedException {
-      bytes += more;
-      long dueNanos = (long) ((double) bytes / (double) bytesPerSecond * (double) NANOS_PER_SECOND);
-      long earlyNanos = dueNanos - (System.nanoTime() - sinceNanos);
-      if (ended.await(Math.max(0, earlyNanos), TimeUnit.NANOSECONDS)) {
-        throw new InterruptedException("the backup was ended");
+    void throttle(long sizeBytes) throws InterruptedException {
+      windowBytes += sizeBytes;
+      long targetNanos =
+          (long) ((double) windowBytes / (double) bytesPerSecond * (double) NANOS_PER_SECOND);
+      long delayNanos = targetNanos - (System.nanoTime() - windowStartNanos);
+      if (cancelled.await(Math.max(0, delayNanos), TimeUnit.NANOSECONDS)) {
+        throw new InterruptedException("the backup was cancelled");
       }
-      if (System.nanoTime() - sinceNanos >= NANOS_PER_SECOND) {
-        sinceNanos = System.nanoTime();
-        bytes = 0;
+      if (System.nanoTime() - windowStartNanos >= NANOS_PER_SECOND) {
+        windowStartNanos = System.nanoTime();
+        windowBytes = 0;
       }
     }
   }

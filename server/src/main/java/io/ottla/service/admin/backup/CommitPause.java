@@ -24,27 +24,30 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Holds the commits of a cluster's transactions back while a backup makes its cut. So the backup
- * has each transaction wholly or not at all. Used by one thread.
+ * Pauses the transaction commits of a cluster while a backup captures its boundary, so that the
+ * backup contains each transaction entirely or not at all. Not thread-safe.
  */
 final class CommitPause implements AutoCloseable {
-  /** After this time the groups go on by themselves, in case the backup's node has died. */
-  private static final Duration LONGEST = Duration.ofSeconds(20);
+  /**
+   * The time after which the groups resume commits automatically, in case the node that runs the
+   * backup crashes.
+   */
+  private static final Duration MAX_PAUSE = Duration.ofSeconds(20);
 
   private final Cluster cluster;
   private final long startNanos = System.nanoTime();
-  private final List<DataGroup> paused = new ArrayList<>();
+  private final List<DataGroup> pausedGroups = new ArrayList<>();
 
   CommitPause(Cluster cluster) {
     this.cluster = cluster;
   }
 
   /**
-   * Pauses all groups, and waits until all their promises are kept. Writes nothing in a cluster
-   * that never had a transaction.
+   * Pauses commits in all data groups, and waits until their transaction outboxes are empty.
+   * Appends nothing if the cluster has never used transactions.
    */
   ServiceResult<Done> begin() {
-    return reports(_ -> true).then(this::pauseAndDrain);
+    return awaitReports(_ -> true).then(this::pauseAndDrain);
   }
 
   private ServiceResult<Done> pauseAndDrain(List<TransactionReport> reports) {
@@ -52,43 +55,45 @@ final class CommitPause implements AutoCloseable {
       return ServiceResult.ok(Done.DONE);
     }
     for (DataGroup group : cluster.dataGroups()) {
-      paused.add(group);
-      if (!group.submit(new PauseCommits(LONGEST.toMillis())).equals(CommandResult.DONE)) {
-        return notNow();
+      pausedGroups.add(group);
+      if (!group.submit(new PauseCommits(MAX_PAUSE.toMillis())).equals(CommandResult.DONE)) {
+        return pauseFailed();
       }
     }
-    return reports(report -> report.outboxBytes() == 0).map(_ -> Done.DONE);
+    return awaitReports(report -> report.outboxBytes() == 0).map(_ -> Done.DONE);
   }
 
   /**
-   * Returns the open transactions of each partition, after the cut is made. Refuses if some commit
-   * may have passed meanwhile.
+   * Returns the open transactions of each partition. Must be called after the boundary is captured.
+   * Returns an error if a transaction may have committed in the meantime.
    */
-  ServiceResult<Map<PartitionId, List<TransactionRange>>> undecided() {
-    return reports(_ -> true).then(this::openRanges);
+  ServiceResult<Map<PartitionId, List<TransactionRange>>> openTransactions() {
+    return awaitReports(_ -> true).then(this::openRanges);
   }
 
   private ServiceResult<Map<PartitionId, List<TransactionRange>>> openRanges(
       List<TransactionReport> reports) {
-    Map<PartitionId, List<TransactionRange>> open = new HashMap<>();
+    Map<PartitionId, List<TransactionRange>> transactions = new HashMap<>();
     for (TransactionReport report : reports) {
       for (var producer : report.firstWrites().entrySet()) {
         for (var write : producer.getValue()) {
           var partition = new PartitionId(write.topicId(), write.partition());
           var range =
               new TransactionRange(producer.getKey(), write.offset(), TransactionRange.OPEN);
-          open.computeIfAbsent(partition, _ -> new ArrayList<>()).add(range);
+          transactions.computeIfAbsent(partition, _ -> new ArrayList<>()).add(range);
         }
       }
     }
-    boolean hasHeld =
-        paused.size() == reports.size() && System.nanoTime() - startNanos < LONGEST.toNanos() / 2;
-    return hasHeld || reports.stream().noneMatch(TransactionReport::isUsed)
-        ? ServiceResult.ok(open)
-        : notNow();
+    boolean isStillPaused =
+        pausedGroups.size() == reports.size()
+            && System.nanoTime() - startNanos < MAX_PAUSE.toNanos() / 2;
+    return isStillPaused || reports.stream().noneMatch(TransactionReport::isUsed)
+        ? ServiceResult.ok(transactions)
+        : pauseFailed();
   }
 
-  private ServiceResult<List<TransactionReport>> reports(Predicate<TransactionReport> isAwaited) {
+  private ServiceResult<List<TransactionReport>> awaitReports(
+      Predicate<TransactionReport> condition) {
     List<TransactionReport> reports = new ArrayList<>();
     return LeaderRetry.call(
         cluster,
@@ -96,11 +101,11 @@ final class CommitPause implements AutoCloseable {
           while (cluster.transactionsEnabled() && reports.size() < cluster.dataGroups().size()) {
             Optional<TransactionReport> report =
                 cluster.dataGroup(reports.size() + 1).queryLeader(new ReportTransactions(true));
-            if (report.filter(isAwaited).isEmpty()) {
+            if (report.filter(condition).isEmpty()) {
               return report.isEmpty()
                   ? ServiceResult.rejected(
                       CoordinatorErrors.noLeader("data group " + (reports.size() + 1)))
-                  : notNow();
+                  : pauseFailed();
             }
             reports.add(report.get());
           }
@@ -108,16 +113,17 @@ final class CommitPause implements AutoCloseable {
         });
   }
 
-  private static <T> ServiceResult<T> notNow() {
+  private static <T> ServiceResult<T> pauseFailed() {
     return ServiceResult.rejected(
         ServiceError.of(
-                ErrorCode.NO_LEADER, "the cluster's transactions did not come to rest in time")
+                ErrorCode.NO_LEADER,
+                "the cluster's transaction commits could not be paused in time")
             .retrySoon());
   }
 
   @Override
   public void close() {
-    for (DataGroup group : paused) {
+    for (DataGroup group : pausedGroups) {
       var _ = group.accumulator().submit(List.of(OfTransaction.of(new PauseCommits(0))));
     }
   }

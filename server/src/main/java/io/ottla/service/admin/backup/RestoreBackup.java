@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Restores topics from a backup. They become visible all together, and only after the whole backup
- * was checked. One restore runs at a time. Thread-safe.
+ * Restores topics from a backup. The topics become visible atomically, after the entire backup has
+ * been verified. Only one restore runs at a time. Thread-safe.
  */
 public final class RestoreBackup {
   private final Deployment deployment;
@@ -30,63 +30,70 @@ public final class RestoreBackup {
   /**
    * A request to restore a backup.
    *
-   * @param cluster the cluster that gets the topics, which is created if it does not exist; by
-   *     default the one in the backup
-   * @param topics the names in the backup of the topics to restore; empty for all
-   * @param as the new name of the topic, if only one is restored
-   * @param commits whether the commits of consumer groups are restored; empty for the usual choice
+   * @param cluster the target cluster, which is created if it does not exist; defaults to the
+   *     cluster named in the backup
+   * @param topics the topics to restore, by their names in the backup; empty for all
+   * @param newName a new name for the topic; allowed only if exactly one topic is restored
+   * @param includeCommits whether to restore the committed offsets of consumer groups; defaults to
+   *     true unless the topic is renamed
    */
   public record RestoreRequest(
       Optional<String> cluster,
       List<String> topics,
-      Optional<String> as,
-      Optional<Boolean> commits) {
+      Optional<String> newName,
+      Optional<Boolean> includeCommits) {
     public RestoreRequest {
       topics = List.copyOf(topics);
     }
 
-    public RestoreRequest(Optional<String> cluster, List<String> topics, Optional<String> as) {
-      this(cluster, topics, as, Optional.empty());
+    public RestoreRequest(Optional<String> cluster, List<String> topics, Optional<String> newName) {
+      this(cluster, topics, newName, Optional.empty());
     }
 
-    /** Groups do not read a copy under another name, so they would lag there for good. */
+    /**
+     * Returns whether to restore committed offsets. They are skipped by default for a renamed
+     * topic, because the groups do not consume it and would show permanent lag.
+     */
     boolean restoresCommits() {
-      return commits.orElse(as.isEmpty());
+      return includeCommits.orElse(newName.isEmpty());
     }
   }
 
   /**
    * The result of a restore.
    *
-   * @param topics the names of the topics that are there now
-   * @param groups the number of groups whose commits were restored
-   * @param leftOut the topics in the backup that had been deleted while it was made
-   * @param missingQueues the queues and webhooks that the topics of the backup had
+   * @param topics the names of the restored topics
+   * @param groups the number of groups whose committed offsets were restored
+   * @param skippedTopics the topics that were skipped because they were deleted while the backup
+   *     was being written
+   * @param missingQueues the queues and webhooks that existed on the backed-up topics; they are not
+   *     restored
    */
-  public record Restored(
+  public record RestoreResult(
       String cluster,
       List<String> topics,
       long groups,
-      List<String> leftOut,
+      List<String> skippedTopics,
       List<String> missingQueues) {}
 
   /**
-   * Reads a backup to its end and restores it. After a refusal, no topic is visible. A cluster that
-   * was created for the restore stays, without topics, so that the restore can be repeated.
+   * Reads an entire backup and restores it. If the restore is rejected, no topic becomes visible. A
+   * cluster that was created for the restore is kept, without topics, so that the restore can be
+   * retried.
    *
-   * @throws IOException if {@code in} fails. Nothing was restored then
+   * @throws IOException if reading from {@code in} fails; nothing is restored
    */
-  public ServiceResult<Restored> restore(RestoreRequest request, InputStream in)
+  public ServiceResult<RestoreResult> restore(RestoreRequest request, InputStream in)
       throws IOException {
     if (!running.compareAndSet(false, true)) {
       return ServiceResult.rejected(
-          ErrorCode.BACKUP_RUNNING, "a restore is running already, and there is one at a time");
+          ErrorCode.BACKUP_RUNNING, "a restore is already running; only one can run at a time");
     }
-    try (RestoreJob restoration = new RestoreJob(deployment, coordinators, request)) {
-      BackupManifest manifest = BackupReader.read(in, restoration);
-      return ServiceResult.ok(restoration.publish(manifest));
+    try (RestoreJob job = new RestoreJob(deployment, coordinators, request)) {
+      BackupManifest manifest = BackupReader.read(in, job);
+      return ServiceResult.ok(job.publish(manifest));
     } catch (RestoreRejectedException e) {
-      return ServiceResult.rejected(e.refusal());
+      return ServiceResult.rejected(e.error());
     } catch (DamagedBackupException e) {
       return ServiceResult.rejected(ErrorCode.DAMAGED_BACKUP, String.valueOf(e.getMessage()));
     } finally {

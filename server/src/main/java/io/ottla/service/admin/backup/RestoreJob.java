@@ -43,46 +43,42 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A restore that is under way. It takes the content of a backup and writes it into partitions that
- * nobody sees.
+ * A restore in progress, which writes the contents of a backup to partitions that are hidden from
+ * clients. Not thread-safe.
  *
- * <h2>Always true</h2>
- *
- * The metadata knows the topics before any group has their partitions, and no client sees them
- * until {@link #publish}. Partitions are dropped only after the metadata has abandoned the restore,
- * and then {@code publish} is refused. So the topics appear whole or not at all, wherever the lead
- * goes meanwhile.
- *
- * <p>Used by one thread.
+ * <p>Invariant: the topics are registered in the metadata before any data group creates their
+ * partitions, and stay hidden until {@link #publish}. Partitions are dropped only after the
+ * metadata group has abandoned the restore, after which {@code publish} is rejected. The topics
+ * therefore appear completely or not at all, regardless of leader changes.
  */
 final class RestoreJob implements BackupVisitor, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreJob.class);
-  private static final Duration TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration PUBLISHING_PATIENCE = Duration.ofMinutes(5);
+  private static final Duration SUBMIT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration PUBLISH_TIMEOUT = Duration.ofMinutes(5);
 
-  /** The most commands in one entry, so that its results stay small. */
-  private static final int COMMANDS_PER_ENTRY = 2000;
+  /** Bounds the commands in one Raft entry, to keep its results small. */
+  private static final int MAX_COMMANDS_PER_ENTRY = 2000;
 
   /**
-   * The number of ids beyond those in the backup that are left out. The old cluster may have given
-   * them after the backup was made.
+   * How many consumer and producer ids to skip past those in the backup. The original cluster may
+   * have assigned them after the backup was taken.
    */
-  private static final int SKIPPED_IDS = 1_000_000;
+  private static final int ID_GAP = 1_000_000;
 
   private final Deployment deployment;
   private final GroupCoordinators coordinators;
   private final RestoreBackup.RestoreRequest request;
 
-  /** The parts that exist once the heading is read. */
+  /** The state of the restore; null until the backup header has been read. */
   private @Nullable RestoreTarget target;
 
   private record RestoreTarget(
       Cluster cluster,
-      BackupHeader heading,
+      BackupHeader header,
       RestorePlan plan,
-      RestoreEntries entries,
-      RestoreCommits commits,
-      Set<TopicPartition> created) {}
+      RestoreWriter writer,
+      OffsetRestorer offsetRestorer,
+      Set<TopicPartition> createdPartitions) {}
 
   RestoreJob(
       Deployment deployment, GroupCoordinators coordinators, RestoreBackup.RestoreRequest request) {
@@ -92,38 +88,42 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
   }
 
   @Override
-  public void onHeader(BackupHeader heading) throws IOException {
-    Cluster cluster = cluster(heading.cluster());
-    skipIds(cluster, heading.cluster());
-    RestorePlan plan = RestorePlan.of(cluster, heading, request);
-    RestoreCommits commits = new RestoreCommits(cluster, coordinators);
+  public void onHeader(BackupHeader header) throws IOException {
+    Cluster cluster = findOrCreateCluster(header.cluster());
+    skipIds(cluster, header.cluster());
+    RestorePlan plan = RestorePlan.of(cluster, header, request);
+    OffsetRestorer offsetRestorer = new OffsetRestorer(cluster, coordinators);
     for (int i = 0; i < plan.topics().size(); i++) {
-      BackupHeader.BackedUpTopic from = heading.topics().get(i);
-      plan.topics().get(i).ifPresent(topic -> addCommits(commits, from, topic));
+      BackupHeader.BackedUpTopic source = header.topics().get(i);
+      plan.topics().get(i).ifPresent(topic -> registerPartitions(offsetRestorer, source, topic));
     }
     target =
         new RestoreTarget(
-            cluster, heading, plan, new RestoreEntries(cluster), commits, new HashSet<>());
+            cluster, header, plan, new RestoreWriter(cluster), offsetRestorer, new HashSet<>());
     cluster.setRestoreRunning(true);
-    var _ = value(cluster.submit(new MetadataCommand.BeginRestore(plan.restored()), TIMEOUT));
-    LOG.info("restore begins: cluster={} topics={}", cluster.name(), plan.restored().size());
+    var _ =
+        valueOrThrow(
+            cluster.submit(
+                new MetadataCommand.BeginRestore(plan.restoredTopics()), SUBMIT_TIMEOUT));
+    LOG.info("restore started: cluster={} topics={}", cluster.name(), plan.restoredTopics().size());
   }
 
-  private static void addCommits(
-      RestoreCommits commits, BackupHeader.BackedUpTopic from, Topic topic) {
+  private static void registerPartitions(
+      OffsetRestorer offsetRestorer, BackupHeader.BackedUpTopic source, Topic topic) {
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      BackedUpRange range = from.partitions().get(partition);
-      commits.add(
-          from.name(),
+      BackedUpRange range = source.partitions().get(partition);
+      offsetRestorer.addPartition(
+          source.name(),
           topic.name(),
           new TopicPartition(topic.id(), partition),
           new LogBounds.Bounds(range.startOffset(), range.endOffset()));
     }
   }
 
-  /** Returns the cluster that gets the topics, and creates it if it does not exist. */
-  private Cluster cluster(BackupHeader.BackedUpCluster from) throws RestoreRejectedException {
-    String name = request.cluster().orElse(from.name());
+  /** Returns the target cluster, creating it if it does not exist. */
+  private Cluster findOrCreateCluster(BackupHeader.BackedUpCluster source)
+      throws RestoreRejectedException {
+    String name = request.cluster().orElse(source.name());
     switch (deployment.resolveCluster(Optional.of(name))) {
       case ServiceResult.Ok<Cluster>(Cluster cluster) -> {
         if (!cluster.awaitCurrentView()) {
@@ -133,57 +133,58 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
         }
         return cluster;
       }
-      case ServiceResult.Rejected<Cluster>(ServiceError refusal) -> {
-        if (refusal.code() != ErrorCode.CLUSTER_NOT_FOUND) {
-          throw new RestoreRejectedException(refusal);
+      case ServiceResult.Rejected<Cluster>(ServiceError error) -> {
+        if (error.code() != ErrorCode.CLUSTER_NOT_FOUND) {
+          throw new RestoreRejectedException(error);
         }
       }
     }
-    return value(
+    return valueOrThrow(
         new Clusters(deployment)
             .create(
                 new Clusters.NewCluster(
                     name,
-                    OptionalInt.of(Math.min(from.brokers(), deployment.maxBrokers())),
+                    OptionalInt.of(Math.min(source.brokers(), deployment.maxBrokers())),
                     Optional.empty(),
-                    OptionalInt.of(from.partitions()),
-                    OptionalDouble.of(from.retentionHours()),
+                    OptionalInt.of(source.partitions()),
+                    OptionalDouble.of(source.retentionHours()),
                     OptionalInt.empty()),
-                OptionalInt.of(from.number())));
+                OptionalInt.of(source.number())));
   }
 
   /**
-   * Leaves out the ids that the old cluster may have given. A cluster without users' topics may
-   * have been created for a restore that ended before this step.
+   * Skips the ids that the original cluster may have assigned. This applies to any cluster without
+   * user topics, because it may have been created by an earlier restore that failed before this
+   * step.
    */
-  private static void skipIds(Cluster cluster, BackupHeader.BackedUpCluster from)
+  private static void skipIds(Cluster cluster, BackupHeader.BackedUpCluster source)
       throws RestoreRejectedException {
     if (cluster.view().topics().stream().allMatch(Topic::internal)) {
-      var skip =
+      var command =
           new MetadataCommand.SkipIds(
-              skipped(from.consumersRegistered()), skipped(from.producersRegistered()));
-      var _ = value(cluster.submit(skip, TIMEOUT));
+              withIdGap(source.consumersRegistered()), withIdGap(source.producersRegistered()));
+      var _ = valueOrThrow(cluster.submit(command, SUBMIT_TIMEOUT));
     }
   }
 
-  private static int skipped(long registered) {
-    return Math.clamp(registered, 0, Integer.MAX_VALUE - SKIPPED_IDS) + SKIPPED_IDS;
+  private static int withIdGap(long registered) {
+    return Math.clamp(registered, 0, Integer.MAX_VALUE - ID_GAP) + ID_GAP;
   }
 
-  private static <T> T value(ServiceResult<T> answer) throws RestoreRejectedException {
-    return switch (answer) {
+  private static <T> T valueOrThrow(ServiceResult<T> result) throws RestoreRejectedException {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError refusal) ->
-          throw new RestoreRejectedException(refusal);
+      case ServiceResult.Rejected<T>(ServiceError error) ->
+          throw new RestoreRejectedException(error);
     };
   }
 
   private RestoreTarget target() {
-    RestoreTarget known = target;
-    if (known == null) {
-      throw new IllegalStateException("the heading comes first");
+    RestoreTarget current = target;
+    if (current == null) {
+      throw new IllegalStateException("the backup header has not been read yet");
     }
-    return known;
+    return current;
   }
 
   @Override
@@ -194,20 +195,21 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
     }
     Topic topic = restored.get();
     int group = topic.groupOfPartition().get(partition);
-    boolean isFirst = create(topic, partition, batches.getLong(batches.position()));
+    boolean isNewPartition =
+        createPartitionIfAbsent(topic, partition, batches.getLong(batches.position()));
     List<AppendAt> appends = new ArrayList<>();
     for (RecordBatch batch : RecordBatches.iterate(batches)) {
-      if (appends.size() == COMMANDS_PER_ENTRY) {
-        target().entries().apply(group, appends);
+      if (appends.size() == MAX_COMMANDS_PER_ENTRY) {
+        target().writer().apply(group, appends);
         appends = new ArrayList<>();
       }
       appends.add(new AppendAt(topic.id(), partition, batch.baseOffset(), batch.bytes()));
     }
-    target().entries().apply(group, appends);
+    target().writer().apply(group, appends);
     long startOffset =
-        target().heading().topics().get(topicIndex).partitions().get(partition).startOffset();
-    if (isFirst && startOffset > batches.getLong(batches.position())) {
-      target().entries().apply(group, List.of(new TrimFront(topic.id(), partition, startOffset)));
+        target().header().topics().get(topicIndex).partitions().get(partition).startOffset();
+    if (isNewPartition && startOffset > batches.getLong(batches.position())) {
+      target().writer().apply(group, List.of(new TrimFront(topic.id(), partition, startOffset)));
     }
   }
 
@@ -222,24 +224,27 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
       ids = IdWindow.Snapshot.readFrom(bytes);
     } catch (CorruptEntryException e) {
       throw new RestoreRejectedException(
-          ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is damaged: " + e.getMessage()));
+          ServiceError.of(ErrorCode.DAMAGED_BACKUP, "the backup is corrupt: " + e.getMessage()));
     }
-    BackedUpRange range = target().heading().topics().get(topicIndex).partitions().get(partition);
-    create(topic, partition, range.startOffset()); // retention may have left only the ids
-    for (IdWindow.Snapshot piece : ids.chunksBelow(range.endOffset())) {
-      var restore = new RestoreIds(topic.id(), partition, target().cluster().maxDedupIds(), piece);
-      target().entries().apply(topic.groupOfPartition().get(partition), List.of(restore));
+    BackedUpRange range = target().header().topics().get(topicIndex).partitions().get(partition);
+    createPartitionIfAbsent(topic, partition, range.startOffset()); // it may have only ids left
+    for (IdWindow.Snapshot chunk : ids.chunksBelow(range.endOffset())) {
+      var command = new RestoreIds(topic.id(), partition, target().cluster().maxDedupIds(), chunk);
+      target().writer().apply(topic.groupOfPartition().get(partition), List.of(command));
     }
   }
 
-  /** Creates a partition if this restore has not done so. Returns whether it did. */
-  private boolean create(Topic topic, int partition, long firstOffset) throws IOException {
-    if (!target().created().add(new TopicPartition(topic.id(), partition))) {
+  /**
+   * Creates a partition unless this restore has already done so. Returns true if it was created.
+   */
+  private boolean createPartitionIfAbsent(Topic topic, int partition, long firstOffset)
+      throws IOException {
+    if (!target().createdPartitions().add(new TopicPartition(topic.id(), partition))) {
       return false;
     }
-    // Neither retention nor compaction may touch the partition before it is whole.
+    // Disable retention and compaction until the partition is fully restored.
     PartitionConfig config = PartitionConfig.of(topic.config());
-    PartitionConfig untouched =
+    PartitionConfig configWithoutCleanup =
         new PartitionConfig(
             config.segmentBytes(),
             config.segmentMs(),
@@ -249,100 +254,109 @@ final class RestoreJob implements BackupVisitor, AutoCloseable {
             true,
             config.usesLogAppendTime());
     target()
-        .entries()
+        .writer()
         .apply(
             topic.groupOfPartition().get(partition),
             List.of(
-                new RestorePartition(topic.id(), topic.name(), partition, untouched, firstOffset)));
+                new RestorePartition(
+                    topic.id(), topic.name(), partition, configWithoutCleanup, firstOffset)));
     return true;
   }
 
   @Override
   public void onGroup(GroupCommits group) throws IOException {
     if (request.restoresCommits()) {
-      target().commits().commit(group);
+      target().offsetRestorer().commitAsync(group);
     }
   }
 
   /**
-   * Makes the restored topics visible, after the whole backup was read.
+   * Makes the restored topics visible. Must be called after the entire backup has been read.
    *
-   * @throws IOException if this is refused; no topic is visible then
+   * @throws IOException if the restore is rejected, in which case no topic becomes visible
    */
-  RestoreBackup.Restored publish(BackupManifest manifest) throws IOException {
+  RestoreBackup.RestoreResult publish(BackupManifest manifest) throws IOException {
     List<Topic> published = new ArrayList<>();
-    List<String> leftOut = new ArrayList<>();
+    List<String> skippedTopics = new ArrayList<>();
     for (int i = 0; i < target().plan().topics().size(); i++) {
-      BackupHeader.BackedUpTopic from = target().heading().topics().get(i);
+      BackupHeader.BackedUpTopic source = target().header().topics().get(i);
       Optional<Topic> topic = target().plan().topics().get(i);
-      if (topic.isPresent() && manifest.deletedTopics().contains(from.name())) {
-        leftOut.add(from.name());
+      if (topic.isPresent() && manifest.deletedTopics().contains(source.name())) {
+        skippedTopics.add(source.name());
       } else if (topic.isPresent()) {
         for (int partition = 0; partition < topic.get().partitions(); partition++) {
-          // Partitions without events have had no batches.
-          create(topic.get(), partition, from.partitions().get(partition).startOffset());
+          // Empty partitions have no batches, so they have not been created yet.
+          createPartitionIfAbsent(
+              topic.get(), partition, source.partitions().get(partition).startOffset());
         }
         published.add(topic.get());
       }
     }
     for (Topic topic : published) {
-      target().entries().requireOpen(topic.id());
+      target().writer().requireInProgress(topic.id());
     }
-    long groups = target().commits().finish();
+    long groups = target().offsetRestorer().finish();
     if (!published.isEmpty()) {
       publish(published);
     }
     Cluster cluster = target().cluster();
-    LOG.info("restored: cluster={} topics={} groups={}", cluster.name(), published.size(), groups);
-    return new RestoreBackup.Restored(
+    LOG.info(
+        "restore completed: cluster={} topics={} groups={}",
+        cluster.name(),
+        published.size(),
+        groups);
+    return new RestoreBackup.RestoreResult(
         cluster.name(),
         published.stream().map(Topic::name).toList(),
         groups,
-        leftOut,
-        target().heading().queues());
+        skippedTopics,
+        target().header().queues());
   }
 
   private void publish(List<Topic> topics) throws RestoreRejectedException {
     MetadataResult result = finish(topics.stream().map(Topic::id).toList());
     if (result instanceof MetadataResult.RestoreAbandoned) {
-      throw RestoreEntries.abandoned();
+      throw RestoreWriter.abandonedError();
     }
     if (result instanceof MetadataResult.TopicExists(Topic topic)) {
       throw new RestoreRejectedException(
           ServiceError.of(
               ErrorCode.TOPIC_EXISTS,
-              "topic %s was created while the backup was restored".formatted(topic.name())));
+              "topic %s was created while the restore was running".formatted(topic.name())));
     }
   }
 
-  /** Returns how the restore ends. If another node leads by now, the view tells what it decided. */
-  private MetadataResult finish(List<UUID> ids) throws RestoreRejectedException {
+  /**
+   * Submits the command that finishes the restore, with retries. If leadership has moved to another
+   * node, the outcome is read from the metadata view.
+   */
+  private MetadataResult finish(List<UUID> topicIds) throws RestoreRejectedException {
     Cluster cluster = target().cluster();
     long startNanos = System.nanoTime();
     while (true) {
-      ServiceResult<MetadataResult> answer =
-          cluster.submit(new MetadataCommand.FinishRestore(ids), TIMEOUT);
+      ServiceResult<MetadataResult> result =
+          cluster.submit(new MetadataCommand.FinishRestore(topicIds), SUBMIT_TIMEOUT);
       ClusterView view = cluster.view();
-      if (answer instanceof ServiceResult.Rejected<?>
-          && view.restoringTopic(ids.getFirst()).isEmpty()) {
-        return ids.stream().anyMatch(id -> view.topic(id).isPresent())
+      if (result instanceof ServiceResult.Rejected<?>
+          && view.restoringTopic(topicIds.getFirst()).isEmpty()) {
+        return topicIds.stream().anyMatch(id -> view.topic(id).isPresent())
             ? new MetadataResult.TopicsRestored()
             : new MetadataResult.RestoreAbandoned();
       }
-      if (answer instanceof ServiceResult.Ok<?>
+      if (result instanceof ServiceResult.Ok<?>
           || Thread.currentThread().isInterrupted()
-          || System.nanoTime() - startNanos > PUBLISHING_PATIENCE.toNanos()) {
-        return value(answer);
+          || System.nanoTime() - startNanos > PUBLISH_TIMEOUT.toNanos()) {
+        return valueOrThrow(result);
       }
     }
   }
 
-  /** Leaves a restore that is still open to the reconciler, which abandons it. */
+  /** Releases the restore. If it is unfinished, the reconciler then abandons it. */
   @Override
   public void close() {
-    RestoreTarget known = target;
-    if (known != null) {
-      known.cluster().setRestoreRunning(false);
+    RestoreTarget current = target;
+    if (current != null) {
+      current.cluster().setRestoreRunning(false);
     }
   }
 }

@@ -23,61 +23,64 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * The topics that a restore creates, one for each topic of the backup. Immutable.
+ * Maps the topics in a backup to the topics that a restore creates. Immutable.
  *
- * @param topics the new topics, in the order of the backup's heading; empty for one that is not
- *     restored
+ * @param topics one element per topic in the backup header, in the same order; an element is empty
+ *     if its topic is not restored
  */
 record RestorePlan(List<Optional<Topic>> topics) {
   RestorePlan {
     topics = List.copyOf(topics);
   }
 
-  /** Returns the topics that are restored. */
-  List<Topic> restored() {
+  /** Returns the topics to create. */
+  List<Topic> restoredTopics() {
     return topics.stream().flatMap(Optional::stream).toList();
   }
 
   /**
-   * Returns the plan for a cluster, which the restore does not change yet.
+   * Plans a restore without modifying the cluster.
    *
-   * @throws RestoreRejectedException if the request does not fit the backup, or a topic exists
-   *     already
+   * @throws RestoreRejectedException if the request does not match the backup, a topic already
+   *     exists, or a size limit is exceeded
    */
-  static RestorePlan of(Cluster cluster, BackupHeader heading, RestoreBackup.RestoreRequest request)
+  static RestorePlan of(Cluster cluster, BackupHeader header, RestoreBackup.RestoreRequest request)
       throws RestoreRejectedException {
-    Set<String> wanted = new HashSet<>(request.topics());
-    heading.topics().forEach(topic -> wanted.remove(topic.name()));
-    if (!wanted.isEmpty()) {
-      throw refused(
+    Set<String> unknownTopics = new HashSet<>(request.topics());
+    header.topics().forEach(topic -> unknownTopics.remove(topic.name()));
+    if (!unknownTopics.isEmpty()) {
+      throw rejection(
           ErrorCode.TOPIC_NOT_FOUND,
-          "the backup has no topic " + ServiceError.abbreviate(wanted.iterator().next()),
+          "the backup has no topic " + ServiceError.abbreviate(unknownTopics.iterator().next()),
           "topics");
     }
-    int chosen = request.topics().isEmpty() ? heading.topics().size() : request.topics().size();
-    if (request.as().isPresent() && chosen != 1) {
-      throw refused(
+    int selectedCount =
+        request.topics().isEmpty() ? header.topics().size() : request.topics().size();
+    if (request.newName().isPresent() && selectedCount != 1) {
+      throw rejection(
           ErrorCode.INVALID_REQUEST,
-          "as names one topic anew, and %d would be restored: choose one".formatted(chosen),
+          "renaming with 'as' requires exactly one topic, but %d would be restored: choose one"
+              .formatted(selectedCount),
           "as");
     }
     List<Optional<Topic>> topics = new ArrayList<>();
     Set<String> names = new HashSet<>();
-    long placed = cluster.view().topics().stream().mapToLong(Topic::partitions).sum();
-    for (BackupHeader.BackedUpTopic each : heading.topics()) {
-      if (!request.topics().isEmpty() && !request.topics().contains(each.name())) {
+    long partitionCount = cluster.view().topics().stream().mapToLong(Topic::partitions).sum();
+    for (BackupHeader.BackedUpTopic source : header.topics()) {
+      if (!request.topics().isEmpty() && !request.topics().contains(source.name())) {
         topics.add(Optional.empty());
         continue;
       }
-      Topic topic = topic(cluster, each, request.as().orElse(each.name()), placed);
+      Topic topic =
+          planTopic(cluster, source, request.newName().orElse(source.name()), partitionCount);
       if (cluster.view().topic(topic.name()).isPresent() || !names.add(topic.name())) {
-        throw refused(
+        throw rejection(
             ErrorCode.TOPIC_EXISTS,
-            "cluster %s has a topic %s already: restore it under another name"
+            "cluster %s already has a topic %s: restore it under another name"
                 .formatted(cluster.name(), topic.name()),
             "topics");
       }
-      placed += topic.partitions();
+      partitionCount += topic.partitions();
       topics.add(Optional.of(topic));
     }
     RestorePlan plan = new RestorePlan(topics);
@@ -85,66 +88,73 @@ record RestorePlan(List<Optional<Topic>> topics) {
     return plan;
   }
 
-  /** Checks that the process has memory for the partitions, and that one entry holds all topics. */
+  /**
+   * Checks that the process has enough memory for the partitions, and that all topics fit in one
+   * Raft entry.
+   */
   private void checkSize(Cluster cluster) throws RestoreRejectedException {
-    int partitions = restored().stream().mapToInt(Topic::partitions).sum();
-    Optional<ServiceError> refusal = cluster.checkPartitionCapacity(partitions);
-    if (refusal.isPresent()) {
-      throw new RestoreRejectedException(refusal.get());
+    int partitions = restoredTopics().stream().mapToInt(Topic::partitions).sum();
+    Optional<ServiceError> error = cluster.checkPartitionCapacity(partitions);
+    if (error.isPresent()) {
+      throw new RestoreRejectedException(error.get());
     }
-    int sizeBytes = MetadataCodec.encode(new MetadataCommand.BeginRestore(restored())).remaining();
+    int sizeBytes =
+        MetadataCodec.encode(new MetadataCommand.BeginRestore(restoredTopics())).remaining();
     if (sizeBytes > ReplicationGroup.MAX_PAYLOAD_BYTES) {
-      throw refused(
-          ErrorCode.INVALID_REQUEST, "these are too many topics at once: choose some", "topics");
+      throw rejection(
+          ErrorCode.INVALID_REQUEST, "too many topics for one restore: choose a subset", "topics");
     }
   }
 
-  private static Topic topic(
-      Cluster cluster, BackupHeader.BackedUpTopic from, String name, long placedBefore)
+  private static Topic planTopic(
+      Cluster cluster, BackupHeader.BackedUpTopic source, String name, long existingPartitions)
       throws RestoreRejectedException {
     if (!Names.isTopicName(name) || Names.isInternal(name)) {
-      throw refused(
-          ErrorCode.INVALID_REQUEST,
-          "a topic cannot have the name " + ServiceError.abbreviate(name),
-          "as");
+      throw rejection(
+          ErrorCode.INVALID_REQUEST, "invalid topic name: " + ServiceError.abbreviate(name), "as");
     }
     TopicConfig config =
         new TopicConfig(
-            from.retentionHours(),
-            from.retentionBytes(),
-            from.segmentBytes(),
-            find(Compression.values(), Compression::configName, from.compression()),
-            find(CleanupPolicy.values(), CleanupPolicy::text, from.cleanupPolicy()),
-            from.maxRecordBytes(),
-            find(TimestampType.values(), TimestampType::text, from.timestampType()));
+            source.retentionHours(),
+            source.retentionBytes(),
+            source.segmentBytes(),
+            parseSetting(Compression.values(), Compression::configName, source.compression()),
+            parseSetting(CleanupPolicy.values(), CleanupPolicy::text, source.cleanupPolicy()),
+            source.maxRecordBytes(),
+            parseSetting(TimestampType.values(), TimestampType::text, source.timestampType()));
     Optional<TopicConfig.Violation> violation = config.findViolation();
-    if (violation.isPresent() || from.partitions().size() > Topic.MAX_PARTITIONS) {
-      throw refused(
+    if (violation.isPresent() || source.partitions().size() > Topic.MAX_PARTITIONS) {
+      throw rejection(
           ErrorCode.DAMAGED_BACKUP,
-          "topic %s in the backup has impossible settings".formatted(from.name()),
+          "topic %s in the backup has invalid settings".formatted(source.name()),
           "topics");
     }
     int dataGroups = cluster.dataGroups().size();
-    int known = cluster.view().firstGroupOf(name);
-    int firstGroup = known == Topic.ANY_GROUP ? 1 + (int) (placedBefore % dataGroups) : known;
-    List<Integer> groups = Topic.assignRoundRobin(firstGroup, from.partitions().size(), dataGroups);
+    int recordedGroup = cluster.view().firstGroupOf(name);
+    int firstGroup =
+        recordedGroup == Topic.ANY_GROUP
+            ? 1 + (int) (existingPartitions % dataGroups)
+            : recordedGroup;
+    List<Integer> groups =
+        Topic.assignRoundRobin(firstGroup, source.partitions().size(), dataGroups);
     return new Topic(UUID.randomUUID(), name, groups, config, cluster.clock().millis());
   }
 
-  private static <T> T find(T[] values, Function<T, String> text, String wanted)
+  private static <T> T parseSetting(T[] values, Function<T, String> nameOf, String name)
       throws RestoreRejectedException {
     return Stream.of(values)
-        .filter(value -> text.apply(value).equals(wanted))
+        .filter(value -> nameOf.apply(value).equals(name))
         .findFirst()
         .orElseThrow(
             () ->
-                refused(
+                rejection(
                     ErrorCode.DAMAGED_BACKUP,
-                    "the backup has an unknown setting: " + ServiceError.abbreviate(wanted),
+                    "the backup contains an unknown setting value: "
+                        + ServiceError.abbreviate(name),
                     "topics"));
   }
 
-  private static RestoreRejectedException refused(ErrorCode code, String detail, String field) {
+  private static RestoreRejectedException rejection(ErrorCode code, String detail, String field) {
     return new RestoreRejectedException(ServiceError.of(code, detail).inField(field));
   }
 }

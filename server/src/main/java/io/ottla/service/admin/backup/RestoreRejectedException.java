@@ -3,18 +3,21 @@ package io.ottla.service.admin.backup;
 import io.ottla.platform.result.ServiceError;
 import java.io.IOException;
 
-/** Ends the reading of a backup, since its restore is refused. */
+/**
+ * Thrown to stop reading a backup when the restore is rejected. Carries the error to return to the
+ * client.
+ */
 final class RestoreRejectedException extends IOException {
   private static final long serialVersionUID = 1L;
 
-  private final transient ServiceError refusal;
+  private final transient ServiceError error;
 
-  RestoreRejectedException(ServiceError refusal) {
-    super(refusal.detail());
-    this.refusal = refusal;
+  RestoreRejectedException(ServiceError error) {
+    super(error.detail());
+    this.error = error;
   }
 
-  ServiceError refusal() {
-    return refusal;
+  ServiceError error() {
+    return error;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Backing up a running cluster, and restoring topics from a backup. Decision 0025 says what is in a
- * backup and why. The thread of the request reads and writes.
+ * Online backup of a cluster, and restore of topics from a backup. Decision 0025 describes what a
+ * backup contains and why. Backups are read and written on the request's thread.
  */
 @NullMarked
 package io.ottla.service.admin.backup;

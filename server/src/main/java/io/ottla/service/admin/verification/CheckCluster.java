@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Compares the replicas of a cluster's partitions, one partition after the other, within a time
- * limit. It only reads; damage that it finds is noted for the scrubber. Thread-safe.
+ * Compares the replicas of a cluster's partitions, one partition at a time, within a time limit.
+ * The check is read-only; any corruption that it finds is reported to the scrubber. Thread-safe.
  */
 public final class CheckCluster {
   private final Deployment deployment;
@@ -29,17 +29,21 @@ public final class CheckCluster {
    * A request to compare replicas. Immutable.
    *
    * @param topic the topic to compare; empty for all topics, including internal ones
-   * @param from the position at which an earlier answer stopped
-   * @param limit the time after which no new segment is begun; at least one segment is compared
+   * @param cursor the cursor returned by a previous check; empty to start at the beginning
+   * @param timeLimit the time after which no further segment is started; at least one segment is
+   *     compared
    */
   public record CheckRequest(
-      String cluster, Optional<String> topic, Optional<CheckCursor> from, Duration limit) {}
+      String cluster, Optional<String> topic, Optional<CheckCursor> cursor, Duration timeLimit) {}
 
   public CheckCluster(Deployment deployment) {
     this.deployment = deployment;
   }
 
-  /** Compares the replicas, and returns the findings and the position at which to continue. */
+  /**
+   * Compares the replicas. If the time limit expires first, the result includes a cursor from which
+   * to resume.
+   */
   public ServiceResult<ClusterCheck> check(CheckRequest request) {
     return deployment
         .resolveCluster(Optional.of(request.cluster()))
@@ -47,43 +51,45 @@ public final class CheckCluster {
   }
 
   private static ServiceResult<ClusterCheck> check(Cluster cluster, CheckRequest request) {
-    long deadlineNanos = System.nanoTime() + request.limit().toNanos();
+    long deadlineNanos = System.nanoTime() + request.timeLimit().toNanos();
     if (cluster.view().topics().isEmpty()) {
-      // A cluster has at least its internal topics.
+      // Every cluster has internal topics, so the metadata is not available yet.
       return ServiceResult.rejected(
           ErrorCode.NO_LEADER, "cluster " + cluster.name() + " has no leader yet");
     }
-    List<Topic> topics = topics(cluster, request.topic());
+    List<Topic> topics = selectTopics(cluster, request.topic());
     if (topics.isEmpty() && request.topic().isPresent()) {
       return ServiceResult.rejected(
           ErrorCode.TOPIC_NOT_FOUND,
-          "there is no topic " + ServiceError.abbreviate(request.topic().get()));
+          "topic " + ServiceError.abbreviate(request.topic().get()) + " does not exist");
     }
-    List<PartitionCheck> checked = new ArrayList<>();
+    List<PartitionCheck> results = new ArrayList<>();
     for (Topic topic : topics) {
       for (int partition = 0; partition < topic.partitions(); partition++) {
-        if (request.from().isPresent() && request.from().get().isBehind(topic.name(), partition)) {
+        if (request.cursor().isPresent()
+            && request.cursor().get().isAfter(topic.name(), partition)) {
           continue;
         }
-        if (!checked.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
-          return answer(cluster, checked, Optional.of(new CheckCursor(topic.name(), partition, 0)));
+        if (!results.isEmpty() && System.nanoTime() - deadlineNanos >= 0) {
+          return toResult(
+              cluster, results, Optional.of(new CheckCursor(topic.name(), partition, 0)));
         }
-        Optional<CheckCursor> next =
-            compare(cluster, topic, partition, request.from(), deadlineNanos, checked);
-        if (next.isPresent()) {
-          return answer(cluster, checked, next);
+        Optional<CheckCursor> nextCursor =
+            comparePartition(cluster, topic, partition, request.cursor(), deadlineNanos, results);
+        if (nextCursor.isPresent()) {
+          return toResult(cluster, results, nextCursor);
         }
       }
     }
-    return answer(cluster, checked, Optional.empty());
+    return toResult(cluster, results, Optional.empty());
   }
 
-  private static ServiceResult<ClusterCheck> answer(
-      Cluster cluster, List<PartitionCheck> checked, Optional<CheckCursor> next) {
-    return ServiceResult.ok(new ClusterCheck(cluster.name(), checked, next));
+  private static ServiceResult<ClusterCheck> toResult(
+      Cluster cluster, List<PartitionCheck> results, Optional<CheckCursor> nextCursor) {
+    return ServiceResult.ok(new ClusterCheck(cluster.name(), results, nextCursor));
   }
 
-  private static List<Topic> topics(Cluster cluster, Optional<String> name) {
+  private static List<Topic> selectTopics(Cluster cluster, Optional<String> name) {
     return cluster.view().topics().stream()
         .filter(topic -> name.isEmpty() || topic.name().equals(name.get()))
         .sorted(Comparator.comparing(Topic::name))
@@ -91,30 +97,33 @@ public final class CheckCluster {
   }
 
   /**
-   * Compares a partition and adds the result to {@code checked}. Returns the position at which to
-   * continue if the time is over.
+   * Compares the replicas of one partition and appends the result to the list.
+   *
+   * @return a cursor from which to resume if the deadline has passed; empty if the partition is
+   *     finished
    */
-  private static Optional<CheckCursor> compare(
+  private static Optional<CheckCursor> comparePartition(
       Cluster cluster,
       Topic topic,
       int partition,
-      Optional<CheckCursor> from,
+      Optional<CheckCursor> cursor,
       long deadlineNanos,
-      List<PartitionCheck> checked) {
-    boolean resumes =
-        from.isPresent()
-            && from.get().topic().equals(topic.name())
-            && from.get().partition() == partition;
+      List<PartitionCheck> results) {
+    boolean isResuming =
+        cursor.isPresent()
+            && cursor.get().topic().equals(topic.name())
+            && cursor.get().partition() == partition;
     PartitionComparison comparison =
         new PartitionComparison(topic, partition, replicas(cluster, topic, partition));
-    Optional<Long> next =
+    Optional<Long> nextBaseOffset =
         comparison.run(
-            resumes ? from.get().baseOffset() : 0, () -> System.nanoTime() - deadlineNanos >= 0);
-    checked.add(comparison.result());
-    return next.map(baseOffset -> new CheckCursor(topic.name(), partition, baseOffset));
+            isResuming ? cursor.get().baseOffset() : 0,
+            () -> System.nanoTime() - deadlineNanos >= 0);
+    results.add(comparison.result());
+    return nextBaseOffset.map(baseOffset -> new CheckCursor(topic.name(), partition, baseOffset));
   }
 
-  /** Returns the replicas by broker id, those of other nodes included. */
+  /** Returns the local and remote replicas of a partition, by broker id. */
   private static Map<Integer, Optional<SegmentSource>> replicas(
       Cluster cluster, Topic topic, int partition) {
     ClusterDataGroup group = cluster.dataGroup(topic, partition);

@@ -3,14 +3,14 @@ package io.ottla.service.admin.verification;
 import java.util.Optional;
 
 /**
- * The position at which a comparison of replicas continues. Immutable.
+ * The position from which a replica check resumes. Immutable.
  *
  * <pre>{@code
- * liked/0/1000        topic, partition, base offset of the next segment
+ * orders/0/1000        topic, partition, base offset of the next segment
  * }</pre>
  */
 public record CheckCursor(String topic, int partition, long baseOffset) {
-  /** Parses a cursor; empty if the text is not a cursor. */
+  /** Parses a cursor, or returns empty if the text is malformed. */
   public static Optional<CheckCursor> parse(String text) {
     String[] parts = text.split("/", -1);
     if (parts.length != 3) {
@@ -32,8 +32,11 @@ public record CheckCursor(String topic, int partition, long baseOffset) {
     return topic + "/" + partition + "/" + baseOffset;
   }
 
-  /** Returns whether a partition comes before this cursor. */
-  boolean isBehind(String otherTopic, int otherPartition) {
+  /**
+   * Returns whether this cursor is past the given partition, which has therefore already been
+   * checked.
+   */
+  boolean isAfter(String otherTopic, int otherPartition) {
     int order = otherTopic.compareTo(topic);
     return order < 0 || (order == 0 && otherPartition < partition);
   }

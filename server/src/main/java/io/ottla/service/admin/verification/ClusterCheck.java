@@ -5,11 +5,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The result of a comparison of replicas. Immutable.
+ * The result of comparing the replicas of a cluster. Immutable.
  *
  * @param cluster the name of the cluster
- * @param partitions the partitions that were checked, wholly or in part
- * @param next the position at which to continue; empty if everything was compared
+ * @param partitions the partitions that were fully or partially checked
+ * @param next the cursor from which to resume; empty if the check reached the end
  */
 public record ClusterCheck(
     String cluster, List<PartitionCheck> partitions, Optional<CheckCursor> next) {
@@ -17,30 +17,31 @@ public record ClusterCheck(
     partitions = List.copyOf(partitions);
   }
 
-  /** Returns whether all compared replicas are equal and undamaged. */
+  /** Returns whether all compared replicas are identical and free of corruption. */
   public boolean equal() {
     return partitions.stream().allMatch(PartitionCheck::equal);
   }
 
   /** Returns whether every replica of every partition was checked. */
   public boolean complete() {
-    return next.isEmpty() && partitions.stream().allMatch(each -> each.missing().isEmpty());
+    return next.isEmpty()
+        && partitions.stream().allMatch(partition -> partition.missing().isEmpty());
   }
 
   /**
-   * The result for the replicas of one partition.
+   * The result for one partition.
    *
    * @param brokers the brokers whose replicas were compared
-   * @param missing the brokers whose replicas could not be read, or only in part: the broker does
-   *     not run, does not have the replica, or failed
-   * @param startOffset the first offset that all compared replicas have
-   * @param endOffset the end, exclusive, of the offsets that all of them had when the comparison
-   *     began
-   * @param comparedOffsets the number of these offsets that lie in compared segments
-   * @param bytes the number of compared bytes of one replica
-   * @param differing the brokers whose bytes differ from those of the majority; all brokers if
-   *     there is no majority
-   * @param damaged the damage found during the comparison
+   * @param missing the brokers whose replicas could not be read completely, because the broker is
+   *     stopped, lacks the replica or has failed
+   * @param startOffset the first offset present on all compared replicas
+   * @param endOffset the lowest end offset (exclusive) of those replicas when the comparison
+   *     started
+   * @param comparedOffsets the number of offsets in that range that belong to compared segments
+   * @param bytes the number of bytes compared per replica
+   * @param differing the brokers whose data differs from the majority; all brokers if there is no
+   *     majority
+   * @param damaged the corrupt ranges found during the comparison
    */
   public record PartitionCheck(
       String topic,
@@ -60,17 +61,17 @@ public record ClusterCheck(
       damaged = List.copyOf(damaged);
     }
 
-    /** Returns whether all compared bytes are equal and undamaged. */
+    /** Returns whether all compared bytes are identical and free of corruption. */
     public boolean equal() {
       return differing.isEmpty() && damaged.isEmpty();
     }
   }
 
   /**
-   * A range of a replica's bytes that is not a whole batch.
+   * A corrupt byte range of a replica, which does not hold an intact batch.
    *
-   * @param file the file, relative to the broker's directory
-   * @param nextOffset the offset after the last one that cannot be read
+   * @param file the segment file, relative to the broker directory
+   * @param nextOffset the end (exclusive) of the unreadable offsets
    */
   public record Damage(
       int broker,

@@ -24,16 +24,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the replicas of one partition, segment by segment. Used once, by one thread.
+ * Compares the replicas of one partition, segment by segment. Single-use and not thread-safe.
  *
- * <h2>What is compared</h2>
+ * <p>The name of a segment's {@code .log} file contains its base offset and compaction count, and
+ * files with the same name have the same contents on all replicas. A segment is therefore compared
+ * if every replica has it under the same name, up to the size of the shortest copy. A segment that
+ * only some replicas have compacted or trimmed is skipped and counted as not compared.
  *
- * The name of a segment's {@code .log} file holds its base offset and its number of compactions.
- * Files of the same name have the same bytes on all replicas. So a segment is compared if all
- * replicas have it under the same name, up to the size of the shortest file. A segment that only
- * some replicas have compacted or trimmed is skipped and counts as not compared. Bytes are compared
- * by their SHA-256, as other replicas may be on distant machines. If only one replica can be read,
- * its segments are still read in order to find damage.
+ * <p>Contents are compared by SHA-256 digest, because replicas may be remote. If only one replica
+ * is readable, its segments are still read to detect corruption.
  */
 final class PartitionComparison {
   private static final Logger LOG = LoggerFactory.getLogger(PartitionComparison.class);
@@ -42,31 +41,31 @@ final class PartitionComparison {
   private final int partition;
   private final Map<Integer, SegmentSource> replicas = new LinkedHashMap<>();
   private final Map<Integer, Layout> layouts = new LinkedHashMap<>();
-  private final TreeSet<Integer> missing = new TreeSet<>();
-  private final TreeSet<Integer> differing = new TreeSet<>();
-  private final List<Damage> damaged = new ArrayList<>();
+  private final TreeSet<Integer> missingBrokers = new TreeSet<>();
+  private final TreeSet<Integer> differingBrokers = new TreeSet<>();
+  private final List<Damage> corruptRanges = new ArrayList<>();
   private long startOffset;
   private long endOffset;
   private long comparedOffsets;
-  private long bytes;
+  private long comparedBytes;
 
   /**
-   * Creates a comparison of the segments that exist now.
+   * Creates a comparison of the segments that currently exist.
    *
-   * @param replicas all replicas by broker id; empty if a replica cannot be read
+   * @param replicas all replicas by broker id; a value is empty if that replica is unavailable
    */
   PartitionComparison(Topic topic, int partition, Map<Integer, Optional<SegmentSource>> replicas) {
     this.topic = topic;
     this.partition = partition;
     this.endOffset = Long.MAX_VALUE;
-    replicas.forEach(this::add);
+    replicas.forEach(this::addReplica);
     endOffset = layouts.isEmpty() ? 0 : Math.max(startOffset, endOffset);
   }
 
-  private void add(int broker, Optional<SegmentSource> replica) {
-    Optional<Layout> layout = replica.flatMap(each -> layoutOf(broker, each));
+  private void addReplica(int broker, Optional<SegmentSource> replica) {
+    Optional<Layout> layout = replica.flatMap(source -> layoutOf(broker, source));
     if (layout.isEmpty()) {
-      missing.add(broker);
+      missingBrokers.add(broker);
       return;
     }
     replicas.put(broker, replica.orElseThrow());
@@ -79,60 +78,63 @@ final class PartitionComparison {
     try {
       return replica.layout(topic.id(), partition);
     } catch (IOException e) {
-      LOG.debug("not compared: topic={} broker={}", topic.name(), broker, e);
+      LOG.debug(
+          "cannot list segments, skipping replica: topic={} broker={}", topic.name(), broker, e);
       return Optional.empty();
     }
   }
 
   /**
-   * Compares segments from a base offset on, at least one if there is one.
+   * Compares segments, starting at the given base offset. At least one segment is compared if any
+   * remains.
    *
-   * @param isOver returns whether the time is over; asked before each segment except the first
-   * @return the base offset of the next segment; empty if all segments are done
+   * @param isExpired returns true once the time limit has expired; checked before each segment
+   *     except the first
+   * @return the base offset from which to resume; empty if no segments remain
    */
-  Optional<Long> run(long fromBaseOffset, BooleanSupplier isOver) {
-    boolean hasOne = false;
-    for (Shared shared : shared()) {
-      if (shared.upTo.baseOffset() < fromBaseOffset) {
+  Optional<Long> run(long fromBaseOffset, BooleanSupplier isExpired) {
+    boolean hasCompared = false;
+    for (CommonSegment segment : commonSegments()) {
+      if (segment.shortest.baseOffset() < fromBaseOffset) {
         continue;
       }
-      if (hasOne && isOver.getAsBoolean()) {
-        return Optional.of(shared.upTo.baseOffset());
+      if (hasCompared && isExpired.getAsBoolean()) {
+        return Optional.of(segment.shortest.baseOffset());
       }
-      compare(shared);
-      hasOne = true;
+      compare(segment);
+      hasCompared = true;
     }
     return Optional.empty();
   }
 
-  /** Returns the findings so far. */
+  /** Returns the result for the segments compared so far. */
   PartitionCheck result() {
     return new PartitionCheck(
         topic.name(),
         partition,
         new ArrayList<>(new TreeSet<>(layouts.keySet())),
-        new ArrayList<>(missing),
+        new ArrayList<>(missingBrokers),
         startOffset,
         endOffset,
         comparedOffsets,
-        bytes,
-        new ArrayList<>(differing),
-        damaged);
+        comparedBytes,
+        new ArrayList<>(differingBrokers),
+        corruptRanges);
   }
 
   /**
-   * A segment that all replicas have.
+   * A segment that is present on all replicas.
    *
-   * @param upTo the shortest replica of the segment
-   * @param nextOffset the offset at which the segment ends
-   * @param sizesFit false if the segment is closed on all replicas but its sizes differ
+   * @param shortest the shortest copy of the segment
+   * @param nextOffset the end offset of the segment, exclusive
+   * @param sizesConsistent false if the segment is closed on all replicas but its sizes differ
    */
-  private record Shared(SegmentSummary upTo, long nextOffset, boolean sizesFit) {}
+  private record CommonSegment(SegmentSummary shortest, long nextOffset, boolean sizesConsistent) {}
 
-  private List<Shared> shared() {
+  private List<CommonSegment> commonSegments() {
     Map<String, List<SegmentSummary>> byName = new TreeMap<>();
     Map<String, Long> nextOffsets = new HashMap<>();
-    Map<String, Integer> closed = new HashMap<>();
+    Map<String, Integer> closedCounts = new HashMap<>();
     layouts.forEach(
         (broker, layout) -> {
           List<SegmentSummary> segments = layout.segments();
@@ -140,24 +142,24 @@ final class PartitionComparison {
             SegmentSummary segment = segments.get(i);
             String name = "%020d.%010d".formatted(segment.baseOffset(), segment.compactions());
             boolean isLast = i == segments.size() - 1;
-            long next = isLast ? layout.endOffset() : segments.get(i + 1).baseOffset();
+            long nextOffset = isLast ? layout.endOffset() : segments.get(i + 1).baseOffset();
             byName.computeIfAbsent(name, _ -> new ArrayList<>()).add(segment);
-            nextOffsets.merge(name, next, Math::min);
-            closed.merge(name, isLast ? 0 : 1, Integer::sum);
+            nextOffsets.merge(name, nextOffset, Math::min);
+            closedCounts.merge(name, isLast ? 0 : 1, Integer::sum);
           }
         });
-    List<Shared> shared = new ArrayList<>();
+    List<CommonSegment> common = new ArrayList<>();
     byName.forEach(
         (name, segments) -> {
           if (segments.size() == layouts.size()) {
             SegmentSummary shortest = shortest(segments);
-            boolean isClosed = closed.get(name) == layouts.size();
-            boolean isEven =
-                segments.stream().allMatch(each -> each.sizeBytes() == shortest.sizeBytes());
-            shared.add(new Shared(shortest, nextOffsets.get(name), isEven || !isClosed));
+            boolean isClosed = closedCounts.get(name) == layouts.size();
+            boolean sizesEqual =
+                segments.stream().allMatch(segment -> segment.sizeBytes() == shortest.sizeBytes());
+            common.add(new CommonSegment(shortest, nextOffsets.get(name), sizesEqual || !isClosed));
           }
         });
-    return shared;
+    return common;
   }
 
   private static SegmentSummary shortest(List<SegmentSummary> segments) {
@@ -168,20 +170,22 @@ final class PartitionComparison {
     return shortest;
   }
 
-  private void compare(Shared shared) {
+  private void compare(CommonSegment segment) {
     Map<Integer, SegmentDigest> digests = new LinkedHashMap<>();
     for (int broker : layouts.keySet()) {
       try {
         Optional<SegmentDigest> digest =
-            replicas.get(broker).digest(topic.id(), partition, shared.upTo);
+            replicas.get(broker).digest(topic.id(), partition, segment.shortest);
         if (digest.isEmpty()) {
-          return; // trimmed or compacted meanwhile
+          return; // trimmed or compacted concurrently
         }
         digests.put(broker, digest.get());
       } catch (IOException e) {
-        // The broker is stopping, its disk fails, or its node is away: compares the other replicas.
-        LOG.info("not compared: topic={} broker={}", topic.name(), broker, e);
-        missing.add(broker);
+        // The broker is stopping, its disk is failing or its node is unreachable. Continue with the
+        // other replicas.
+        LOG.info(
+            "cannot read segment, skipping replica: topic={} broker={}", topic.name(), broker, e);
+        missingBrokers.add(broker);
       }
     }
     if (digests.isEmpty()) {
@@ -189,14 +193,14 @@ final class PartitionComparison {
     }
     digests.forEach(
         (broker, digest) ->
-            digest.corruptRanges().forEach(range -> damaged.add(damage(broker, range))));
-    long from = Math.max(startOffset, shared.upTo.baseOffset());
-    comparedOffsets += Math.max(0, Math.min(endOffset, shared.nextOffset) - from);
-    bytes += shared.upTo.sizeBytes();
-    differing.addAll(shared.sizesFit ? odd(digests) : digests.keySet());
+            digest.corruptRanges().forEach(range -> corruptRanges.add(toDamage(broker, range))));
+    long fromOffset = Math.max(startOffset, segment.shortest.baseOffset());
+    comparedOffsets += Math.max(0, Math.min(endOffset, segment.nextOffset) - fromOffset);
+    comparedBytes += segment.shortest.sizeBytes();
+    differingBrokers.addAll(segment.sizesConsistent ? outliers(digests) : digests.keySet());
   }
 
-  private Damage damage(int broker, CorruptRange range) {
+  private Damage toDamage(int broker, CorruptRange range) {
     return new Damage(
         broker,
         Path.of(layouts.get(broker).directory(), range.position().fileName()),
@@ -207,18 +211,18 @@ final class PartitionComparison {
   }
 
   /**
-   * Returns the brokers whose bytes differ from those of the majority; all brokers if there is
-   * none.
+   * Returns the brokers whose digest differs from the majority, or all brokers if there is no
+   * majority.
    */
-  private static Collection<Integer> odd(Map<Integer, SegmentDigest> digests) {
+  private static Collection<Integer> outliers(Map<Integer, SegmentDigest> digests) {
     Map<String, List<Integer>> byDigest = new HashMap<>();
     digests.forEach(
         (broker, digest) ->
             byDigest.computeIfAbsent(digest.sha256(), _ -> new ArrayList<>()).add(broker));
-    for (List<Integer> same : byDigest.values()) {
-      if (2 * same.size() > digests.size()) {
+    for (List<Integer> matchingBrokers : byDigest.values()) {
+      if (2 * matchingBrokers.size() > digests.size()) {
         List<Integer> others = new ArrayList<>(digests.keySet());
-        others.removeAll(same);
+        others.removeAll(matchingBrokers);
         return others;
       }
     }

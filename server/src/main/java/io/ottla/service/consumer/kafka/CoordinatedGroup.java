@@ -5,14 +5,17 @@ import io.ottla.state.group.model.Group;
 import java.util.Optional;
 
 /**
- * A group as its coordinator knows it. Immutable.
+ * The coordinator's view of a consumer group. Immutable.
  *
- * @param recorded the group's records, which may be empty while the first members join
- * @param classic what members of Kafka's classic protocol do; empty for other protocols
+ * @param persisted the persisted group state, which may be empty while the first members are
+ *     joining
+ * @param classic the membership state of the classic Kafka group protocol; empty for other
+ *     protocols
  */
-public record CoordinatedGroup(Group recorded, Optional<ClassicDescription> classic) {
-  /** Returns whether the group has neither members nor records. */
+public record CoordinatedGroup(Group persisted, Optional<ClassicDescription> classic) {
+  /** Returns whether the group has neither members nor persisted state. */
   boolean isAbsent() {
-    return recorded.isEmpty() && classic.filter(one -> !one.members().isEmpty()).isEmpty();
+    return persisted.isEmpty()
+        && classic.filter(description -> !description.members().isEmpty()).isEmpty();
   }
 }

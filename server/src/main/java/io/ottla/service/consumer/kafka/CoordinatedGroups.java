@@ -21,102 +21,118 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Lists, describes and deletes the groups of one coordinator, whatever their protocol is. */
+/** Lists, describes and deletes the groups of one coordinator, regardless of their protocol. */
 public final class CoordinatedGroups {
-  private final TopicDirectory described;
-  private final TopicDirectory operated;
+  private final TopicDirectory describeDirectory;
+  private final TopicDirectory operateDirectory;
   private final GroupCoordinators coordinators;
-  private final DeleteGroup delete;
+  private final DeleteGroup deleteGroup;
 
   /**
-   * Creates the use case.
+   * Creates the service for one principal.
    *
-   * @param described the directory as the caller may see it
-   * @param operated the directory as the caller may change it
+   * @param describeDirectory the directory, restricted to what the principal may describe
+   * @param operateDirectory the directory, restricted to what the principal may modify
    */
   public CoordinatedGroups(
-      TopicDirectory described, TopicDirectory operated, GroupCoordinators coordinators) {
-    this.described = described;
-    this.operated = operated;
+      TopicDirectory describeDirectory,
+      TopicDirectory operateDirectory,
+      GroupCoordinators coordinators) {
+    this.describeDirectory = describeDirectory;
+    this.operateDirectory = operateDirectory;
     this.coordinators = coordinators;
-    this.delete = new DeleteGroup(operated, coordinators);
+    this.deleteGroup = new DeleteGroup(operateDirectory, coordinators);
   }
 
   /**
-   * Returns the groups of a data group's coordinator by name, without inactive consumers that were
-   * created without a group.
+   * Lists the groups coordinated by a data group, sorted by name. Omits groups that the principal
+   * may not describe, and the implicit groups of inactive standalone consumers.
    */
   public ServiceResult<List<CoordinatedGroup>> list(ServingCluster cluster, int dataGroup) {
-    CoordinatorRuntime runner = coordinators.of(cluster, cluster.dataGroup(dataGroup));
-    return runner
-        .decide(s -> s.classic().describeAll(s.nowMs()))
-        .then(granted -> ServiceResult.ok(list(cluster, runner, granted.value())));
+    CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, cluster.dataGroup(dataGroup));
+    return runtime
+        .decide(context -> context.classic().describeAll(context.nowMs()))
+        .then(granted -> ServiceResult.ok(list(cluster, runtime, granted.value())));
   }
 
   private List<CoordinatedGroup> list(
       ServingCluster cluster,
-      CoordinatorRuntime runner,
+      CoordinatorRuntime runtime,
       SortedMap<String, ClassicDescription> classic) {
-    SortedMap<String, CoordinatedGroup> all = new TreeMap<>();
+    SortedMap<String, CoordinatedGroup> groupsByName = new TreeMap<>();
     classic.forEach(
-        (name, one) -> all.put(name, new CoordinatedGroup(Group.empty(name), Optional.of(one))));
-    runner
+        (name, description) ->
+            groupsByName.put(
+                name, new CoordinatedGroup(Group.empty(name), Optional.of(description))));
+    runtime
         .groups()
         .map(GroupView::groups)
         .orElse(List.of())
-        .forEach(group -> all.put(group.name(), of(group, classic.get(group.name()))));
-    AuthorizationContext permit = described.authorization();
-    return all.values().stream()
+        .forEach(
+            group -> groupsByName.put(group.name(), combine(group, classic.get(group.name()))));
+    AuthorizationContext authorization = describeDirectory.authorization();
+    return groupsByName.values().stream()
         .filter(group -> !group.isAbsent())
-        .filter(group -> permit.allowsGroup(cluster.name(), group.recorded().name()))
-        .filter(one -> !one.recorded().isImplicit() || one.recorded().hasActiveMembers())
+        .filter(group -> authorization.allowsGroup(cluster.name(), group.persisted().name()))
+        .filter(group -> !group.persisted().isImplicit() || group.persisted().hasActiveMembers())
         .toList();
   }
 
-  private static CoordinatedGroup of(Group recorded, @Nullable ClassicDescription classic) {
+  private static CoordinatedGroup combine(Group persisted, @Nullable ClassicDescription classic) {
     boolean isClassic =
-        recorded.header().map(GroupHeader::protocol).filter(GroupHeader.CLASSIC::equals).isPresent()
-            || recorded.header().isEmpty();
+        persisted
+                .header()
+                .map(GroupHeader::protocol)
+                .filter(GroupHeader.CLASSIC::equals)
+                .isPresent()
+            || persisted.header().isEmpty();
     return new CoordinatedGroup(
-        recorded, isClassic ? Optional.ofNullable(classic) : Optional.empty());
+        persisted, isClassic ? Optional.ofNullable(classic) : Optional.empty());
   }
 
-  /** Returns one group. */
+  /**
+   * Describes a group. Fails with {@code GROUP_NOT_FOUND} if it has neither members nor persisted
+   * state.
+   */
   public ServiceResult<CoordinatedGroup> describe(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden = described.authorization().checkGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden =
+        describeDirectory.authorization().checkGroup(cluster.name(), name);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    CoordinatorRuntime runner = coordinators.of(cluster, name);
-    return runner
-        .decide(s -> s.classic().describe(name, s.nowMs()))
+    CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, name);
+    return runtime
+        .decide(context -> context.classic().describe(name, context.nowMs()))
         .then(
             granted -> {
-              Group recorded =
-                  runner.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
-              CoordinatedGroup group = of(shown(cluster, recorded), granted.value());
+              Group persisted =
+                  runtime.groups().flatMap(view -> view.group(name)).orElse(Group.empty(name));
+              CoordinatedGroup group = combine(redactMembers(cluster, persisted), granted.value());
               return group.isAbsent()
                   ? ServiceResult.rejected(
                       ErrorCode.GROUP_NOT_FOUND,
-                      "there is no group " + ServiceError.abbreviate(name))
+                      "group " + ServiceError.abbreviate(name) + " does not exist")
                   : ServiceResult.ok(group);
             });
   }
 
-  /** Returns the group with its members as the caller may see them. */
-  private Group shown(ServingCluster cluster, Group group) {
+  /** Returns the group without the member details that the principal may not see. */
+  private Group redactMembers(ServingCluster cluster, Group group) {
     SortedMap<String, Member> members = new TreeMap<>(group.members());
     members.replaceAll(
         (_, member) ->
-            described.authorization().withAuthorizedTopics(cluster.name(), group.name(), member));
+            describeDirectory
+                .authorization()
+                .withAuthorizedTopics(cluster.name(), group.name(), member));
     return new Group(group.name(), group.header(), members, group.offsets());
   }
 
-  /** Deletes a group without active members, with its commits. */
+  /** Deletes a group and its committed offsets. Fails if the group has active members. */
   public ServiceResult<Done> delete(ServingCluster cluster, String name) {
-    Optional<ServiceError> forbidden = operated.authorization().checkGroup(cluster.name(), name);
+    Optional<ServiceError> forbidden =
+        operateDirectory.authorization().checkGroup(cluster.name(), name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
-        : delete.delete(Optional.of(cluster.name()), name);
+        : deleteGroup.delete(Optional.of(cluster.name()), name);
   }
 }

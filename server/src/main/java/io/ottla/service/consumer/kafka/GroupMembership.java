@@ -34,12 +34,15 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Lets clients be members of classic groups. A join waits for the other members, and a sync for the
- * leader, so that an answer is never {@link Waiting}. Thread-safe.
+ * Handles the group membership requests of Kafka clients. A join blocks until the other members
+ * have joined, and a sync until the group leader has sent the assignment, so callers never receive
+ * {@link Waiting}. Thread-safe.
  */
 public final class GroupMembership {
-  /** The longest wait between two looks at the group, in case a wake-up has been missed. */
-  private static final long MOST_WAIT_MS = 5_000;
+  /**
+   * Maximum interval between checks of a pending request, as a safeguard against a missed wakeup.
+   */
+  private static final long MAX_WAIT_MS = 5_000;
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
@@ -53,170 +56,189 @@ public final class GroupMembership {
   }
 
   /**
-   * Joins a group, and waits until all its members have done so.
+   * Handles JoinGroup. Blocks until the join phase of the rebalance completes.
    *
-   * @throws InterruptedException if the process stops
+   * @throws InterruptedException if the server is shutting down
    */
   public ServiceResult<KafkaGroupReply<JoinResult>> join(
       ServingCluster cluster, ClassicRequest.Join request) throws InterruptedException {
     List<String> topics =
         request.protocols().stream().flatMap(protocol -> protocol.topics().stream()).toList();
-    Optional<ServiceError> refusal = refusalToRead(cluster, request.group(), topics);
-    return refusal.isPresent()
-        ? ServiceResult.rejected(refusal.get())
-        : decide(
+    Optional<ServiceError> error = validateSubscription(cluster, request.group(), topics);
+    return error.isPresent()
+        ? ServiceResult.rejected(error.get())
+        : decideAndAwait(
             cluster,
             request,
-            s -> s.classic().join(request, s.topics(), s.nowMs()),
-            (s, ticket) -> s.classic().pollJoin(ticket, s.topics(), s.nowMs()));
+            context -> context.classic().join(request, context.topics(), context.nowMs()),
+            (context, ticket) ->
+                context.classic().pollJoin(ticket, context.topics(), context.nowMs()));
   }
 
   /**
-   * Asks for a member's assignment, and waits until the leader has shared out the partitions.
+   * Handles SyncGroup. Blocks until the group leader has sent the assignment.
    *
-   * @throws InterruptedException if the process stops
+   * @throws InterruptedException if the server is shutting down
    */
   public ServiceResult<KafkaGroupReply<SyncResult>> sync(
       ServingCluster cluster, ClassicRequest.Sync request) throws InterruptedException {
-    Optional<ServiceError> forbidden = forbidden(cluster, request);
+    Optional<ServiceError> forbidden = authorizeGroup(cluster, request);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
-        : decide(
+        : decideAndAwait(
             cluster,
             request,
-            s -> s.classic().sync(request, s.topics(), s.nowMs()),
-            (s, ticket) -> s.classic().pollSync(ticket, s.topics(), s.nowMs()));
+            context -> context.classic().sync(request, context.topics(), context.nowMs()),
+            (context, ticket) ->
+                context.classic().pollSync(ticket, context.topics(), context.nowMs()));
   }
 
-  /** Keeps a member's session alive. */
+  /** Handles a heartbeat of the classic protocol, which renews the member's session. */
   public ServiceResult<KafkaGroupReply<Acknowledged>> heartbeat(
       ServingCluster cluster, ClassicRequest.Heartbeat request) {
-    return decide(cluster, request, s -> s.classic().heartbeat(request, s.topics(), s.nowMs()));
+    return decide(
+        cluster,
+        request,
+        context -> context.classic().heartbeat(request, context.topics(), context.nowMs()));
   }
 
-  /** Takes the heartbeat of a member of Kafka's consumer protocol, by which it also joins. */
+  /** Handles ConsumerGroupHeartbeat (KIP-848), which members also use to join the group. */
   public ServiceResult<KafkaGroupReply<ConsumerHeartbeatResult>> heartbeat(
       ServingCluster cluster, ConsumerRequest request) {
-    Optional<ServiceError> refusal =
-        refusalToRead(cluster, request.group(), request.topics().orElse(List.of()));
-    if (refusal.isPresent()) {
-      return ServiceResult.rejected(refusal.get());
+    Optional<ServiceError> error =
+        validateSubscription(cluster, request.group(), request.topics().orElse(List.of()));
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
-    CoordinatorRuntime runner = coordinators.of(cluster, request.group());
-    return withMatches(cluster, runner, request)
+    CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
+    return resolvePattern(cluster, runtime, request)
         .then(
-            whole ->
-                runner.decide(
-                    s -> s.coordinators().consumer().heartbeat(whole, s.topics(), s.nowMs())))
+            resolved ->
+                runtime.decide(
+                    context ->
+                        context
+                            .coordinators()
+                            .consumer()
+                            .heartbeat(resolved, context.topics(), context.nowMs())))
         .then(granted -> ServiceResult.ok(granted.value()));
   }
 
   /**
-   * Adds the topics that the member's pattern stands for, as far as the caller may read them in the
-   * group. If the coordinator knows of another pattern, it has the member say everything again.
+   * Resolves the member's subscription pattern to the topics that the principal may read in this
+   * group, and adds them to the request. If the coordinator has a different pattern by the time it
+   * handles the request, it makes the member resend its full state.
    */
-  private ServiceResult<ConsumerRequest> withMatches(
-      ServingCluster cluster, CoordinatorRuntime runner, ConsumerRequest request) {
+  private ServiceResult<ConsumerRequest> resolvePattern(
+      ServingCluster cluster, CoordinatorRuntime runtime, ConsumerRequest request) {
     String group = request.group();
     String pattern =
         request.effectivePattern(
-            runner.groups().flatMap(all -> all.group(group)).orElse(Group.empty(group)));
+            runtime.groups().flatMap(groups -> groups.group(group)).orElse(Group.empty(group)));
     if (pattern.isEmpty() || request.epoch() < 0) {
       return ServiceResult.ok(request);
     }
     Predicate<String> isAllowed =
         topic -> directory.authorization().allowsTopicInGroup(cluster.name(), topic, group);
     return patterns
-        .matches(cluster, pattern)
+        .matchingTopics(cluster, pattern)
         .then(
-            all ->
+            topics ->
                 ServiceResult.ok(
                     request.withMatches(
-                        new ResolvedPattern(pattern, all.stream().filter(isAllowed).toList()))));
+                        new ResolvedPattern(pattern, topics.stream().filter(isAllowed).toList()))));
   }
 
-  /** Removes members from their group. */
+  /** Handles LeaveGroup, which removes one or more members from their group. */
   public ServiceResult<KafkaGroupReply<LeaveResult>> leave(
       ServingCluster cluster, ClassicRequest.Leave request) {
-    return decide(cluster, request, s -> s.classic().leave(request, s.topics(), s.nowMs()));
+    return decide(
+        cluster,
+        request,
+        context -> context.classic().leave(request, context.topics(), context.nowMs()));
   }
 
   private <T> ServiceResult<KafkaGroupReply<T>> decide(
       ServingCluster cluster,
       ClassicRequest request,
-      Function<DecisionContext, Decision<KafkaGroupReply<T>>> decide) {
-    Optional<ServiceError> forbidden = forbidden(cluster, request);
+      Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation) {
+    Optional<ServiceError> forbidden = authorizeGroup(cluster, request);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : coordinators
-            .of(cluster, request.group())
-            .decide(decide)
+            .runtimeFor(cluster, request.group())
+            .decide(operation)
             .then(granted -> ServiceResult.ok(granted.value()));
   }
 
-  /** A member that may not read a topic would only keep its partitions from the others. */
-  private Optional<ServiceError> refusalToRead(
+  /**
+   * Validates the group name and authorizes the group and topics. A member without permission to
+   * read a topic is rejected, since partitions assigned to it would never be consumed.
+   */
+  private Optional<ServiceError> validateSubscription(
       ServingCluster cluster, String group, List<String> topics) {
-    return ConsumerRegistration.groupRefusal(Optional.of(group))
+    return ConsumerRegistration.validateGroupName(Optional.of(group))
         .or(() -> directory.authorization().checkGroup(cluster.name(), group))
         .or(() -> directory.authorization().checkTopics(cluster.name(), topics, group))
-        .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
+        .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
   }
 
-  private Optional<ServiceError> forbidden(ServingCluster cluster, ClassicRequest request) {
+  private Optional<ServiceError> authorizeGroup(ServingCluster cluster, ClassicRequest request) {
     return directory.authorization().checkGroup(cluster.name(), request.group());
   }
 
-  /** Decides, and waits as long as the answer depends on others. */
-  private <T> ServiceResult<KafkaGroupReply<T>> decide(
+  /** Runs an operation on the coordinator, and blocks while its result depends on other members. */
+  private <T> ServiceResult<KafkaGroupReply<T>> decideAndAwait(
       ServingCluster cluster,
       ClassicRequest request,
-      Function<DecisionContext, Decision<KafkaGroupReply<T>>> begin,
-      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> ask)
+      Function<DecisionContext, Decision<KafkaGroupReply<T>>> operation,
+      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion)
       throws InterruptedException {
-    CoordinatorRuntime runner = coordinators.of(cluster, request.group());
-    return switch (runner.decide(begin)) {
-      case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError refusal) ->
-          ServiceResult.rejected(refusal);
+    CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, request.group());
+    return switch (runtime.decide(operation)) {
+      case ServiceResult.Rejected<GrantedValue<KafkaGroupReply<T>>>(ServiceError error) ->
+          ServiceResult.rejected(error);
       case ServiceResult.Ok<GrantedValue<KafkaGroupReply<T>>>(
               GrantedValue<KafkaGroupReply<T>> granted) ->
           granted.value() instanceof Waiting<T>(Ticket ticket, long _)
-              ? await(cluster, runner, granted, ticket, ask)
+              ? awaitCompletion(cluster, runtime, granted, ticket, checkCompletion)
               : ServiceResult.ok(granted.value());
     };
   }
 
-  /** Registers, looks and waits, in this order, so that no wake-up is missed. */
-  private static <T> ServiceResult<KafkaGroupReply<T>> await(
+  /**
+   * Blocks until a pending join or sync completes. The waiter is registered before the first check,
+   * so that no wakeup is missed.
+   */
+  private static <T> ServiceResult<KafkaGroupReply<T>> awaitCompletion(
       ServingCluster cluster,
-      CoordinatorRuntime runner,
+      CoordinatorRuntime runtime,
       GrantedValue<KafkaGroupReply<T>> waiting,
       Ticket ticket,
-      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> ask)
+      BiFunction<DecisionContext, Ticket, Decision<KafkaGroupReply<T>>> checkCompletion)
       throws InterruptedException {
     MemberKey member = new MemberKey(ticket.group(), ticket.member().memberId());
     AtomicLong nowMs = new AtomicLong();
     try (Waiter waiter = LeaderRetry.registerWaiter(cluster)) {
-      runner.polls().add(member, waiter);
+      runtime.polls().add(member, waiter);
       try {
         while (true) {
-          ServiceResult<KafkaGroupReply<T>> answer =
-              runner.decide(
-                  waiting.coordination(),
-                  scene -> {
-                    nowMs.set(scene.nowMs());
-                    return ask.apply(scene, ticket);
+          ServiceResult<KafkaGroupReply<T>> result =
+              runtime.decide(
+                  waiting.coordinator(),
+                  context -> {
+                    nowMs.set(context.nowMs());
+                    return checkCompletion.apply(context, ticket);
                   });
-          if (!(answer
+          if (!(result
               instanceof
               ServiceResult.Ok<KafkaGroupReply<T>>(Waiting<T>(Ticket _, long untilMs)))) {
-            return answer;
+            return result;
           }
-          long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MOST_WAIT_MS);
+          long waitMs = Math.clamp(untilMs - nowMs.get(), 1, MAX_WAIT_MS);
           waiter.await(Duration.ofMillis(waitMs).toNanos());
         }
       } finally {
-        runner.polls().remove(member, waiter);
+        runtime.polls().remove(member, waiter);
       }
     }
   }

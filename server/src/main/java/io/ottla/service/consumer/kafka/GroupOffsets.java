@@ -46,103 +46,124 @@ import java.util.TreeSet;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** The commits of groups, as Kafka's clients make and read them. Thread-safe. */
+/** Commits, fetches and deletes consumer group offsets for Kafka clients. Thread-safe. */
 public final class GroupOffsets {
-  private static final int MOST_HELD_BYTES = 2 << 20;
+  private static final int MAX_PENDING_OFFSET_BYTES = 2 << 20;
 
   private final TopicDirectory directory;
-  private final TopicDirectory described;
+  private final TopicDirectory describeDirectory;
   private final GroupCoordinators coordinators;
 
   /**
-   * Creates the use case.
+   * Creates the service for one principal.
    *
-   * @param directory the directory as the caller may consume it
-   * @param described the directory as the caller may see it
+   * @param directory the directory, restricted to what the principal may consume
+   * @param describeDirectory the directory, restricted to what the principal may describe
    */
   public GroupOffsets(
-      TopicDirectory directory, TopicDirectory described, GroupCoordinators coordinators) {
+      TopicDirectory directory, TopicDirectory describeDirectory, GroupCoordinators coordinators) {
     this.directory = directory;
-    this.described = described;
+    this.describeDirectory = describeDirectory;
     this.coordinators = coordinators;
   }
 
   /**
    * An offset to commit.
    *
-   * @param offset any number, as with Kafka. kafkajs commits -2 for the earliest offset
-   * @param leaderEpoch the leader epoch of the last record read, -1 if not known
-   * @param metadata the caller's own text; empty if there is none
+   * @param offset not range-checked, as in Kafka. For example, KafkaJS commits -2 for the earliest
+   *     offset
+   * @param leaderEpoch the leader epoch of the last consumed record, or -1 if unknown
+   * @param metadata client-defined text; empty if there is none
    */
   public record KafkaCommit(
       NamedTopicPartition partition, long offset, int leaderEpoch, String metadata) {}
 
   /**
-   * A request to commit.
+   * An offset commit request.
    *
-   * @param generation {@link ClassicRequest#NO_GENERATION} if the caller is no member
+   * @param generation the group generation, or {@link ClassicRequest#NO_GENERATION} if the client
+   *     is not a group member
    */
   public record KafkaCommitRequest(
-      String group, RequestingMember caller, int generation, List<KafkaCommit> commits) {
+      String group, RequestingMember member, int generation, List<KafkaCommit> commits) {
     public KafkaCommitRequest {
       commits = List.copyOf(commits);
     }
   }
 
   /**
-   * The outcome of a commit.
+   * The outcome of an offset commit.
    *
-   * @param refusals why single offsets were not committed, in the order of the request
+   * @param reply the group-level result
+   * @param errors the validation error of each offset, in request order; empty for a valid offset
    */
   public record CommitOutcome(
-      KafkaGroupReply<Acknowledged> reply, List<Optional<ErrorCode>> refusals) {
+      KafkaGroupReply<Acknowledged> reply, List<Optional<ErrorCode>> errors) {
     public CommitOutcome {
-      refusals = List.copyOf(refusals);
+      errors = List.copyOf(errors);
     }
   }
 
-  /** Commits the offsets that are valid. An answered commit is on the disks of a majority. */
+  /**
+   * Commits the valid offsets of a request. Blocks until they are durable on a majority of
+   * replicas.
+   */
   public ServiceResult<CommitOutcome> commit(ServingCluster cluster, KafkaCommitRequest request) {
-    return checked(
+    return validateAndCommit(
         cluster,
         request,
         commit ->
             coordinators
-                .of(cluster, request.group())
-                .decide(s -> s.coordinators().commit(commit, s.topics(), s.nowMs()))
+                .runtimeFor(cluster, request.group())
+                .decide(
+                    context ->
+                        context.coordinators().commit(commit, context.topics(), context.nowMs()))
                 .map(granted -> granted.value()));
   }
 
   /**
-   * Holds the valid offsets back until the transaction of this number ends (KIP-447). The member is
-   * checked again once they are held. So either its transaction has to abort, or each later owner
-   * of the partitions finds them held.
+   * Stores the valid offsets of a request as pending until the given transaction ends (KIP-447).
+   *
+   * <p>The member is validated both before and after the offsets are stored. After a concurrent
+   * rebalance, therefore, either the transaction has to abort, or every later owner of the
+   * partitions sees the pending offsets.
    */
-  public ServiceResult<CommitOutcome> hold(
-      ServingCluster cluster, KafkaCommitRequest request, ProducerKey producer, long number) {
-    return checked(cluster, request, commit -> holdIfMember(cluster, commit, producer, number));
+  public ServiceResult<CommitOutcome> commitInTransaction(
+      ServingCluster cluster,
+      KafkaCommitRequest request,
+      ProducerKey producer,
+      long transactionNumber) {
+    return validateAndCommit(
+        cluster, request, commit -> holdIfMember(cluster, commit, producer, transactionNumber));
   }
 
   private ServiceResult<KafkaGroupReply<Acknowledged>> holdIfMember(
-      ServingCluster cluster, ClassicRequest.Commit commit, ProducerKey producer, long number) {
-    CoordinatorRuntime runner = coordinators.of(cluster, commit.group());
+      ServingCluster cluster,
+      ClassicRequest.Commit commit,
+      ProducerKey producer,
+      long transactionNumber) {
+    CoordinatorRuntime runtime = coordinators.runtimeFor(cluster, commit.group());
     DataGroup group = GroupCoordinators.dataGroupOf(cluster, commit.group());
-    ServiceResult<KafkaGroupReply<Acknowledged>> membership = mayCommit(runner, commit);
+    ServiceResult<KafkaGroupReply<Acknowledged>> membership = validateMember(runtime, commit);
     boolean isAllowed = membership instanceof ServiceResult.Ok<?>(KafkaGroupReply.Ready<?> _);
     if (!isAllowed || commit.offsets().isEmpty()) {
       return membership;
     }
-    ByteBuffer entry = runner.entryOf(offsetRecords(commit)).orElse(null);
+    ByteBuffer entry = runtime.encodeEntry(offsetRecords(commit)).orElse(null);
     if (entry == null
-        || entry.remaining() > MOST_HELD_BYTES
+        || entry.remaining() > MAX_PENDING_OFFSET_BYTES
         || !cluster.groupMemoryLimit().hasCapacityFor(entry.remaining())) {
       return ServiceResult.ok(KafkaGroupReply.rejected(KafkaGroupError.GROUP_FULL));
     }
-    var held = new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
-    if (!group.submit(new StageOffsets(producer, number, held)).equals(CommandResult.DONE)) {
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "the offsets are not held yet");
+    var pendingOffsets =
+        new PendingOffsets(commit.group(), new TreeSet<>(commit.offsets().keySet()), entry);
+    if (!group
+        .submit(new StageOffsets(producer, transactionNumber, pendingOffsets))
+        .equals(CommandResult.DONE)) {
+      return ServiceResult.rejected(
+          ErrorCode.NOT_READY, "the transactional offsets could not be stored yet");
     }
-    return mayCommit(runner, commit);
+    return validateMember(runtime, commit);
   }
 
   private static List<GroupRecord> offsetRecords(ClassicRequest.Commit commit) {
@@ -153,28 +174,38 @@ public final class GroupOffsets {
     return records;
   }
 
-  /** Older producers do not say for which member they commit, and Kafka lets them. */
-  private static ServiceResult<KafkaGroupReply<Acknowledged>> mayCommit(
-      CoordinatorRuntime runner, ClassicRequest.Commit commit) {
+  /**
+   * Checks that the member may commit. Older producers send no member id or generation; as in
+   * Kafka, their commits are accepted.
+   */
+  private static ServiceResult<KafkaGroupReply<Acknowledged>> validateMember(
+      CoordinatorRuntime runtime, ClassicRequest.Commit commit) {
     boolean isAnonymous = commit.generation() < 0 && commit.member().memberId().isEmpty();
-    return runner
-        .decide(s -> s.coordinators().validateCommit(commit, s.topics(), s.nowMs()))
+    return runtime
+        .decide(
+            context ->
+                context.coordinators().validateCommit(commit, context.topics(), context.nowMs()))
         .map(
             granted ->
                 isAnonymous ? new KafkaGroupReply.Ready<>(new Acknowledged()) : granted.value());
   }
 
   /**
-   * Returns the partitions for which open transactions hold commits of a group; empty without a
-   * leader here. To be asked before {@link #fetch}.
+   * Returns the partitions for which the group has pending offsets in open transactions, or empty
+   * if the coordinator has no local leader. Must be called before {@link #fetch}.
    */
-  public Optional<Set<NamedTopicPartition>> unstable(ServingCluster cluster, String group) {
+  public Optional<Set<NamedTopicPartition>> unstablePartitions(
+      ServingCluster cluster, String group) {
     return GroupCoordinators.dataGroupOf(cluster, group)
         .localLeader()
         .map(
-            led ->
-                led.transactions().openTransactions().partitionsWithPendingOffsets(group).stream()
-                    .flatMap(held -> withTopicName(cluster, held).stream())
+            leader ->
+                leader
+                    .transactions()
+                    .openTransactions()
+                    .partitionsWithPendingOffsets(group)
+                    .stream()
+                    .flatMap(partition -> withTopicName(cluster, partition).stream())
                     .collect(Collectors.toSet()));
   }
 
@@ -187,148 +218,156 @@ public final class GroupOffsets {
         .map(topic -> new NamedTopicPartition(topic.name(), partition.partition()));
   }
 
-  private ServiceResult<CommitOutcome> checked(
+  private ServiceResult<CommitOutcome> validateAndCommit(
       ServingCluster cluster,
       KafkaCommitRequest request,
-      Function<ClassicRequest.Commit, ServiceResult<KafkaGroupReply<Acknowledged>>> decide) {
-    Optional<ServiceError> refusal = refusal(cluster, request.group());
-    if (refusal.isPresent()) {
-      return ServiceResult.rejected(refusal.get());
+      Function<ClassicRequest.Commit, ServiceResult<KafkaGroupReply<Acknowledged>>> committer) {
+    Optional<ServiceError> error = validateGroup(cluster, request.group());
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
     }
     long nowMs = cluster.clock().millis();
-    List<Optional<ErrorCode>> refusals = new ArrayList<>();
+    List<Optional<ErrorCode>> errors = new ArrayList<>();
     SortedMap<TopicPartition, CommittedOffset> offsets = new TreeMap<>();
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (KafkaCommit commit : request.commits()) {
-      switch (check(cluster, request.group(), commit)) {
+      switch (validateCommit(cluster, request.group(), commit)) {
         case ServiceResult.Ok<Topic>(Topic topic) -> {
-          refusals.add(Optional.empty());
+          errors.add(Optional.empty());
           TopicPartition partition = new TopicPartition(topic.id(), commit.partition().partition());
-          offsets.put(partition, stored(bounds, partition, commit, nowMs));
+          offsets.put(partition, toCommittedOffset(bounds, partition, commit, nowMs));
         }
-        case ServiceResult.Rejected<Topic>(ServiceError why) -> {
-          if (why.code() == ErrorCode.NOT_READY) {
-            return ServiceResult.rejected(why);
+        case ServiceResult.Rejected<Topic>(ServiceError topicError) -> {
+          if (topicError.code() == ErrorCode.NOT_READY) {
+            return ServiceResult.rejected(topicError);
           }
-          refusals.add(Optional.of(why.code()));
+          errors.add(Optional.of(topicError.code()));
         }
       }
     }
     var commit =
-        new ClassicRequest.Commit(request.group(), request.caller(), request.generation(), offsets);
-    return decide.apply(commit).map(reply -> new CommitOutcome(reply, refusals));
+        new ClassicRequest.Commit(request.group(), request.member(), request.generation(), offsets);
+    return committer.apply(commit).map(reply -> new CommitOutcome(reply, errors));
   }
 
   /**
-   * Returns a commit as it is kept. Leader epochs begin at 1 here. So 0 comes from a Kafka, or from
-   * a client that knows no epochs, and says as little as -1.
+   * Converts a commit to its stored form. Ottla's leader epochs start at 1, so epoch 0 comes from a
+   * Kafka cluster or from a client without epoch support, and is treated as unknown, like -1.
    */
-  private static CommittedOffset stored(
+  private static CommittedOffset toCommittedOffset(
       LogBounds bounds, TopicPartition partition, KafkaCommit commit, long nowMs) {
     long offset = commit.offset();
     int leaderEpoch =
         commit.leaderEpoch() > 0 ? commit.leaderEpoch() : bounds.epochBefore(partition, offset);
-    CommittedOffset stored =
+    CommittedOffset committed =
         CommittedOffset.of(
             commit.partition().topic(), offset, leaderEpoch, commit.metadata(), nowMs);
-    return bounds.validatedOffset(partition, stored) == offset ? stored : stored.asDivergent();
+    return bounds.validatedOffset(partition, committed) == offset
+        ? committed
+        : committed.asDivergent();
   }
 
-  private Optional<ServiceError> refusal(ServingCluster cluster, String group) {
-    return ConsumerRegistration.groupRefusal(Optional.of(group))
+  private Optional<ServiceError> validateGroup(ServingCluster cluster, String group) {
+    return ConsumerRegistration.validateGroupName(Optional.of(group))
         .or(() -> directory.authorization().checkGroup(cluster.name(), group))
-        .or(() -> ConsumerRegistration.queueRefusal(cluster, group));
+        .or(() -> ConsumerRegistration.checkNotQueue(cluster, group));
   }
 
-  private ServiceResult<Topic> check(ServingCluster cluster, String group, KafkaCommit commit) {
+  private ServiceResult<Topic> validateCommit(
+      ServingCluster cluster, String group, KafkaCommit commit) {
     NamedTopicPartition partition = commit.partition();
     if (!directory.authorization().allowsTopicInGroup(cluster.name(), partition.topic(), group)) {
-      return ServiceResult.rejected(ErrorCode.FORBIDDEN, "no right to the topic");
+      return ServiceResult.rejected(ErrorCode.FORBIDDEN, "not authorized to access the topic");
     }
     int metadataBytes = commit.metadata().getBytes(StandardCharsets.UTF_8).length;
     if (metadataBytes > PartitionOffset.MAX_METADATA_BYTES) {
-      return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "the metadata is too long");
+      return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "the offset metadata is too large");
     }
     return ConsumerLookup.topic(cluster, partition.topic())
         .then(
             topic ->
-                ConsumerLookup.outOfRange(topic, partition.partition())
+                ConsumerLookup.validatePartition(topic, partition.partition())
                     .<ServiceResult<Topic>>map(ServiceResult::rejected)
                     .orElseGet(() -> ServiceResult.ok(topic)));
   }
 
-  /** Returns the commits of a group in the topics that the caller may see; none without a group. */
+  /**
+   * Returns a group's committed offsets in the topics that the principal may describe. The map is
+   * empty if the group does not exist.
+   */
   public ServiceResult<SortedMap<NamedTopicPartition, CommittedOffset>> fetch(
       ServingCluster cluster, String group) {
-    Optional<ServiceError> forbidden = described.authorization().checkGroup(cluster.name(), group);
+    Optional<ServiceError> forbidden =
+        describeDirectory.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
     return LeaderRetry.call(
         cluster,
         () -> {
-          Optional<GroupView> groups = coordinators.of(cluster, group).groups();
+          Optional<GroupView> groups = coordinators.runtimeFor(cluster, group).groups();
           return groups.isEmpty()
               ? ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, group))
               : ServiceResult.ok(
-                  named(cluster, groups.get().group(group).orElse(Group.empty(group))));
+                  visibleOffsets(cluster, groups.get().group(group).orElse(Group.empty(group))));
         });
   }
 
-  /** Returns whether the caller may see the commits of a group in this topic. */
-  public boolean shows(ServingCluster cluster, String group, String topic) {
-    return described.authorization().allowsTopicInGroup(cluster.name(), topic, group);
+  /** Returns whether the principal may see the group's committed offsets in this topic. */
+  public boolean canDescribe(ServingCluster cluster, String group, String topic) {
+    return describeDirectory.authorization().allowsTopicInGroup(cluster.name(), topic, group);
   }
 
-  private SortedMap<NamedTopicPartition, CommittedOffset> named(
+  private SortedMap<NamedTopicPartition, CommittedOffset> visibleOffsets(
       ServingCluster cluster, Group group) {
-    SortedMap<NamedTopicPartition, CommittedOffset> named =
+    SortedMap<NamedTopicPartition, CommittedOffset> offsets =
         new TreeMap<>(
             Comparator.comparing(NamedTopicPartition::topic)
                 .thenComparingInt(NamedTopicPartition::partition));
     LogBounds bounds = LeaderOffsets.now(cluster);
     for (var entry : group.offsets().entrySet()) {
       Optional<NamedTopicPartition> partition = withTopicName(cluster, entry.getKey());
-      if (partition.isPresent() && shows(cluster, group.name(), partition.get().topic())) {
+      if (partition.isPresent() && canDescribe(cluster, group.name(), partition.get().topic())) {
         CommittedOffset offset = entry.getValue();
-        named.put(
+        offsets.put(
             partition.get(),
             offset.isDivergent()
                 ? offset
                 : offset.withOffset(bounds.validatedOffset(entry.getKey(), offset)));
       }
     }
-    return named;
+    return offsets;
   }
 
   /**
-   * Removes commits. Those of topics that active members of the group read stay.
+   * Deletes committed offsets, except in topics that active members of the group subscribe to.
    *
-   * @return why single commits stay, in the order of the request
+   * @return the error for each partition, in request order; empty on success
    */
-  public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> forget(
+  public ServiceResult<KafkaGroupReply<List<Optional<ErrorCode>>>> deleteOffsets(
       ServingCluster cluster, String group, List<NamedTopicPartition> partitions) {
     Optional<ServiceError> forbidden = directory.authorization().checkGroup(cluster.name(), group);
     if (forbidden.isPresent()) {
       return ServiceResult.rejected(forbidden.get());
     }
-    Map<NamedTopicPartition, ErrorCode> refused = new HashMap<>();
-    SortedMap<TopicPartition, String> found = new TreeMap<>();
-    Map<TopicPartition, NamedTopicPartition> names = new HashMap<>();
+    Map<NamedTopicPartition, ErrorCode> errors = new HashMap<>();
+    SortedMap<TopicPartition, String> topicNames = new TreeMap<>();
+    Map<TopicPartition, NamedTopicPartition> requestedById = new HashMap<>();
     for (NamedTopicPartition partition : partitions) {
-      switch (check(cluster, group, new KafkaCommit(partition, 0, -1, ""))) {
+      switch (validateCommit(cluster, group, new KafkaCommit(partition, 0, -1, ""))) {
         case ServiceResult.Ok<Topic>(Topic topic) -> {
           TopicPartition id = new TopicPartition(topic.id(), partition.partition());
-          found.put(id, topic.name());
-          names.put(id, partition);
+          topicNames.put(id, topic.name());
+          requestedById.put(id, partition);
         }
-        case ServiceResult.Rejected<Topic>(ServiceError why) -> refused.put(partition, why.code());
+        case ServiceResult.Rejected<Topic>(ServiceError topicError) ->
+            errors.put(partition, topicError.code());
       }
     }
     return coordinators
-        .of(cluster, group)
-        .decide(s -> s.classic().deleteOffsets(group, found, s.nowMs()))
-        .map(granted -> deletionErrors(granted.value(), partitions, names, refused));
+        .runtimeFor(cluster, group)
+        .decide(context -> context.classic().deleteOffsets(group, topicNames, context.nowMs()))
+        .map(granted -> deletionErrors(granted.value(), partitions, requestedById, errors));
   }
 
   /**

@@ -14,42 +14,48 @@ import java.util.UUID;
 import java.util.regex.MatchResult;
 
 /**
- * Finds the topics whose whole names match a client's pattern, in the syntax of RE2 (KIP-848). The
- * server's own topics never match. Thread-safe.
+ * Resolves subscription patterns in RE2 syntax (KIP-848) to topic names. A pattern must match the
+ * entire name. Internal topics never match. Thread-safe.
  *
- * <p>RE2 takes time in proportion to the pattern's size, with all repetitions written out. So this
- * size is bounded before a pattern is compiled.
+ * <p>The cost of RE2 is proportional to the length of the pattern with all counted repetitions
+ * expanded, so that length is checked before the pattern is compiled.
  */
 public final class TopicPatterns {
-  /** The field that the refusal of a pattern blames. */
+  /** The field name reported in the error for an invalid pattern. */
   public static final String FIELD = "pattern";
 
-  private static final int MOST_SIZE = 2_000;
-  private static final int MOST_REMEMBERED_BYTES = 1 << 20;
-  private static final int ENTRY_BYTES = 200;
+  private static final int MAX_EXPANDED_LENGTH = 2_000;
+  private static final int MAX_CACHE_BYTES = 1 << 20;
+  private static final int ENTRY_OVERHEAD_BYTES = 200;
 
-  /** A counted repetition, with its largest count as the group. */
-  private static final java.util.regex.Pattern COUNT =
+  /** Matches a counted repetition and captures its largest count. */
+  private static final java.util.regex.Pattern REPETITION =
       java.util.regex.Pattern.compile("\\{(?:\\d+,)?(\\d+),?}");
 
-  /** Each heartbeat asks again, and all members of a group mostly have one pattern. */
-  private final Cache<PatternKey, List<String>> remembered =
+  /**
+   * Caches matches, since every heartbeat resolves the pattern and the members of a group usually
+   * use the same one.
+   */
+  private final Cache<PatternKey, List<String>> cache =
       Caffeine.newBuilder()
           .executor(Runnable::run)
-          .maximumWeight(MOST_REMEMBERED_BYTES)
+          .maximumWeight(MAX_CACHE_BYTES)
           .<PatternKey, List<String>>weigher(
-              (asked, names) -> ENTRY_BYTES + asked.pattern().length() + Long.BYTES * names.size())
+              (key, names) ->
+                  ENTRY_OVERHEAD_BYTES + key.pattern().length() + Long.BYTES * names.size())
           .build();
 
   private record PatternKey(UUID cluster, long appliedIndex, String pattern) {}
 
-  /** Returns the names of the cluster's topics that match now. */
-  ServiceResult<List<String>> matches(ServingCluster cluster, String pattern) {
+  /**
+   * Returns the names of the topics that currently match, or an error if the pattern is invalid.
+   */
+  ServiceResult<List<String>> matchingTopics(ServingCluster cluster, String pattern) {
     ClusterView view = cluster.view();
-    PatternKey asked = new PatternKey(cluster.id(), view.appliedIndex(), pattern);
-    List<String> known = remembered.getIfPresent(asked);
-    if (known != null) {
-      return ServiceResult.ok(known);
+    PatternKey key = new PatternKey(cluster.id(), view.appliedIndex(), pattern);
+    List<String> cached = cache.getIfPresent(key);
+    if (cached != null) {
+      return ServiceResult.ok(cached);
     }
     return compile(pattern)
         .then(
@@ -60,40 +66,48 @@ public final class TopicPatterns {
                       .map(Topic::name)
                       .filter(compiled::matches)
                       .toList();
-              remembered.put(asked, names);
+              cache.put(key, names);
               return ServiceResult.ok(names);
             });
   }
 
-  /** Returns the pattern, or a refusal if it is wrong or would take too much time or memory. */
+  /**
+   * Compiles a pattern. Returns an error if it is malformed or would use too much time or memory.
+   */
   static ServiceResult<Pattern> compile(String pattern) {
-    if (pattern.length() > MOST_SIZE || sizeOf(pattern) > MOST_SIZE) {
-      return refused(
-          "the pattern has more than %d characters with its repetitions".formatted(MOST_SIZE));
+    if (pattern.length() > MAX_EXPANDED_LENGTH || expandedLength(pattern) > MAX_EXPANDED_LENGTH) {
+      return invalidPattern(
+          "the pattern exceeds %d characters when its repetitions are expanded"
+              .formatted(MAX_EXPANDED_LENGTH));
     }
-    // The library never ends when it looks for the other case of some letters.
+    // RE2/J loops forever when it case-folds certain non-ASCII letters.
     if (pattern.contains("\\x{") || pattern.chars().anyMatch(c -> c > Byte.MAX_VALUE)) {
-      return refused("the pattern may have only ASCII, as the names of topics do, and no \\x{...}");
+      return invalidPattern(
+          "the pattern must contain only ASCII characters, like topic names, and no \\x{...}"
+              + " escapes");
     }
     try {
       return ServiceResult.ok(Pattern.compile(pattern));
     } catch (PatternSyntaxException e) {
-      return refused("the pattern is not in the syntax of RE2: " + e.getDescription());
+      return invalidPattern("the pattern is not valid RE2 syntax: " + e.getDescription());
     }
   }
 
   /**
-   * Returns an upper bound of the pattern's length with its repetitions written out. A count that
-   * may repeat more than one character is taken to repeat everything.
+   * Returns an upper bound on the pattern's length with counted repetitions expanded. A repetition
+   * that may apply to more than one character is assumed to apply to the entire pattern.
    */
-  private static double sizeOf(String pattern) {
+  private static double expandedLength(String pattern) {
     double size = pattern.length();
     double factor = 1;
-    for (MatchResult count : COUNT.matcher(pattern).results().toList()) {
-      double times = Math.max(1, Double.parseDouble(count.group(1)));
-      char before = count.start() == 0 ? ')' : pattern.charAt(count.start() - 1);
-      // Behind \Q\E, which is empty, a count repeats what stands before it.
-      if (before == ']' || before == '.' || (Character.isLetterOrDigit(before) && before != 'E')) {
+    for (MatchResult repetition : REPETITION.matcher(pattern).results().toList()) {
+      double times = Math.max(1, Double.parseDouble(repetition.group(1)));
+      char previous = repetition.start() == 0 ? ')' : pattern.charAt(repetition.start() - 1);
+      // 'E' may end an empty \Q\E, in which case the repetition applies to the preceding
+      // expression.
+      if (previous == ']'
+          || previous == '.'
+          || (Character.isLetterOrDigit(previous) && previous != 'E')) {
         size += times;
       } else {
         factor *= times;
@@ -102,7 +116,7 @@ public final class TopicPatterns {
     return size * factor;
   }
 
-  private static ServiceResult<Pattern> refused(String detail) {
+  private static ServiceResult<Pattern> invalidPattern(String detail) {
     return ServiceResult.rejected(ServiceError.invalid(FIELD, detail));
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Consumer groups as Kafka's clients use them: members that join and sync, commits by name, and
- * lists of groups. Each call waits on the caller's thread.
+ * Consumer group services for Kafka clients: membership, offset commits and group administration.
+ * Calls block the calling thread.
  */
 @NullMarked
 package io.ottla.service.consumer.kafka;

@@ -9,7 +9,7 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.service.consumer.offset.CommitResult.Committed;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.DecisionContext;
@@ -36,183 +36,210 @@ import java.util.function.Function;
 public final class CommitOffsets {
   private final ConsumerLookup consumers;
   private final GroupCoordinators coordinators;
-  private final ResetOffsets reset;
-  private final Histogram nanos;
+  private final ResetOffsets resetOffsets;
+  private final Histogram latencyNanos;
 
   public CommitOffsets(TopicDirectory directory, GroupCoordinators coordinators) {
     this(directory, coordinators, Histogram.ofNanos());
   }
 
-  private CommitOffsets(TopicDirectory directory, GroupCoordinators coordinators, Histogram nanos) {
-    this.nanos = nanos;
+  private CommitOffsets(
+      TopicDirectory directory, GroupCoordinators coordinators, Histogram latencyNanos) {
+    this.latencyNanos = latencyNanos;
     this.consumers = new ConsumerLookup(directory);
     this.coordinators = coordinators;
-    this.reset = new ResetOffsets(directory, coordinators);
+    this.resetOffsets = new ResetOffsets(directory, coordinators);
   }
 
   /**
-   * Returns the same use case for a caller who finds topics in this directory. Both share all
-   * state.
+   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * All other state is shared.
    */
-  public CommitOffsets with(TopicDirectory other) {
-    return new CommitOffsets(other, coordinators, nanos);
+  public CommitOffsets withDirectory(TopicDirectory directory) {
+    return new CommitOffsets(directory, coordinators, latencyNanos);
   }
 
-  /** Returns the times that commits took, in nanoseconds. */
-  public Histogram nanos() {
-    return nanos;
+  /** Returns the histogram of commit latency, in nanoseconds. */
+  public Histogram latencyNanos() {
+    return latencyNanos;
   }
 
-  /** Commits offsets. A commit that is answered is on the disks of a majority. */
+  /** Commits or resets offsets. Blocks until they are durable on a majority of replicas. */
   public ServiceResult<CommitResult> commit(CommitRequest request) {
     long startNanos = System.nanoTime();
     try {
-      return commitNow(request);
+      return execute(request);
     } finally {
-      nanos.addSince(startNanos);
+      latencyNanos.addSince(startNanos);
     }
   }
 
-  private ServiceResult<CommitResult> commitNow(CommitRequest request) {
+  private ServiceResult<CommitResult> execute(CommitRequest request) {
     return switch (request) {
-      case CommitRequest.ByConsumer asked -> plan(asked).then(CommitOffsets::execute);
-      case CommitRequest.Reset asked -> reset.reset(asked);
+      case CommitRequest.ByConsumer commit -> plan(commit).then(CommitOffsets::execute);
+      case CommitRequest.Reset reset -> resetOffsets.reset(reset);
     };
   }
 
   private static ServiceResult<CommitResult> execute(PlannedCommit plan) {
-    return plan.runner().decide(plan.decision()).map(granted -> plan.result(granted.value()));
+    return plan.runtime().decide(plan.operation()).map(granted -> plan.result(granted.value()));
   }
 
   /**
-   * A consumer's commit that is checked, and not decided yet.
+   * A validated offset commit that has not been submitted to the coordinator yet.
    *
-   * @param partitions the number of partitions that the request names
+   * @param partitionCount the number of partitions listed in the request; 0 for a commit of the
+   *     current position
+   * @param operation the operation to run on the coordinator
    */
   public record PlannedCommit(
-      FoundConsumer found,
-      CoordinatorRuntime runner,
-      int partitions,
-      Function<DecisionContext, Decision<GroupReply.Committed>> decision) {
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
+      int partitionCount,
+      Function<DecisionContext, Decision<GroupReply.Committed>> operation) {
     public CommitResult result(GroupReply.Committed reply) {
       return new CommitResult(
-          OptionalLong.of(found.consumer().id()), found.consumer().group(), committed(reply));
+          OptionalLong.of(consumerRef.consumer().id()),
+          consumerRef.consumer().group(),
+          committedOffsets(reply));
     }
   }
 
+  /**
+   * Validates a consumer's commit without executing it, so that it can also run as part of a
+   * transaction.
+   */
   public ServiceResult<PlannedCommit> plan(CommitRequest.ByConsumer request) {
     return consumers
         .find(request.consumerId())
         .then(
-            found ->
+            consumerRef ->
                 switch (request) {
-                  case CommitRequest.Position _ -> planPosition(found);
-                  case CommitRequest.UpToCursor(_, String cursor) -> planCursor(found, cursor);
+                  case CommitRequest.Position _ -> planPosition(consumerRef);
+                  case CommitRequest.UpToCursor(_, String cursor) ->
+                      planCursor(consumerRef, cursor);
                   case CommitRequest.Offsets(_, List<PartitionOffset> offsets) ->
-                      planOffsets(found, offsets);
+                      planOffsets(consumerRef, offsets);
                 });
   }
 
-  private ServiceResult<PlannedCommit> planPosition(FoundConsumer found) {
-    var commit = new GroupRequest.CommitPosition(found.consumer().group(), found.memberId());
+  private ServiceResult<PlannedCommit> planPosition(ConsumerRef consumerRef) {
+    var commit =
+        new GroupRequest.CommitPosition(consumerRef.consumer().group(), consumerRef.memberId());
     return ServiceResult.ok(
         new PlannedCommit(
-            found,
-            runner(found),
+            consumerRef,
+            runtimeFor(consumerRef),
             0,
-            s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs())));
+            context ->
+                context
+                    .http()
+                    .commit(commit, context.topics(), context.bounds(), context.nowMs())));
   }
 
-  private ServiceResult<PlannedCommit> planCursor(FoundConsumer found, String text) {
-    Optional<Cursor> cursor = Cursor.decode(text);
+  private ServiceResult<PlannedCommit> planCursor(ConsumerRef consumerRef, String encodedCursor) {
+    Optional<Cursor> cursor = Cursor.decode(encodedCursor);
     if (cursor.isEmpty()) {
       return ServiceResult.rejected(
-          ServiceError.invalid("cursor", "the cursor is not one that an answer gave"));
+          ServiceError.invalid("cursor", "invalid cursor: use one from an earlier response"));
     }
     var commit =
-        new GroupRequest.CommitCursor(found.consumer().group(), found.memberId(), cursor.get());
+        new GroupRequest.CommitCursor(
+            consumerRef.consumer().group(), consumerRef.memberId(), cursor.get());
     return ServiceResult.ok(
         new PlannedCommit(
-            found,
-            runner(found),
+            consumerRef,
+            runtimeFor(consumerRef),
             cursor.get().positions().size(),
-            s -> s.coordinator().commit(commit, s.topics(), s.bounds(), s.nowMs())));
+            context ->
+                context
+                    .http()
+                    .commit(commit, context.topics(), context.bounds(), context.nowMs())));
   }
 
   private ServiceResult<PlannedCommit> planOffsets(
-      FoundConsumer found, List<PartitionOffset> offsets) {
+      ConsumerRef consumerRef, List<PartitionOffset> offsets) {
     return LeaderRetry.call(
-            found.cluster(), () -> targets(offsets, name -> topicOf(found, runner(found), name)))
+            consumerRef.cluster(),
+            () ->
+                resolveTargets(
+                    offsets, name -> resolveTopic(consumerRef, runtimeFor(consumerRef), name)))
         .then(
             targets -> {
-              LogBounds bounds = LeaderOffsets.awaitConfirmed(found.cluster(), targets.keySet());
+              LogBounds bounds =
+                  LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
               var commit =
                   new GroupRequest.CommitOffsets(
-                      found.consumer().group(), found.memberId(), targets);
+                      consumerRef.consumer().group(), consumerRef.memberId(), targets);
               return ServiceResult.ok(
                   new PlannedCommit(
-                      found,
-                      runner(found),
+                      consumerRef,
+                      runtimeFor(consumerRef),
                       targets.size(),
-                      s -> s.coordinator().commit(commit, bounds, s.nowMs())));
+                      context -> context.http().commit(commit, bounds, context.nowMs())));
             });
   }
 
-  private CoordinatorRuntime runner(FoundConsumer found) {
-    return coordinators.of(found.cluster(), found.consumer().group());
+  private CoordinatorRuntime runtimeFor(ConsumerRef consumerRef) {
+    return coordinators.runtimeFor(consumerRef.cluster(), consumerRef.consumer().group());
   }
 
-  /** Returns the named topic, or the only topic that the consumer subscribed to. */
-  static ServiceResult<Topic> topicOf(
-      FoundConsumer found, CoordinatorRuntime runner, Optional<String> name) {
+  /**
+   * Resolves a topic name. If the name is absent, the consumer must subscribe to exactly one topic,
+   * which is returned.
+   */
+  static ServiceResult<Topic> resolveTopic(
+      ConsumerRef consumerRef, CoordinatorRuntime runtime, Optional<String> name) {
     if (name.isPresent()) {
-      return found.topic(name.get());
+      return consumerRef.topic(name.get());
     }
-    Optional<GroupView> groups = runner.groups();
+    Optional<GroupView> groups = runtime.groups();
     if (groups.isEmpty()) {
       return ServiceResult.rejected(
-          CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
+          CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group()));
     }
     List<String> subscribed =
         groups
             .get()
-            .group(found.consumer().group())
-            .flatMap(group -> group.member(found.memberId()))
+            .group(consumerRef.consumer().group())
+            .flatMap(group -> group.member(consumerRef.memberId()))
             .map(member -> member.subscription().topics())
             .orElse(List.of());
     return subscribed.size() == 1
-        ? found.topic(subscribed.getFirst())
+        ? consumerRef.topic(subscribed.getFirst())
         : ServiceResult.rejected(
             ServiceError.invalid(
-                "topic", "topic is required: the consumer does not have exactly one"));
+                "topic", "topic is required unless the consumer subscribes to exactly one topic"));
   }
 
   /**
-   * Checks the offsets one by one and returns them by partition. The first invalid offset refuses
-   * all of them.
+   * Validates the offsets and returns them by partition. The first invalid offset fails the entire
+   * request, and the error carries its index.
    */
-  static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> targets(
-      List<PartitionOffset> offsets, Function<Optional<String>, ServiceResult<Topic>> topics) {
+  static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveTargets(
+      List<PartitionOffset> offsets,
+      Function<Optional<String>, ServiceResult<Topic>> topicResolver) {
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
     for (int i = 0; i < offsets.size(); i++) {
       PartitionOffset offset = offsets.get(i);
-      switch (topics.apply(offset.topic())) {
-        case ServiceResult.Rejected<Topic>(ServiceError refusal) -> {
-          return ServiceResult.rejected(refusal.atIndex(i));
+      switch (topicResolver.apply(offset.topic())) {
+        case ServiceResult.Rejected<Topic>(ServiceError error) -> {
+          return ServiceResult.rejected(error.atIndex(i));
         }
         case ServiceResult.Ok<Topic>(Topic topic) -> {
-          Optional<ServiceError> refusal = check(topic, offset);
+          Optional<ServiceError> error = validate(topic, offset);
           String metadata = offset.metadata().orElse("");
           TopicPartition partition = new TopicPartition(topic.id(), offset.partition());
           OffsetToCommit target = new OffsetToCommit(topic.name(), offset.offset(), metadata);
-          if (refusal.isEmpty() && targets.put(partition, target) != null) {
-            refusal =
+          if (error.isEmpty() && targets.put(partition, target) != null) {
+            error =
                 Optional.of(
                     ServiceError.invalid(
-                        "partition", "partition " + offset.partition() + " is named twice"));
+                        "partition",
+                        "partition " + offset.partition() + " is listed more than once"));
           }
-          if (refusal.isPresent()) {
-            return ServiceResult.rejected(refusal.get().atIndex(i));
+          if (error.isPresent()) {
+            return ServiceResult.rejected(error.get().atIndex(i));
           }
         }
       }
@@ -220,9 +247,9 @@ public final class CommitOffsets {
     return ServiceResult.ok(targets);
   }
 
-  private static Optional<ServiceError> check(Topic topic, PartitionOffset offset) {
+  private static Optional<ServiceError> validate(Topic topic, PartitionOffset offset) {
     if (offset.offset() < 0) {
-      return Optional.of(ServiceError.invalid("offset", "offset must be 0 or more"));
+      return Optional.of(ServiceError.invalid("offset", "offset must not be negative"));
     }
     int metadataBytes =
         offset.metadata().map(m -> m.getBytes(StandardCharsets.UTF_8).length).orElse(0);
@@ -230,11 +257,11 @@ public final class CommitOffsets {
         ? Optional.of(
             ServiceError.invalid(
                 "metadata",
-                "metadata must have at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes"))
-        : ConsumerLookup.outOfRange(topic, offset.partition());
+                "metadata must be at most " + PartitionOffset.MAX_METADATA_BYTES + " bytes"))
+        : ConsumerLookup.validatePartition(topic, offset.partition());
   }
 
-  static List<Committed> committed(GroupReply.Committed reply) {
+  static List<Committed> committedOffsets(GroupReply.Committed reply) {
     return reply.offsets().entrySet().stream()
         .map(
             entry ->

@@ -4,17 +4,17 @@ import io.ottla.state.group.model.StartFrom;
 import java.util.List;
 import java.util.Optional;
 
-/** A request of {@code POST /offset}. */
+/** A request to commit or reset offsets ({@code POST /offset}). */
 public sealed interface CommitRequest {
-  /** A commit of one consumer. */
+  /** A commit on behalf of one consumer. */
   sealed interface ByConsumer extends CommitRequest {
     long consumerId();
   }
 
-  /** Commits everything that the consumer was given so far. */
+  /** Commits the consumer's current position, which covers all events delivered so far. */
   record Position(long consumerId) implements ByConsumer {}
 
-  /** Commits the events of the answer with this cursor, and of the answers before it. */
+  /** Commits all events up to and including the response that returned this cursor. */
   record UpToCursor(long consumerId, String cursor) implements ByConsumer {}
 
   /**
@@ -38,8 +38,9 @@ public sealed interface CommitRequest {
   /**
    * An offset to commit.
    *
+   * @param topic may be empty if the request or the subscription implies a single topic
    * @param offset the next offset to read
-   * @param metadata the caller's own note, up to {@link #MAX_METADATA_BYTES} in UTF-8
+   * @param metadata client-defined text, at most {@link #MAX_METADATA_BYTES} bytes in UTF-8
    */
   record PartitionOffset(
       Optional<String> topic, int partition, long offset, Optional<String> metadata) {

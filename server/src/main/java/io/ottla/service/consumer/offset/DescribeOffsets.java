@@ -12,7 +12,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
@@ -34,7 +34,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Describes the progress of consumers and groups. Thread-safe. */
+/** Describes the positions, committed offsets and lag of consumers and groups. Thread-safe. */
 public final class DescribeOffsets {
   private final TopicDirectory directory;
   private final ConsumerLookup consumers;
@@ -47,8 +47,8 @@ public final class DescribeOffsets {
   }
 
   /**
-   * Returns the progress in each partition that the consumer owns, or that the group knows. For a
-   * consumer without partitions, these are the partitions of its group.
+   * Returns the progress in each partition of a consumer or group. For a consumer with no assigned
+   * partitions, returns the partitions of its group.
    */
   public ServiceResult<OffsetsResult> describe(OffsetsRequest request) {
     return switch (request) {
@@ -58,22 +58,26 @@ public final class DescribeOffsets {
           topic.isPresent()
               ? directory
                   .topicForGroup(cluster, topic.get(), Optional.of(group))
-                  .then(found -> describe(found.cluster(), group, Optional.of(found.topic())))
-              : directory.cluster(cluster).then(found -> describe(found, group, Optional.empty()));
+                  .then(
+                      topicRef ->
+                          describe(topicRef.cluster(), group, Optional.of(topicRef.topic())))
+              : directory
+                  .cluster(cluster)
+                  .then(servingCluster -> describe(servingCluster, group, Optional.empty()));
     };
   }
 
-  private ServiceResult<OffsetsResult> describe(FoundConsumer found) {
+  private ServiceResult<OffsetsResult> describe(ConsumerRef consumerRef) {
     return progress(
-        found.cluster(),
-        found.consumer().group(),
+        consumerRef.cluster(),
+        consumerRef.consumer().group(),
         group -> {
           Set<TopicPartition> owned =
               group
-                  .member(found.memberId())
+                  .member(consumerRef.memberId())
                   .map(member -> new TreeSet<>(member.owned().keySet()))
                   .orElse(new TreeSet<>());
-          return owned.isEmpty() ? known(group) : owned;
+          return owned.isEmpty() ? partitionsOf(group) : owned;
         });
   }
 
@@ -84,22 +88,21 @@ public final class DescribeOffsets {
         name,
         group -> {
           if (topic.isEmpty()) {
-            return known(group);
+            return partitionsOf(group);
           }
-          Set<TopicPartition> all = new TreeSet<>();
+          Set<TopicPartition> partitions = new TreeSet<>();
           for (int i = 0; i < topic.get().partitions(); i++) {
-            all.add(new TopicPartition(topic.get().id(), i));
+            partitions.add(new TopicPartition(topic.get().id(), i));
           }
-          return all;
+          return partitions;
         });
   }
 
   /**
-   * Returns every partition of the group's topics, and every partition in which the group has a
-   * commit.
+   * Returns all partitions of the group's subscribed topics, plus those with a committed offset.
    */
-  public static Set<TopicPartition> known(Group group) {
-    Set<TopicPartition> known = new TreeSet<>(group.offsets().keySet());
+  public static Set<TopicPartition> partitionsOf(Group group) {
+    Set<TopicPartition> partitions = new TreeSet<>(group.offsets().keySet());
     group
         .header()
         .ifPresent(
@@ -110,66 +113,75 @@ public final class DescribeOffsets {
                     .forEach(
                         topic -> {
                           for (int i = 0; i < topic.partitions(); i++) {
-                            known.add(new TopicPartition(topic.id(), i));
+                            partitions.add(new TopicPartition(topic.id(), i));
                           }
                         }));
-    return known;
+    return partitions;
   }
 
   private ServiceResult<OffsetsResult> progress(
-      ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> wanted) {
+      ServingCluster cluster, String name, Function<Group, Set<TopicPartition>> partitionSelector) {
     Optional<ServiceError> forbidden = directory.authorization().checkGroup(cluster.name(), name);
     return forbidden.isPresent()
         ? ServiceResult.rejected(forbidden.get())
         : LeaderRetry.call(
             cluster,
             () ->
-                read(coordinators.of(cluster, name), cluster, name, wanted)
-                    .then(seen -> progress(cluster, seen, directory.authorization())));
+                readPositions(
+                        coordinators.runtimeFor(cluster, name), cluster, name, partitionSelector)
+                    .then(positions -> progress(cluster, positions, directory.authorization())));
   }
 
-  /** Looks at a group. Refuses if the group does not exist or its coordinator has no leader. */
-  public static ServiceResult<GroupPositions> read(
-      CoordinatorRuntime runner,
+  /**
+   * Reads a group and its positions in the selected partitions. Fails if the group does not exist
+   * or its coordinator has no leader.
+   */
+  public static ServiceResult<GroupPositions> readPositions(
+      CoordinatorRuntime runtime,
       ServingCluster cluster,
       String name,
-      Function<Group, Set<TopicPartition>> wanted) {
-    Optional<GroupPositions> seen = runner.read(name, wanted);
-    if (seen.isEmpty()) {
+      Function<Group, Set<TopicPartition>> partitionSelector) {
+    Optional<GroupPositions> positions = runtime.readPositions(name, partitionSelector);
+    if (positions.isEmpty()) {
       return ServiceResult.rejected(CoordinatorErrors.noCoordinator(cluster, name));
     }
-    return seen.get().group().isEmpty()
-        ? ServiceResult.rejected(noGroup(cluster, name))
-        : ServiceResult.ok(seen.get());
+    return positions.get().group().isEmpty()
+        ? ServiceResult.rejected(groupNotFound(cluster, name))
+        : ServiceResult.ok(positions.get());
   }
 
-  public static ServiceError noGroup(ServingCluster cluster, String name) {
+  public static ServiceError groupNotFound(ServingCluster cluster, String name) {
     return ServiceError.of(
         ErrorCode.GROUP_NOT_FOUND,
-        "there is no group " + ServiceError.abbreviate(name) + " in cluster " + cluster.name());
+        "group " + ServiceError.abbreviate(name) + " does not exist in cluster " + cluster.name());
   }
 
-  /** Returns the progress in those of the partitions that the permit covers in the group. */
+  /**
+   * Computes the progress in each partition, omitting topics that were deleted or that the
+   * principal may not access in this group. Fails if a partition is unavailable.
+   */
   public static ServiceResult<OffsetsResult> progress(
-      ServingCluster cluster, GroupPositions seen, AuthorizationContext permit) {
+      ServingCluster cluster, GroupPositions positions, AuthorizationContext authorization) {
     LeaderOffsets bounds = LeaderOffsets.now(cluster);
     List<PartitionProgress> progress = new ArrayList<>();
-    for (Map.Entry<TopicPartition, OptionalLong> entry : seen.positions().entrySet()) {
+    for (Map.Entry<TopicPartition, OptionalLong> entry : positions.positions().entrySet()) {
       TopicPartition partition = entry.getKey();
       Optional<Topic> topic = cluster.view().topic(partition.topicId());
       if (topic.isEmpty()
-          || !permit.allowsTopicInGroup(cluster.name(), topic.get().name(), seen.group().name())) {
+          || !authorization.allowsTopicInGroup(
+              cluster.name(), topic.get().name(), positions.group().name())) {
         continue;
       }
       Optional<Range> range =
           reader(bounds, partition)
               .flatMap(reader -> reader.stableRange(partition.topicId(), partition.partition()));
       if (range.isEmpty()) {
-        ServiceError refusal =
-            CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, cluster.view()));
-        return ServiceResult.rejected(refusal);
+        ServiceError error =
+            CoordinatorErrors.noLeader(
+                CoordinatorErrors.describePartition(partition, cluster.view()));
+        return ServiceResult.rejected(error);
       }
-      Optional<CommittedOffset> committed = seen.group().offset(partition);
+      Optional<CommittedOffset> committed = positions.group().offset(partition);
       OptionalLong offset =
           committed
               .map(c -> OptionalLong.of(bounds.validatedOffset(partition, c)))
@@ -179,7 +191,7 @@ public final class DescribeOffsets {
     progress.sort(
         Comparator.comparing(PartitionProgress::topic)
             .thenComparingInt(PartitionProgress::partition));
-    return ServiceResult.ok(new OffsetsResult(seen.group().name(), progress));
+    return ServiceResult.ok(new OffsetsResult(positions.group().name(), progress));
   }
 
   private static PartitionProgress progress(
@@ -189,18 +201,23 @@ public final class DescribeOffsets {
       Range range,
       OptionalLong position,
       OptionalLong committed) {
-    long doneUpTo = Math.max(committed.orElse(0), range.startOffset());
+    long lagStartOffset = Math.max(committed.orElse(0), range.startOffset());
     return new PartitionProgress(
         topic.name(),
         partition.partition(),
         position,
         committed,
         range.endOffset(),
-        Math.max(0, range.endOffset() - doneUpTo),
-        doneUpTo < range.endOffset() ? ageMs(leaders, partition, doneUpTo) : OptionalLong.of(0));
+        Math.max(0, range.endOffset() - lagStartOffset),
+        lagStartOffset < range.endOffset()
+            ? ageMs(leaders, partition, lagStartOffset)
+            : OptionalLong.of(0));
   }
 
-  /** Returns about the age of the first event from an offset on; empty if it cannot be read. */
+  /**
+   * Returns the approximate age of the first event at or after an offset, or empty if it cannot be
+   * read.
+   */
   private static OptionalLong ageMs(LeaderOffsets leaders, TopicPartition partition, long offset) {
     Optional<PartitionReader> reader = reader(leaders, partition);
     if (reader.isEmpty()) {
@@ -211,10 +228,10 @@ public final class DescribeOffsets {
           .get()
           .firstTimestampMs(partition.topicId(), partition.partition(), offset)
           .stream()
-          .map(timeMs -> Math.max(0, leaders.cluster().clock().wallMs() - timeMs))
+          .map(timestampMs -> Math.max(0, leaders.cluster().clock().wallMs() - timestampMs))
           .findAny();
     } catch (IOException e) {
-      return OptionalLong.empty(); // the reader's broker stops, or its disk fails
+      return OptionalLong.empty(); // broker shutdown or disk failure
     }
   }
 

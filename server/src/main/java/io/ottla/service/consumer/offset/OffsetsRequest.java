@@ -2,12 +2,14 @@ package io.ottla.service.consumer.offset;
 
 import java.util.Optional;
 
-/** A request of {@code GET /offset}. */
+/** A request to describe offsets ({@code GET /offset}). */
 public sealed interface OffsetsRequest {
-  /** Asks for the progress of a consumer. */
+  /** Requests the progress of a consumer. */
   record OfConsumer(long consumerId) implements OffsetsRequest {}
 
-  /** Asks for the progress of a group, in all of its topics if none is named. */
+  /**
+   * Requests the progress of a group in one topic, or in all its topics if {@code topic} is empty.
+   */
   record OfGroup(Optional<String> cluster, String group, Optional<String> topic)
       implements OffsetsRequest {}
 }

@@ -8,12 +8,13 @@ public record OffsetsResult(String group, List<PartitionProgress> partitions) {
   /**
    * The progress in one partition.
    *
-   * @param position the next offset to deliver; empty if the coordinator does not know one
+   * @param position the next offset to deliver; empty if the coordinator has no position
    * @param committed the committed offset; empty if nothing was committed
-   * @param lag the end offset minus the committed offset. The start offset counts instead if it is
-   *     higher or nothing was committed
-   * @param lagMs the age of the oldest of these events, by the first timestamp in its batch; 0
-   *     without a lag; empty if it cannot be read now
+   * @param endOffset the last stable offset (exclusive)
+   * @param lag the end offset minus the committed offset. The log start offset is used instead of a
+   *     committed offset that is missing or below it
+   * @param lagMs the age of the oldest uncommitted event, based on the first timestamp of its
+   *     batch; 0 if there is no lag, and empty if the event cannot be read
    */
   public record PartitionProgress(
       String topic,

@@ -9,7 +9,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.ConsumerRegistration;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -30,7 +30,7 @@ import java.util.TreeMap;
 
 /** Sets the committed offsets of a group that has no active members. Thread-safe. */
 final class ResetOffsets {
-  private static final int MOST_DIGITS = 18;
+  private static final int MAX_CONSUMER_ID_DIGITS = 18;
 
   private final TopicDirectory directory;
   private final GroupCoordinators coordinators;
@@ -47,10 +47,11 @@ final class ResetOffsets {
       return ServiceResult.rejected(
           ServiceError.invalid("group", "group must have 1 to 249 printable characters"));
     }
-    if (Group.isImplicit(request.group()) && !hasConsumer(request.group())) {
+    if (Group.isImplicit(request.group()) && !standaloneConsumerExists(request.group())) {
       return ServiceResult.rejected(
           ErrorCode.GROUP_NOT_FOUND,
-          "there is no group %s: its consumer is not there".formatted(request.group()));
+          "group %s does not exist: there is no such standalone consumer"
+              .formatted(request.group()));
     }
     return directory
         .topicForGroup(request.cluster(), request.topic(), Optional.of(request.group()))
@@ -59,56 +60,59 @@ final class ResetOffsets {
 
   private ServiceResult<CommitResult> resetTopic(TopicRef topic, CommitRequest.Reset request) {
     Optional<ServiceError> error =
-        ConsumerRegistration.queueRefusal(topic.cluster(), request.group());
+        ConsumerRegistration.checkNotQueue(topic.cluster(), request.group());
     if (error.isPresent()) {
       return ServiceResult.rejected(error.get());
     }
-    return LeaderRetry.call(topic.cluster(), () -> targets(topic, request))
+    return LeaderRetry.call(topic.cluster(), () -> resolveTargets(topic, request))
         .then(targets -> reset(topic.cluster(), request, targets));
   }
 
   /**
-   * Returns whether the consumer of the group exists. Without a consumer, a reset is refused: a
-   * later consumer with this number must find no commits.
+   * Returns whether the standalone consumer that owns an implicit group exists. If it does not, the
+   * reset is rejected, so that a future consumer with this id does not inherit committed offsets.
    */
-  private boolean hasConsumer(String group) {
-    String number = group.substring(Group.IMPLICIT_PREFIX.length());
-    return !number.isEmpty()
-        && number.length() <= MOST_DIGITS
-        && consumers.find(Long.parseLong(number))
-            instanceof ServiceResult.Ok<FoundConsumer>(FoundConsumer found)
-        && found.consumer().group().equals(group);
+  private boolean standaloneConsumerExists(String group) {
+    String consumerId = group.substring(Group.IMPLICIT_PREFIX.length());
+    return !consumerId.isEmpty()
+        && consumerId.length() <= MAX_CONSUMER_ID_DIGITS
+        && consumers.find(Long.parseLong(consumerId))
+            instanceof ServiceResult.Ok<ConsumerRef>(ConsumerRef consumerRef)
+        && consumerRef.consumer().group().equals(group);
   }
 
-  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> targets(
-      TopicRef found, CommitRequest.Reset request) {
+  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveTargets(
+      TopicRef topicRef, CommitRequest.Reset request) {
     return request.to().isPresent()
-        ? everywhere(found, request.to().get())
-        : CommitOffsets.targets(
+        ? resolveForAllPartitions(topicRef, request.to().get())
+        : CommitOffsets.resolveTargets(
             request.offsets(),
             name ->
-                name.isEmpty() || name.get().equals(found.topic().name())
-                    ? ServiceResult.ok(found.topic())
+                name.isEmpty() || name.get().equals(topicRef.topic().name())
+                    ? ServiceResult.ok(topicRef.topic())
                     : ServiceResult.rejected(
                         ServiceError.invalid(
-                            "topic", "a reset is of one topic: " + request.topic())));
+                            "topic",
+                            "all offsets in a reset must be for the same topic: "
+                                + request.topic())));
   }
 
-  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> everywhere(
-      TopicRef found, StartFrom to) {
-    Topic topic = found.topic();
+  private static ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveForAllPartitions(
+      TopicRef topicRef, StartFrom to) {
+    Topic topic = topicRef.topic();
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
-    LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
+    LeaderOffsets leaders = LeaderOffsets.now(topicRef.cluster());
     for (int i = 0; i < topic.partitions(); i++) {
       TopicPartition partition = new TopicPartition(topic.id(), i);
       Optional<PartitionReader> leader = leaders.leaderReader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
-              : StartOffsets.find(leader.get(), topic.id(), i, to);
+              : StartOffsets.resolve(leader.get(), topic.id(), i, to);
       if (offset.isEmpty()) {
         return ServiceResult.rejected(
-            CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view())));
+            CoordinatorErrors.noLeader(
+                CoordinatorErrors.describePartition(partition, topicRef.cluster().view())));
       }
       targets.put(partition, new OffsetToCommit(topic.name(), offset.getAsLong(), ""));
     }
@@ -122,13 +126,13 @@ final class ResetOffsets {
     LogBounds bounds = LeaderOffsets.awaitConfirmed(cluster, targets.keySet());
     GroupRequest.Reset reset = new GroupRequest.Reset(request.group(), targets);
     return coordinators
-        .of(cluster, request.group())
-        .decide(s -> s.coordinator().reset(reset, bounds, s.nowMs()))
+        .runtimeFor(cluster, request.group())
+        .decide(context -> context.http().reset(reset, bounds, context.nowMs()))
         .map(
             granted ->
                 new CommitResult(
                     OptionalLong.empty(),
                     request.group(),
-                    CommitOffsets.committed(granted.value())));
+                    CommitOffsets.committedOffsets(granted.value())));
   }
 }

@@ -6,9 +6,9 @@ import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
-import io.ottla.service.consumer.offset.SeekResult.SoughtOffset;
+import io.ottla.service.consumer.offset.SeekResult.PartitionPosition;
 import io.ottla.service.coordinator.ConsumerLookup;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorErrors;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
@@ -32,7 +32,7 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Moves a consumer's positions. Its committed offsets do not change. Thread-safe. */
+/** Seeks a consumer to new positions, without changing its committed offsets. Thread-safe. */
 public final class SeekConsumer {
   private final ConsumerLookup consumers;
   private final GroupCoordinators coordinators;
@@ -42,93 +42,107 @@ public final class SeekConsumer {
     this.coordinators = coordinators;
   }
 
-  /** Moves the positions. A poll of the consumer that is under way ends. */
+  /** Sets the consumer's positions, and ends any poll that it has in progress. */
   public ServiceResult<SeekResult> seek(SeekRequest request) {
-    return consumers.find(request.consumerId()).then(found -> resolveAndSeek(found, request));
+    return consumers
+        .find(request.consumerId())
+        .then(consumerRef -> resolveAndSeek(consumerRef, request));
   }
 
-  private ServiceResult<SeekResult> resolveAndSeek(FoundConsumer found, SeekRequest request) {
-    return LeaderRetry.call(found.cluster(), () -> targets(found, request))
-        .then(targets -> seek(found, runner(found), targets));
+  private ServiceResult<SeekResult> resolveAndSeek(ConsumerRef found, SeekRequest request) {
+    return LeaderRetry.call(found.cluster(), () -> resolveTargets(found, request))
+        .then(targets -> seek(found, runtimeFor(found), targets));
   }
 
-  private CoordinatorRuntime runner(FoundConsumer found) {
-    return coordinators.of(found.cluster(), found.consumer().group());
+  private CoordinatorRuntime runtimeFor(ConsumerRef consumerRef) {
+    return coordinators.runtimeFor(consumerRef.cluster(), consumerRef.consumer().group());
   }
 
-  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> targets(
-      FoundConsumer found, SeekRequest request) {
+  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveTargets(
+      ConsumerRef consumerRef, SeekRequest request) {
     return switch (request) {
       case SeekRequest.Offsets(long _, List<PartitionOffset> offsets) ->
-          CommitOffsets.targets(offsets, name -> CommitOffsets.topicOf(found, runner(found), name));
-      case SeekRequest.To(long _, StartFrom to) -> everywhere(found, to);
+          CommitOffsets.resolveTargets(
+              offsets,
+              name -> CommitOffsets.resolveTopic(consumerRef, runtimeFor(consumerRef), name));
+      case SeekRequest.To(long _, StartFrom to) -> resolveForAssignedPartitions(consumerRef, to);
     };
   }
 
   /**
-   * Returns the offset of this place in each partition that the consumer is assigned, by the
-   * applied state of its group.
+   * Resolves the seek target to an offset in each assigned partition. The assignment is taken from
+   * the group's applied state.
    */
-  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> everywhere(
-      FoundConsumer found, StartFrom to) {
-    Optional<GroupView> groups = runner(found).groups();
+  private ServiceResult<SortedMap<TopicPartition, OffsetToCommit>> resolveForAssignedPartitions(
+      ConsumerRef consumerRef, StartFrom to) {
+    Optional<GroupView> groups = runtimeFor(consumerRef).groups();
     if (groups.isEmpty()) {
       return ServiceResult.rejected(
-          CoordinatorErrors.noCoordinator(found.cluster(), found.consumer().group()));
+          CoordinatorErrors.noCoordinator(consumerRef.cluster(), consumerRef.consumer().group()));
     }
     SortedMap<TopicPartition, OffsetToCommit> targets = new TreeMap<>();
-    LeaderOffsets leaders = LeaderOffsets.now(found.cluster());
-    for (Map.Entry<TopicPartition, Ownership> owned : assigned(found, groups.get()).entrySet()) {
-      TopicPartition partition = owned.getKey();
+    LeaderOffsets leaders = LeaderOffsets.now(consumerRef.cluster());
+    for (Map.Entry<TopicPartition, Ownership> entry :
+        assignedPartitions(consumerRef, groups.get()).entrySet()) {
+      TopicPartition partition = entry.getKey();
       Optional<PartitionReader> leader = leaders.leaderReader(partition);
       OptionalLong offset =
           leader.isEmpty()
               ? OptionalLong.empty()
-              : StartOffsets.find(leader.get(), partition.topicId(), partition.partition(), to);
+              : StartOffsets.resolve(leader.get(), partition.topicId(), partition.partition(), to);
       if (offset.isEmpty()) {
-        ServiceError refusal =
-            CoordinatorErrors.noLeader(CoordinatorErrors.name(partition, found.cluster().view()));
-        return ServiceResult.rejected(refusal);
+        ServiceError error =
+            CoordinatorErrors.noLeader(
+                CoordinatorErrors.describePartition(partition, consumerRef.cluster().view()));
+        return ServiceResult.rejected(error);
       }
-      targets.put(partition, new OffsetToCommit(owned.getValue().topic(), offset.getAsLong(), ""));
+      targets.put(partition, new OffsetToCommit(entry.getValue().topic(), offset.getAsLong(), ""));
     }
     return ServiceResult.ok(targets);
   }
 
-  private static Map<TopicPartition, Ownership> assigned(FoundConsumer found, GroupView groups) {
+  private static Map<TopicPartition, Ownership> assignedPartitions(
+      ConsumerRef consumerRef, GroupView groups) {
     Optional<Member> member =
-        groups.group(found.consumer().group()).flatMap(group -> group.member(found.memberId()));
-    return member.map(known -> Membership.of(0, known).assigned()).orElse(new TreeMap<>());
+        groups
+            .group(consumerRef.consumer().group())
+            .flatMap(group -> group.member(consumerRef.memberId()));
+    return member
+        .map(groupMember -> Membership.of(0, groupMember).assigned())
+        .orElse(new TreeMap<>());
   }
 
   private static ServiceResult<SeekResult> seek(
-      FoundConsumer found,
-      CoordinatorRuntime runner,
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
       SortedMap<TopicPartition, OffsetToCommit> targets) {
-    String group = found.consumer().group();
+    String group = consumerRef.consumer().group();
     SortedMap<TopicPartition, Long> offsets = new TreeMap<>();
     targets.forEach((partition, target) -> offsets.put(partition, target.offset()));
-    LogBounds bounds = LeaderOffsets.awaitConfirmed(found.cluster(), targets.keySet());
-    var seek = new GroupRequest.Seek(group, found.memberId(), offsets);
-    return runner
-        .decide(s -> s.coordinator().seek(seek, bounds, s.nowMs()))
+    LogBounds bounds = LeaderOffsets.awaitConfirmed(consumerRef.cluster(), targets.keySet());
+    var seek = new GroupRequest.Seek(group, consumerRef.memberId(), offsets);
+    return runtime
+        .decide(context -> context.http().seek(seek, bounds, context.nowMs()))
         .then(
             _ -> {
-              runner.polls().wake(new MemberKey(group, found.memberId()));
+              runtime.polls().wake(new MemberKey(group, consumerRef.memberId()));
               return ServiceResult.ok(
-                  new SeekResult(found.consumer().id(), group, positions(targets)));
+                  new SeekResult(consumerRef.consumer().id(), group, positions(targets)));
             });
   }
 
-  private static List<SoughtOffset> positions(SortedMap<TopicPartition, OffsetToCommit> targets) {
+  private static List<PartitionPosition> positions(
+      SortedMap<TopicPartition, OffsetToCommit> targets) {
     return targets.entrySet().stream()
         .map(
             entry ->
-                new SoughtOffset(
+                new PartitionPosition(
                     entry.getValue().topic(),
                     entry.getKey().partition(),
                     entry.getValue().offset()))
-        .sorted(Comparator.comparing(SoughtOffset::topic).thenComparingInt(SoughtOffset::partition))
+        .sorted(
+            Comparator.comparing(PartitionPosition::topic)
+                .thenComparingInt(PartitionPosition::partition))
         .toList();
   }
 }

@@ -4,13 +4,13 @@ import io.ottla.service.consumer.offset.CommitRequest.PartitionOffset;
 import io.ottla.state.group.model.StartFrom;
 import java.util.List;
 
-/** The place at which a consumer continues. */
+/** A request to change the positions from which a consumer reads. */
 public sealed interface SeekRequest {
   long consumerId();
 
-  /** Continues at exactly these offsets. Their metadata is not used. */
+  /** Seeks to explicit offsets. Their metadata is ignored. */
   record Offsets(long consumerId, List<PartitionOffset> offsets) implements SeekRequest {}
 
-  /** Continues at this place in every partition that the consumer is assigned. */
+  /** Seeks to the beginning, the end or a timestamp in every assigned partition. */
   record To(long consumerId, StartFrom to) implements SeekRequest {}
 }

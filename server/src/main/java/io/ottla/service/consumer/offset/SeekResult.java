@@ -2,12 +2,12 @@ package io.ottla.service.consumer.offset;
 
 import java.util.List;
 
-/** The positions that a seek has moved. */
-public record SeekResult(long consumerId, String group, List<SoughtOffset> positions) {
+/** The new positions of the partitions affected by a seek. */
+public record SeekResult(long consumerId, String group, List<PartitionPosition> positions) {
   /**
    * The consumer's position in one partition.
    *
    * @param offset the next offset to read
    */
-  public record SoughtOffset(String topic, int partition, long offset) {}
+  public record PartitionPosition(String topic, int partition, long offset) {}
 }

@@ -1,6 +1,6 @@
 /**
- * Commits, describes and resets offsets, and moves the positions of consumers. Called by {@code
- * http} on its virtual threads.
+ * Services that commit, describe and reset offsets, and seek consumers. Called by {@code http} on
+ * virtual request threads.
  */
 @NullMarked
 package io.ottla.service.consumer.offset;

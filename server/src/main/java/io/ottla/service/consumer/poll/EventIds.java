@@ -1,20 +1,20 @@
 package io.ottla.service.consumer.poll;
 
 /**
- * Names the places in a stream of events, so that a later read continues exactly there. A name is a
- * consumer's cursor or the next offset of a partition. One owner at a time.
+ * Generates ids for the positions in an event stream, from which a later read can resume exactly.
+ * An id is either a consumer cursor or the next offset of a partition. Not thread-safe.
  */
 public interface EventIds {
-  /** Returns the name of the place before the first event, in ASCII. */
+  /** Returns the id of the position before the first event, in ASCII. */
   byte[] start();
 
   /**
-   * Returns the name of the place after an event and all events before it.
+   * Returns the id of the position immediately after an event.
    *
-   * @param index the index of the event's {@link PollResult.PartitionRecords} in the answer; never
-   *     lower than in the call before
+   * @param index the index of the event's {@link PollResult.PartitionRecords} in the result; must
+   *     not decrease between calls
    * @param nextOffset the offset after the event
-   * @return ASCII, in a new array
+   * @return the id in ASCII, in a new array
    */
   byte[] after(int index, long nextOffset);
 }

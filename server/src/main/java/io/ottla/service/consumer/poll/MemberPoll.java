@@ -7,7 +7,7 @@ import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.CoordinatorRuntime.GrantedValue;
 import io.ottla.service.coordinator.DeletionChecks;
@@ -37,191 +37,207 @@ import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A member's poll that is under way. The coordinator has decided which partitions the poll may
- * read. The poll reads them, waits if necessary, and delivers events: once or, for a stream,
- * repeatedly. The member's position moves only with {@link #deliver}. One owner at a time; any
- * thread may {@link #wake} the poll.
+ * An in-progress poll of a group member. It reads the partitions assigned by the coordinator, waits
+ * for events if necessary, and delivers them once or, for a stream, repeatedly. Only {@link
+ * #deliver} advances the member's position.
+ *
+ * <p>Not thread-safe, except that any thread may call {@link #wake} and {@link #abandon}.
  */
 public final class MemberPoll implements AutoCloseable {
-  /** The longest wait of a poll while some of its partitions have no leader to start at. */
-  private static final Duration UNSTARTED_WAIT = Duration.ofMillis(250);
+  /**
+   * Maximum wait while the initial position of a partition is unresolved because it has no leader.
+   */
+  private static final Duration POSITION_RETRY_BACKOFF = Duration.ofMillis(250);
 
-  private static final Duration AS_LONG_AS_SESSION = Duration.ofDays(1);
+  private static final Duration UNTIL_SESSION_TIMEOUT = Duration.ofDays(1);
 
-  private final FoundConsumer found;
-  private final CoordinatorRuntime runner;
-  private final GrantedValue<PollPlan> granted;
-  private final BatchReader batches;
+  private final ConsumerRef consumerRef;
+  private final CoordinatorRuntime runtime;
+  private final GrantedValue<PollPlan> grantedPlan;
+  private final BatchReader batchReader;
   private final ReadLimits limits;
-  private final Map<UUID, String> topics = new HashMap<>();
-  private PartitionPull pull;
+  private final Map<UUID, String> topicNames = new HashMap<>();
+  private PollFetcher fetcher;
 
-  /** The applied index of the last checked cluster view if that view had all topics, else -1. */
-  private long undeletedAt = -1;
+  /** Applied index of the last checked metadata view if it contained all topics, otherwise -1. */
+  private long topicsVerifiedAtIndex = -1;
 
-  /** The waiter of this poll; null before {@link #register}. */
+  /** Null until {@link #register} is called. */
   private volatile @Nullable Waiter waiter;
 
-  /** Says whether nobody waits for the answer any more. */
+  /** Whether the client has stopped waiting for the response. */
   private volatile boolean abandoned;
 
   private MemberPoll(
-      FoundConsumer found,
-      CoordinatorRuntime runner,
-      GrantedValue<PollPlan> granted,
-      BatchReader batches,
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
+      GrantedValue<PollPlan> grantedPlan,
+      BatchReader batchReader,
       ReadLimits limits) {
-    this.found = found;
-    this.runner = runner;
-    this.granted = granted;
-    this.batches = batches;
+    this.consumerRef = consumerRef;
+    this.runtime = runtime;
+    this.grantedPlan = grantedPlan;
+    this.batchReader = batchReader;
     this.limits = limits;
-    this.pull = pull(granted.value().positions());
-    Membership membership = granted.value().membership();
-    membership.assigned().forEach((p, owned) -> topics.put(p.topicId(), owned.topic()));
-    membership.revoking().forEach((p, owned) -> topics.put(p.topicId(), owned.topic()));
-    if (topics.isEmpty()) {
-      // A member without a partition has to learn of a deletion, too.
+    this.fetcher = newFetcher(grantedPlan.value().positions());
+    Membership membership = grantedPlan.value().membership();
+    membership.assigned().forEach((p, ownership) -> topicNames.put(p.topicId(), ownership.topic()));
+    membership.revoking().forEach((p, ownership) -> topicNames.put(p.topicId(), ownership.topic()));
+    if (topicNames.isEmpty()) {
+      // Track the subscribed topics, so that a member without partitions also detects a deletion.
       subscription()
           .map(Subscription::topics)
           .orElse(List.of())
           .forEach(
               name ->
-                  found.cluster().view().topic(name).ifPresent(t -> topics.put(t.id(), t.name())));
+                  consumerRef
+                      .cluster()
+                      .view()
+                      .topic(name)
+                      .ifPresent(t -> topicNames.put(t.id(), t.name())));
     }
   }
 
   /**
-   * Begins a poll. The coordinator assigns partitions, and partitions without a position get one.
+   * Starts a poll: obtains the assignment from the coordinator and initializes missing positions.
+   * The caller must close the returned poll.
    */
   public static ServiceResult<MemberPoll> begin(
-      FoundConsumer found,
-      CoordinatorRuntime runner,
-      BatchReader batches,
+      ConsumerRef consumerRef,
+      CoordinatorRuntime runtime,
+      BatchReader batchReader,
       GroupRequest.Poll request,
       ReadLimits limits) {
-    return plan(found, runner, request)
-        .then(granted -> permitted(found, granted))
-        .map(granted -> new MemberPoll(found, runner, granted, batches, limits));
+    return plan(consumerRef, runtime, request)
+        .then(grantedPlan -> authorize(consumerRef, grantedPlan))
+        .map(grantedPlan -> new MemberPoll(consumerRef, runtime, grantedPlan, batchReader, limits));
   }
 
-  /** Refuses a poll that would read a topic which the caller may not read. */
-  private static ServiceResult<GrantedValue<PollPlan>> permitted(
-      FoundConsumer found, GrantedValue<PollPlan> granted) {
-    if (found.permit().isUnlimited()) {
-      return ServiceResult.ok(granted);
+  /** Rejects the poll if the principal may not read one of the assigned topics. */
+  private static ServiceResult<GrantedValue<PollPlan>> authorize(
+      ConsumerRef consumerRef, GrantedValue<PollPlan> grantedPlan) {
+    if (consumerRef.authorization().isUnlimited()) {
+      return ServiceResult.ok(grantedPlan);
     }
-    return granted.value().membership().assigned().values().stream()
+    return grantedPlan.value().membership().assigned().values().stream()
         .map(Ownership::topic)
         .distinct()
-        .flatMap(topic -> refusal(found, topic).stream())
+        .flatMap(topic -> authorizeTopic(consumerRef, topic).stream())
         .findAny()
         .<ServiceResult<GrantedValue<PollPlan>>>map(ServiceResult::rejected)
-        .orElseGet(() -> ServiceResult.ok(granted));
+        .orElseGet(() -> ServiceResult.ok(grantedPlan));
   }
 
-  private static Optional<ServiceError> refusal(FoundConsumer found, String topic) {
-    Optional<String> group = Optional.of(found.consumer().group());
-    return found.permit().checkTopic(found.cluster().name(), topic, group);
+  private static Optional<ServiceError> authorizeTopic(ConsumerRef consumerRef, String topic) {
+    Optional<String> group = Optional.of(consumerRef.consumer().group());
+    return consumerRef.authorization().checkTopic(consumerRef.cluster().name(), topic, group);
   }
 
   /**
-   * Begins a poll that reads nothing. The member's partitions get their first offsets. A partition
-   * that starts at its end or at a time also gets a commit there. If the coordinator changes on the
-   * way, the poll begins again with the next one.
+   * Obtains the member's assignment and initializes missing positions, without reading events. An
+   * initial position at the log end or at a timestamp is also committed. Retries if the coordinator
+   * changes.
    */
   public static ServiceResult<GrantedValue<PollPlan>> plan(
-      FoundConsumer found, CoordinatorRuntime runner, GroupRequest.Poll request) {
+      ConsumerRef consumerRef, CoordinatorRuntime runtime, GroupRequest.Poll request) {
     return LeaderRetry.callAcrossCoordinators(
-        found.cluster(), () -> planOnce(found, runner, request), () -> true);
+        consumerRef.cluster(), () -> planOnce(consumerRef, runtime, request), () -> true);
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> planOnce(
-      FoundConsumer found, CoordinatorRuntime runner, GroupRequest.Poll request) {
-    return runner
-        .decide(s -> s.coordinator().poll(request, s.topics(), s.bounds(), s.nowMs()))
+      ConsumerRef consumerRef, CoordinatorRuntime runtime, GroupRequest.Poll request) {
+    return runtime
+        .decide(
+            context ->
+                context.http().poll(request, context.topics(), context.bounds(), context.nowMs()))
         .then(
-            granted -> {
-              // If an older poll of the member waits, it now learns that it is superseded.
-              runner.polls().wake(new MemberKey(request.group(), request.memberId()));
-              return start(found.cluster(), runner, granted);
+            grantedPlan -> {
+              // Wake any older poll of this member, so that it detects that it was superseded.
+              runtime.polls().wake(new MemberKey(request.group(), request.memberId()));
+              return initializePositions(consumerRef.cluster(), runtime, grantedPlan);
             });
   }
 
   /** Excludes partitions from this poll. The member's positions in them do not change. */
-  MemberPoll without(Set<PollResult.NamedPartition> paused) {
+  MemberPoll excludePaused(Set<PollResult.NamedPartition> paused) {
     if (!paused.isEmpty()) {
-      PollPlan plan = granted.value();
-      Map<TopicPartition, Long> read = new HashMap<>(plan.positions());
-      read.keySet().removeIf(partition -> paused.contains(PollResponses.name(plan, partition)));
-      pull = pull(read);
+      PollPlan plan = grantedPlan.value();
+      Map<TopicPartition, Long> positions = new HashMap<>(plan.positions());
+      positions
+          .keySet()
+          .removeIf(partition -> paused.contains(PollResponses.toNamedPartition(plan, partition)));
+      fetcher = newFetcher(positions);
     }
     return this;
   }
 
-  private PartitionPull pull(Map<TopicPartition, Long> positions) {
-    return new PartitionPull(
-        found.cluster(), batches, positions, granted.value().leaderEpochs(), limits);
+  private PollFetcher newFetcher(Map<TopicPartition, Long> positions) {
+    return new PollFetcher(
+        consumerRef.cluster(), batchReader, positions, grantedPlan.value().leaderEpochs(), limits);
   }
 
-  private static ServiceResult<GrantedValue<PollPlan>> start(
-      ServingCluster cluster, CoordinatorRuntime runner, GrantedValue<PollPlan> granted) {
-    PollPlan plan = granted.value();
+  private static ServiceResult<GrantedValue<PollPlan>> initializePositions(
+      ServingCluster cluster, CoordinatorRuntime runtime, GrantedValue<PollPlan> grantedPlan) {
+    PollPlan plan = grantedPlan.value();
     if (plan.unresolvedStarts().isEmpty()) {
-      return ServiceResult.ok(granted);
+      return ServiceResult.ok(grantedPlan);
     }
-    return LeaderRetry.call(cluster, () -> StartOffsets.find(cluster, plan.unresolvedStarts()))
-        .then(offsets -> startAt(runner, granted, offsets));
+    return LeaderRetry.call(cluster, () -> StartOffsets.resolve(cluster, plan.unresolvedStarts()))
+        .then(offsets -> startAt(runtime, grantedPlan, offsets));
   }
 
   private static ServiceResult<GrantedValue<PollPlan>> startAt(
-      CoordinatorRuntime runner,
-      GrantedValue<PollPlan> granted,
+      CoordinatorRuntime runtime,
+      GrantedValue<PollPlan> grantedPlan,
       Map<TopicPartition, Long> offsets) {
     if (offsets.isEmpty()) {
-      return ServiceResult.ok(granted);
+      return ServiceResult.ok(grantedPlan);
     }
-    return runner
+    return runtime
         .decide(
-            granted.coordination(),
-            s ->
-                s.coordinator()
-                    .initializePositions(granted.value(), offsets, s.bounds(), s.nowMs()))
-        .map(started -> new GrantedValue<>(started, granted.coordination()));
+            grantedPlan.coordinator(),
+            context ->
+                context
+                    .http()
+                    .initializePositions(
+                        grantedPlan.value(), offsets, context.bounds(), context.nowMs()))
+        .map(updatedPlan -> new GrantedValue<>(updatedPlan, grantedPlan.coordinator()));
   }
 
   /**
-   * Reads the events that are available. Returns whether there is something to answer, read now or
-   * before.
+   * Reads the available events without waiting for new ones.
+   *
+   * @return whether this call or an earlier one produced a result to deliver
    */
-  public boolean look() {
-    return pull.look();
+  public boolean fetch() {
+    return fetcher.fetch();
   }
 
-  /** Returns whether the poll has read something to answer. */
-  boolean hasFound() {
-    return pull.hasFound();
+  /** Returns whether there are events, skipped offsets or an error to deliver. */
+  boolean hasResult() {
+    return fetcher.hasResult();
   }
 
   /**
-   * Returns the standing of the poll. After a change of the coordinator, the member has to poll
-   * again.
+   * Returns the status of this poll. After a coordinator change it is {@code REASSIGNED}, and the
+   * member has to poll again.
    */
-  public PollStatus standing() {
-    return runner
-        .look(granted.coordination(), coordinator -> coordinator.pollStatus(granted.value()))
+  public PollStatus status() {
+    return runtime
+        .inspect(
+            grantedPlan.coordinator(), coordinator -> coordinator.pollStatus(grantedPlan.value()))
         .orElse(PollStatus.REASSIGNED);
   }
 
   /**
-   * Returns the member's subscription; empty if the coordinator has changed or does not know the
-   * member.
+   * Returns the member's subscription, or empty if the coordinator has changed or the member is
+   * unknown.
    */
   public Optional<Subscription> subscription() {
-    PollPlan plan = granted.value();
-    return runner
-        .look(
-            granted.coordination(),
+    PollPlan plan = grantedPlan.value();
+    return runtime
+        .inspect(
+            grantedPlan.coordinator(),
             coordinator ->
                 coordinator
                     .latestView()
@@ -232,105 +248,119 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /**
-   * Returns a refusal if the cluster or a topic that the poll reads was deleted. Also refuses if
-   * all topics that the member subscribed to were deleted.
+   * Returns an error if the cluster, any topic that this poll reads, or all subscribed topics were
+   * deleted.
    */
-  public Optional<ServiceError> deletedUnderWay() {
-    return runner.deleted().or(this::deletedTopic).or(this::nothingLeft);
+  public Optional<ServiceError> checkDeleted() {
+    return runtime
+        .checkClusterDeleted()
+        .or(this::checkAnyTopicDeleted)
+        .or(this::checkAllTopicsDeleted);
   }
 
-  private Optional<ServiceError> deletedTopic() {
-    ClusterView view = found.cluster().view();
-    if (view.appliedIndex() == undeletedAt) {
+  private Optional<ServiceError> checkAnyTopicDeleted() {
+    ClusterView view = consumerRef.cluster().view();
+    if (view.appliedIndex() == topicsVerifiedAtIndex) {
       return Optional.empty();
     }
-    boolean allThere = true;
-    for (Map.Entry<UUID, String> topic : topics.entrySet()) {
-      allThere &= view.topic(topic.getKey()).isPresent();
-      Optional<ServiceError> refusal =
-          DeletionChecks.topic(found.cluster(), topic.getKey(), topic.getValue());
-      if (refusal.isPresent()) {
-        return refusal;
+    boolean allTopicsExist = true;
+    for (Map.Entry<UUID, String> topic : topicNames.entrySet()) {
+      allTopicsExist &= view.topic(topic.getKey()).isPresent();
+      Optional<ServiceError> error =
+          DeletionChecks.checkTopic(consumerRef.cluster(), topic.getKey(), topic.getValue());
+      if (error.isPresent()) {
+        return error;
       }
     }
-    undeletedAt = allThere ? view.appliedIndex() : -1;
+    topicsVerifiedAtIndex = allTopicsExist ? view.appliedIndex() : -1;
     return Optional.empty();
   }
 
-  /** Returns a refusal if the cluster or all topics that the member subscribed to were deleted. */
-  Optional<ServiceError> nothingLeft() {
-    boolean mayBe = topics.isEmpty() || deletedTopic().isPresent();
-    return runner
-        .deleted()
+  /** Returns an error if the cluster or all subscribed topics were deleted. */
+  Optional<ServiceError> checkAllTopicsDeleted() {
+    boolean mayAllBeDeleted = topicNames.isEmpty() || checkAnyTopicDeleted().isPresent();
+    return runtime
+        .checkClusterDeleted()
         .or(
             () ->
-                mayBe
+                mayAllBeDeleted
                     ? subscription()
-                        .flatMap(wanted -> DeletionChecks.allOf(found.cluster(), wanted.topics()))
+                        .flatMap(
+                            subscription ->
+                                DeletionChecks.checkAnyTopicExists(
+                                    consumerRef.cluster(), subscription.topics()))
                     : Optional.empty());
   }
 
-  /** Returns whether the member has to release partitions. */
-  public boolean revokes() {
-    return !granted.value().membership().revoking().isEmpty();
+  /** Returns whether any of the member's partitions are being revoked. */
+  public boolean hasPendingRevocation() {
+    return !grantedPlan.value().membership().revoking().isEmpty();
   }
 
   /**
-   * Returns whether the first offset of some partitions could not be looked up. The next poll tries
-   * again.
+   * Returns whether the initial position of any partition could not be resolved. The next poll
+   * retries the lookup.
    */
-  public boolean hasUnstarted() {
-    return !granted.value().unresolvedStarts().isEmpty();
+  public boolean hasUnresolvedPositions() {
+    return !grantedPlan.value().unresolvedStarts().isEmpty();
   }
 
   /**
-   * Waits until there is something to answer or the time is over. The wait also ends when the poll
-   * is abandoned or its standing changes.
+   * Blocks until there is a result, the timeout expires, the poll is abandoned or its status
+   * changes.
    */
   void await(Duration maxWait) throws InterruptedException {
-    Duration longest = atMost(maxWait);
+    Duration timeout = capWait(maxWait);
     long startNanos = System.nanoTime();
     register();
-    while (!pull.look() && !abandoned && standing() == PollStatus.CURRENT) {
-      long leftNanos = longest.toNanos() - (System.nanoTime() - startNanos);
-      if (leftNanos <= 0) {
+    while (!fetcher.fetch() && !abandoned && status() == PollStatus.CURRENT) {
+      long remainingNanos = timeout.toNanos() - (System.nanoTime() - startNanos);
+      if (remainingNanos <= 0) {
         return;
       }
-      registered().await(leftNanos);
+      requireWaiter().await(remainingNanos);
     }
   }
 
-  /** Waits until something may have changed, the poll is woken, or the time is over. */
+  /**
+   * Blocks until the next wakeup or until the timeout expires. Requires a prior call to {@link
+   * #register}.
+   */
   public void awaitOnce(Duration maxWait) throws InterruptedException {
-    registered().await(atMost(maxWait).toNanos());
+    requireWaiter().await(capWait(maxWait).toNanos());
   }
 
-  private Waiter registered() {
-    return Objects.requireNonNull(waiter, "not registered");
+  private Waiter requireWaiter() {
+    return Objects.requireNonNull(waiter, "the poll is not registered for wakeups");
   }
 
-  private Duration atMost(Duration maxWait) {
-    return hasUnstarted() && maxWait.compareTo(UNSTARTED_WAIT) > 0 ? UNSTARTED_WAIT : maxWait;
+  private Duration capWait(Duration maxWait) {
+    return hasUnresolvedPositions() && maxWait.compareTo(POSITION_RETRY_BACKOFF) > 0
+        ? POSITION_RETRY_BACKOFF
+        : maxWait;
   }
 
-  /** Registers the poll, so that new events, changes of leadership and the coordinator wake it. */
+  /**
+   * Registers this poll for wakeups on new events, leadership changes and coordinator
+   * notifications. Idempotent.
+   */
   public void register() {
     if (waiter == null) {
       List<PartitionId> partitions =
-          granted.value().membership().assigned().keySet().stream()
+          grantedPlan.value().membership().assigned().keySet().stream()
               .map(p -> new PartitionId(p.topicId(), p.partition()))
               .toList();
-      waiter = found.cluster().waiters().register(partitions);
-      runner.polls().add(member(), waiter);
+      waiter = consumerRef.cluster().waiters().register(partitions);
+      runtime.polls().add(memberName(), waiter);
     }
   }
 
-  private MemberKey member() {
-    return new MemberKey(granted.value().group(), granted.value().memberId());
+  private MemberKey memberName() {
+    return new MemberKey(grantedPlan.value().group(), grantedPlan.value().memberId());
   }
 
   /**
-   * Abandons the poll, because nobody waits for the answer any more. Its wait ends, and it delivers
+   * Abandons the poll because the client has disconnected. The poll stops waiting and delivers
    * nothing.
    */
   void abandon() {
@@ -339,20 +369,27 @@ public final class MemberPoll implements AutoCloseable {
   }
 
   /**
-   * Tells the coordinator that the poll's connection has ended. The member is expected back within
-   * the given time.
+   * Notifies the coordinator that the client's connection was closed.
+   *
+   * @param gracePeriod how long the member has to reconnect
    */
-  public void disconnected(Duration within) {
-    runner.decide(
-        granted.coordination(),
-        s -> s.coordinator().onDisconnect(granted.value(), within.toMillis(), s.nowMs()));
+  public void onDisconnect(Duration gracePeriod) {
+    runtime.decide(
+        grantedPlan.coordinator(),
+        context ->
+            context
+                .http()
+                .onDisconnect(grantedPlan.value(), gracePeriod.toMillis(), context.nowMs()));
   }
 
-  /** Wakes the thread that waits in this poll, or else ends the next wait at once. */
+  /**
+   * Wakes the thread blocked in this poll. If none is blocked, the next wait returns immediately.
+   * Has no effect before {@link #register}.
+   */
   public void wake() {
-    Waiter registered = waiter;
-    if (registered != null) {
-      registered.wake();
+    Waiter currentWaiter = waiter;
+    if (currentWaiter != null) {
+      currentWaiter.wake();
     }
   }
 
@@ -360,45 +397,49 @@ public final class MemberPoll implements AutoCloseable {
    * The result of one delivery.
    *
    * @param delivered the member's state after the delivery
-   * @param isFull says whether there may be more events at once
+   * @param isFull whether a limit was reached, so that more events may be available immediately
    */
   public record PollDelivery(PollResult result, Delivered delivered, boolean isFull) {}
 
   /**
-   * Delivers the events that were read and moves the member's position behind them. Reading may
-   * then continue.
+   * Returns the fetched events and advances the member's position past them. The poll can then
+   * fetch again.
    */
   public ServiceResult<PollDelivery> deliver() {
     if (abandoned) {
-      disconnected(AS_LONG_AS_SESSION);
-      return ServiceResult.rejected(ErrorCode.NOT_READY, "nobody waits for the answer");
+      onDisconnect(UNTIL_SESSION_TIMEOUT);
+      return ServiceResult.rejected(ErrorCode.NOT_READY, "the client has disconnected");
     }
-    if (pull.refusal().isPresent()) {
-      return ServiceResult.rejected(pull.refusal().get());
+    if (fetcher.error().isPresent()) {
+      return ServiceResult.rejected(fetcher.error().get());
     }
-    PollPlan plan = granted.value();
-    PartitionPull given = pull;
-    ServiceResult<Delivered> delivered =
-        runner.decide(
-            granted.coordination(),
-            s -> s.coordinator().completePoll(plan, given.nextOffsets(), s.bounds(), s.nowMs()));
-    return delivered.then(
-        answer -> {
-          pull = given.goingOn(limits, answer.accepted());
+    PollPlan plan = grantedPlan.value();
+    PollFetcher completedFetch = fetcher;
+    ServiceResult<Delivered> result =
+        runtime.decide(
+            grantedPlan.coordinator(),
+            context ->
+                context
+                    .http()
+                    .completePoll(
+                        plan, completedFetch.nextOffsets(), context.bounds(), context.nowMs()));
+    return result.then(
+        delivered -> {
+          fetcher = completedFetch.nextFetcher(limits, delivered.accepted());
           return ServiceResult.ok(
               new PollDelivery(
-                  PollResponses.result(found.consumer(), plan, given, answer),
-                  answer,
-                  given.isFull()));
+                  PollResponses.build(consumerRef.consumer(), plan, completedFetch, delivered),
+                  delivered,
+                  completedFetch.isFull()));
         });
   }
 
   @Override
   public void close() {
-    Waiter registered = waiter;
-    if (registered != null) {
-      runner.polls().remove(member(), registered);
-      registered.close();
+    Waiter currentWaiter = waiter;
+    if (currentWaiter != null) {
+      runtime.polls().remove(memberName(), currentWaiter);
+      currentWaiter.close();
     }
   }
 }

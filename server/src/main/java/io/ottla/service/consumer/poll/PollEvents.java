@@ -6,7 +6,7 @@ import io.ottla.platform.metrics.Histogram;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
-import io.ottla.service.consumer.poll.PollingConsumers.Polling;
+import io.ottla.service.consumer.poll.PollResolver.ResolvedPoll;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.reader.BatchReader;
@@ -22,126 +22,136 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Gives a consumer its next events, and creates the consumer if necessary. Waits until there is an
- * event if the request asks for that. The consumer's position moves only with the answer.
- * Thread-safe.
+ * Returns a consumer's next events, creating the consumer if necessary. Supports long polling. The
+ * consumer's position advances only when the events are returned. Thread-safe.
  */
 public final class PollEvents {
-  /** The time that a consumer may be silent, unless its request sets another one. */
+  /** The session timeout of a consumer whose request does not specify one. */
   public static final Duration DEFAULT_SESSION_TIMEOUT = Duration.ofSeconds(45);
 
-  private final PollingConsumers consumers;
+  private final PollResolver consumers;
   private final GroupCoordinators coordinators;
-  private final BatchReader batches;
-  private final Histogram nanos;
+  private final BatchReader batchReader;
+  private final Histogram latencyNanos;
 
-  public PollEvents(TopicDirectory directory, GroupCoordinators coordinators, BatchReader batches) {
-    this(directory, coordinators, batches, Histogram.ofNanos());
+  public PollEvents(
+      TopicDirectory directory, GroupCoordinators coordinators, BatchReader batchReader) {
+    this(directory, coordinators, batchReader, Histogram.ofNanos());
   }
 
   private PollEvents(
       TopicDirectory directory,
       GroupCoordinators coordinators,
-      BatchReader batches,
-      Histogram nanos) {
-    this.nanos = nanos;
-    this.consumers = new PollingConsumers(directory, coordinators);
+      BatchReader batchReader,
+      Histogram latencyNanos) {
+    this.latencyNanos = latencyNanos;
+    this.consumers = new PollResolver(directory, coordinators);
     this.coordinators = coordinators;
-    this.batches = batches;
+    this.batchReader = batchReader;
   }
 
   /**
-   * Returns the same use case for a caller who finds topics in this directory. Both share all
-   * state.
+   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * All other state is shared.
    */
-  public PollEvents with(TopicDirectory other) {
-    return new PollEvents(other, coordinators, batches, nanos);
+  public PollEvents withDirectory(TopicDirectory directory) {
+    return new PollEvents(directory, coordinators, batchReader, latencyNanos);
   }
 
-  /** Returns the times that polls took, in nanoseconds, without their wait for events. */
-  public Histogram nanos() {
-    return nanos;
+  /**
+   * Returns the histogram of poll latency in nanoseconds, excluding time spent waiting for events.
+   */
+  public Histogram latencyNanos() {
+    return latencyNanos;
   }
 
-  /** Polls for a caller that never goes away. */
+  /** Polls for events without disconnect detection. */
   public ServiceResult<PollResult> poll(PollRequest request) {
-    return poll(request, WaitingClient.PATIENT);
+    return poll(request, WaitingClient.ALWAYS_CONNECTED);
   }
 
   /**
-   * Polls. A wait ends when the caller goes away. The consumer's position is then unchanged, and
-   * its session time-out counts from that moment.
+   * Polls for events, blocking up to the request's maximum wait if there are none. If the client
+   * disconnects, the wait ends, the consumer's position is unchanged, and its session timeout runs
+   * from that moment.
    */
-  public ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller) {
-    return consumers.with(request, polling -> poll(polling, request, caller));
+  public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
+    return consumers.withConsumer(request, resolved -> poll(resolved, request, client));
   }
 
   /**
-   * Polls, and begins again if the coordinator goes before the delivery. A poll that has waited for
-   * events is refused instead: a new beginning could supersede a newer poll of its consumer.
+   * Polls, and retries if the coordinator changes before delivery. A poll that has already waited
+   * for events fails instead, because a retry could supersede a newer poll of the same consumer.
    */
   private ServiceResult<PollResult> poll(
-      Polling polling, PollRequest request, WaitingClient caller) {
+      ResolvedPoll resolved, PollRequest request, WaitingClient client) {
     AtomicBoolean hasWaited = new AtomicBoolean();
-    WaitingClient noted =
-        end -> {
+    WaitingClient trackingClient =
+        callback -> {
           hasWaited.set(true);
-          caller.whenGone(end);
+          client.onDisconnect(callback);
         };
     return LeaderRetry.callAcrossCoordinators(
-        polling.found().cluster(), () -> pollOnce(polling, request, noted), () -> !hasWaited.get());
+        resolved.consumerRef().cluster(),
+        () -> pollOnce(resolved, request, trackingClient),
+        () -> !hasWaited.get());
   }
 
   private ServiceResult<PollResult> pollOnce(
-      Polling polling, PollRequest request, WaitingClient caller) {
+      ResolvedPoll resolved, PollRequest request, WaitingClient client) {
     long startNanos = System.nanoTime();
-    CoordinatorRuntime runner =
-        coordinators.of(polling.found().cluster(), polling.found().consumer().group());
-    return MemberPoll.begin(polling.found(), runner, batches, polling.poll(), request.limits())
+    CoordinatorRuntime runtime =
+        coordinators.runtimeFor(
+            resolved.consumerRef().cluster(), resolved.consumerRef().consumer().group());
+    return MemberPoll.begin(
+            resolved.consumerRef(), runtime, batchReader, resolved.poll(), request.limits())
         .then(
             poll -> {
-              MemberPoll pulled = poll.without(request.paused());
-              return pull(pulled, request.limits().maxWait(), caller, startNanos);
+              MemberPoll activePoll = poll.excludePaused(request.paused());
+              return fetchAndDeliver(activePoll, request.limits().maxWait(), client, startNanos);
             });
   }
 
-  private ServiceResult<PollResult> pull(
-      MemberPoll begun, Duration maxWait, WaitingClient caller, long startNanos) {
+  private ServiceResult<PollResult> fetchAndDeliver(
+      MemberPoll memberPoll, Duration maxWait, WaitingClient client, long startNanos) {
     long waitedNanos = 0;
-    try (MemberPoll poll = begun) {
-      if (!poll.look() && !maxWait.isZero()) {
-        caller.whenGone(poll::abandon);
-        long waitsSinceNanos = System.nanoTime();
+    try (MemberPoll poll = memberPoll) {
+      if (!poll.fetch() && !maxWait.isZero()) {
+        client.onDisconnect(poll::abandon);
+        long waitStartNanos = System.nanoTime();
         poll.await(maxWait);
-        waitedNanos = System.nanoTime() - waitsSinceNanos;
+        waitedNanos = System.nanoTime() - waitStartNanos;
       }
-      Optional<ServiceError> deleted = poll.hasFound() ? Optional.empty() : poll.nothingLeft();
-      if (deleted.isPresent()) {
-        return ServiceResult.rejected(deleted.get());
+      Optional<ServiceError> deletionError =
+          poll.hasResult() ? Optional.empty() : poll.checkAllTopicsDeleted();
+      if (deletionError.isPresent()) {
+        return ServiceResult.rejected(deletionError.get());
       }
-      return poll.deliver().then(given -> ServiceResult.ok(given.result()));
+      return poll.deliver().then(delivery -> ServiceResult.ok(delivery.result()));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return ServiceResult.rejected(ErrorCode.NOT_READY, "the server is stopping");
     } finally {
-      nanos.addSince(startNanos + waitedNanos);
+      latencyNanos.addSince(startNanos + waitedNanos);
     }
   }
 
   /**
    * A consumer's request for its next events.
    *
-   * @param topic may be absent if {@code consumerId} is given; the consumer's subscription then
-   *     applies
-   * @param consumerId if absent, the consumer of the cursor or, without a cursor, a new one
-   * @param group if absent, a new consumer is alone in the group {@code consumer-<id>}
-   * @param from the place where a group without a commit starts
-   * @param cursor if present, reading continues exactly after the answer that had this cursor
-   * @param sessionTimeout the time that a new consumer may be silent
-   * @param autoCommit the settings by which later polls commit earlier answers
-   * @param paused partitions that this poll does not read. The consumer keeps them and its
-   *     positions in them. A stream ignores this and reads all partitions
-   * @param client the program behind a new consumer
+   * @param topic optional for an existing consumer, whose subscription then applies
+   * @param consumerId if empty, the consumer is taken from the cursor or, without a cursor, is
+   *     created
+   * @param group if empty, a new consumer is standalone, in the implicit group {@code
+   *     consumer-<id>}
+   * @param from where to start in partitions without a committed offset
+   * @param cursor if present, reading resumes immediately after the response that returned this
+   *     cursor
+   * @param autoCommit the auto-commit settings
+   * @param sessionTimeout the session timeout of a new consumer
+   * @param paused partitions to exclude from this poll. They stay assigned and keep their
+   *     positions. Ignored by streams
+   * @param client identifies the client application of a new consumer
    */
   public record PollRequest(
       Optional<String> cluster,
@@ -157,10 +167,10 @@ public final class PollEvents {
       MemberClient client) {
 
     /**
-     * The settings by which later polls commit delivered events.
+     * Auto-commit settings. With auto-commit, a poll commits the events delivered by earlier polls.
      *
-     * @param enabled if absent, the consumer's own setting applies; a new consumer commits
-     * @param interval the shortest time between two automatic commits
+     * @param enabled if empty, the consumer's existing setting applies, or true for a new consumer
+     * @param interval the minimum time between automatic commits
      */
     public record AutoCommit(Optional<Boolean> enabled, Duration interval) {}
   }
@@ -168,11 +178,10 @@ public final class PollEvents {
   /**
    * A consumer's next events.
    *
-   * @param revoking partitions that are to move to another member; this answer has none of their
-   *     events
-   * @param cursor the cursor after all events of this answer
-   * @param ids the cursors before and after each event; one owner at a time
-   * @param skipped the offsets that were removed before the consumer read them
+   * @param revoking partitions that are being revoked; this result contains no events from them
+   * @param cursor the cursor after the last event of this result
+   * @param ids the cursors before and after each event; not thread-safe
+   * @param skipped offset ranges that were deleted before the consumer read them
    */
   public record PollResult(
       long consumerId,
@@ -185,7 +194,7 @@ public final class PollEvents {
       EventIds ids,
       List<Skipped> skipped) {
 
-    /** A partition of a topic, by name. */
+    /** A partition identified by topic name instead of topic id. */
     public record NamedPartition(String topic, int partition) {}
 
     /** Records of one partition, in order. */
@@ -203,9 +212,9 @@ public final class PollEvents {
     }
 
     /**
-     * The offsets {@code [fromOffset, toOffset)}, which were removed before they were read. If
-     * {@code toOffset} is the lower one, the partition was recovered without its last events.
-     * Reading then continues with the events that have their offsets now.
+     * The offsets {@code [fromOffset, toOffset)}, which were deleted before they were read. If
+     * {@code toOffset} is less than {@code fromOffset}, the partition lost its tail in a recovery,
+     * and reading resumes with the new events at those offsets.
      */
     public record Skipped(NamedPartition partition, long fromOffset, long toOffset) {}
   }

@@ -17,54 +17,59 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Builds the answer from the events that a poll has read. */
+/** Builds poll results from fetched events. */
 public final class PollResponses {
   private PollResponses() {}
 
   /**
-   * Returns the answer, with only the partitions that the coordinator accepted. The other
-   * partitions belong to another consumer by now.
+   * Builds the result from the partitions that the coordinator accepted. The other partitions have
+   * since been reassigned to another consumer, and are dropped.
    */
-  static PollResult result(
-      Consumer consumer, PollPlan plan, PartitionPull pull, Delivered delivered) {
+  static PollResult build(
+      Consumer consumer, PollPlan plan, PollFetcher fetcher, Delivered delivered) {
     List<PartitionRecords> records = new ArrayList<>();
-    List<TopicPartition> order = new ArrayList<>();
-    pull.runs()
+    List<TopicPartition> partitionOrder = new ArrayList<>();
+    fetcher
+        .runs()
         .forEach(
-            (partition, taken) -> {
+            (partition, runs) -> {
               if (delivered.accepted().contains(partition)) {
-                records.add(new PartitionRecords(name(plan, partition), taken));
-                order.add(partition);
+                records.add(new PartitionRecords(toNamedPartition(plan, partition), runs));
+                partitionOrder.add(partition);
               }
             });
     List<Skipped> skipped = new ArrayList<>();
-    pull.skipped()
+    fetcher
+        .skipped()
         .forEach(
             (partition, gap) -> {
               if (delivered.accepted().contains(partition)) {
-                skipped.add(new Skipped(name(plan, partition), gap.fromOffset(), gap.toOffset()));
+                skipped.add(
+                    new Skipped(
+                        toNamedPartition(plan, partition), gap.fromOffset(), gap.toOffset()));
               }
             });
     return new PollResult(
         consumer.id(),
         consumer.group(),
         delivered.membership().generation(),
-        names(delivered.membership().assigned()),
-        names(delivered.membership().revoking()),
+        toNamedPartitions(delivered.membership().assigned()),
+        toNamedPartitions(delivered.membership().revoking()),
         records,
         delivered.cursor().encode(),
-        new EventCursors(delivered.cursor(), pull.startOffsets(), order),
+        new EventCursors(delivered.cursor(), fetcher.startOffsets(), partitionOrder),
         skipped);
   }
 
-  /** Returns an assigned partition, named by its topic. */
-  static PollResult.NamedPartition name(PollPlan plan, TopicPartition partition) {
+  /** Resolves the topic name of an assigned partition. */
+  static PollResult.NamedPartition toNamedPartition(PollPlan plan, TopicPartition partition) {
     Ownership ownership = plan.membership().assigned().get(partition);
     return new PollResult.NamedPartition(ownership.topic(), partition.partition());
   }
 
-  /** Returns the partitions, named by their topics and sorted by topic and number. */
-  public static List<PollResult.NamedPartition> names(Map<TopicPartition, Ownership> owned) {
+  /** Returns the partitions with their topic names, sorted by topic and partition. */
+  public static List<PollResult.NamedPartition> toNamedPartitions(
+      Map<TopicPartition, Ownership> owned) {
     return owned.entrySet().stream()
         .map(
             entry ->
@@ -75,27 +80,33 @@ public final class PollResponses {
         .toList();
   }
 
-  /** The cursors before and after each event of a poll's answer. One owner at a time. */
+  /** The cursors before and after each event of a poll result. Not thread-safe. */
   private static final class EventCursors implements EventIds {
     private final byte[] start;
-    private final CursorEncoder trail;
-    private final List<TopicPartition> order;
+    private final CursorEncoder cursorEncoder;
+    private final List<TopicPartition> partitionOrder;
 
     /**
-     * @param end the member's cursor after the answer
-     * @param startOffsets the offsets at which the answer's partitions began
-     * @param order the partitions of the answer's events, in the order of the answer
+     * Creates the cursors for one poll result.
+     *
+     * @param endCursor the member's cursor after the last event
+     * @param startOffsets the offset at which the fetch started in each partition
+     * @param partitionOrder the partitions that have events, in result order
      */
-    EventCursors(Cursor end, Map<TopicPartition, Long> startOffsets, List<TopicPartition> order) {
-      SortedMap<TopicPartition, Cursor.CursorPosition> places = new TreeMap<>(end.positions());
-      places.replaceAll(
-          (partition, place) -> {
+    EventCursors(
+        Cursor endCursor,
+        Map<TopicPartition, Long> startOffsets,
+        List<TopicPartition> partitionOrder) {
+      SortedMap<TopicPartition, Cursor.CursorPosition> positions =
+          new TreeMap<>(endCursor.positions());
+      positions.replaceAll(
+          (partition, position) -> {
             Long startOffset = startOffsets.get(partition);
-            return startOffset == null ? place : place.withOffset(startOffset);
+            return startOffset == null ? position : position.withOffset(startOffset);
           });
-      this.trail = new CursorEncoder(end.withPositions(places));
-      this.start = trail.encode();
-      this.order = order;
+      this.cursorEncoder = new CursorEncoder(endCursor.withPositions(positions));
+      this.start = cursorEncoder.encode();
+      this.partitionOrder = partitionOrder;
     }
 
     @Override
@@ -105,8 +116,8 @@ public final class PollResponses {
 
     @Override
     public byte[] after(int index, long nextOffset) {
-      trail.moveTo(order.get(index), nextOffset);
-      return trail.encode();
+      cursorEncoder.moveTo(partitionOrder.get(index), nextOffset);
+      return cursorEncoder.encode();
     }
   }
 }

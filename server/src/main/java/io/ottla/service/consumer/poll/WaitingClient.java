@@ -1,13 +1,14 @@
 package io.ottla.service.consumer.poll;
 
-/** The caller that waits for an answer. */
+/** A client that is waiting for a response and may disconnect before it arrives. */
 @FunctionalInterface
 public interface WaitingClient {
-  /** A caller that never goes away. */
-  WaitingClient PATIENT = _ -> {};
+  /** A client that never disconnects. */
+  WaitingClient ALWAYS_CONNECTED = _ -> {};
 
   /**
-   * Registers {@code end} to run, on another thread, if the caller goes away before it is answered.
+   * Registers a callback that runs on another thread if the client disconnects before the response
+   * is sent.
    */
-  void whenGone(Runnable end);
+  void onDisconnect(Runnable callback);
 }

@@ -1,7 +1,6 @@
 /**
- * The polls of consumers. A poll gives a consumer its next events, and the consumer's position
- * moves with the answer. Called by {@code http} on its virtual threads, and repeatedly by {@code
- * stream}.
+ * Consumer polling. A poll returns a consumer's next events and advances its position past them.
+ * Called by {@code http} on virtual request threads, and in a loop by {@code stream}.
  */
 @NullMarked
 package io.ottla.service.consumer.poll;

@@ -8,9 +8,9 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.MemberPoll;
 import io.ottla.service.consumer.poll.MemberPoll.PollDelivery;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
-import io.ottla.service.consumer.poll.PollingConsumers.Polling;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
-import io.ottla.service.coordinator.ConsumerLookup.FoundConsumer;
+import io.ottla.service.consumer.poll.PollResolver.ResolvedPoll;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.fetch.reader.BatchReader;
 import io.ottla.service.fetch.reader.ReadLimits;
@@ -26,260 +26,275 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A stream of a consumer's events. The stream is a member of the consumer's group that polls
- * repeatedly by itself.
+ * A stream of a consumer's events. It acts as a member of the consumer's group and polls in a loop.
  *
- * <p>Always true: the events of {@link #next} follow directly on those that it gave before, unless
- * a seek moved the positions. This also holds over a change of the coordinator, as each later poll
- * begins at the last cursor. The member lives while {@code next} is called. A caller that stalls
- * between two calls loses its partitions like any silent member. A newer poll of the same consumer
- * ends the stream, and so does the deletion of a topic that the stream reads.
+ * <p>Invariant: each chunk returned by {@link #next} continues exactly where the previous one
+ * ended, unless a seek changed the positions. This also holds across coordinator changes, because
+ * each new poll resumes from the last cursor.
+ *
+ * <p>Calls to {@code next} keep the member's session alive, so a caller that stalls between calls
+ * loses its partitions when the session times out. The stream ends if a newer poll of the same
+ * consumer supersedes it, or if a topic that it reads is deleted.
  */
 final class ConsumerStream implements EventStream {
-  private static final Duration RETRY_PAUSE = Duration.ofMillis(50);
+  private static final Duration RETRY_BACKOFF = Duration.ofMillis(50);
 
   /**
-   * The time within which a member is expected back. A browser reconnects a second after its stream
-   * has ended.
+   * How long a disconnected member has to reconnect. A browser reconnects one second after its
+   * stream ends.
    */
-  private static final Duration RETURN_WITHIN = Duration.ofSeconds(5);
+  private static final Duration RECONNECT_GRACE_PERIOD = Duration.ofSeconds(5);
 
-  /** The number of signs of life that a member gives within its session time-out. */
-  private static final int SIGNS_OF_LIFE_PER_SESSION = 3;
+  /** Number of times that an idle stream renews its session per session timeout. */
+  private static final int HEARTBEATS_PER_SESSION = 3;
 
-  private final FoundConsumer found;
-  private final CoordinatorRuntime runner;
-  private final BatchReader batches;
+  private final ConsumerRef consumerRef;
+  private final CoordinatorRuntime runtime;
+  private final BatchReader batchReader;
   private final ReadLimits limits;
-  private final Duration signOfLife;
-  private final StreamCommits commits;
-  private final StreamLinger pace;
+  private final Duration heartbeatInterval;
+  private final StreamAutoCommitter committer;
+  private final StreamLinger linger;
 
-  /** The time at which the last part with content was given. */
-  private long givenNanos;
-
-  /**
-   * Says whether the last part with content had all available events. A reader that lags behind
-   * need not wait for more.
-   */
-  private boolean mayGather;
-
-  /** The pending release of partitions, which the next poll carries out; null if there is none. */
-  private @Nullable LettingGo lettingGo;
-
-  /** The cursor after the last part. A reader that asks for the next part has the last one. */
-  private Optional<Cursor> reached;
+  /** When the last non-empty chunk was returned. */
+  private long lastChunkNanos;
 
   /**
-   * Says whether the reader was given anything, by this stream or before it came with its cursor.
+   * Whether the last non-empty chunk contained all available events. A lagging client gains nothing
+   * from lingering.
    */
-  private boolean hasGiven;
+  private boolean shouldLinger;
+
+  /** The revocation that the next poll will complete, or null if there is none. */
+  private @Nullable PendingRevocation pendingRevocation;
+
+  /** The cursor after the last chunk. That chunk counts as sent once the next one is requested. */
+  private Optional<Cursor> lastCursor;
+
+  /**
+   * Whether anything was delivered to the client, either by this stream or before it resumed with a
+   * cursor.
+   */
+  private boolean hasDelivered;
 
   private volatile MemberPoll poll;
-  private volatile boolean ended;
+  private volatile boolean cancelled;
 
   /**
-   * A demand that the member release partitions.
+   * A partition revocation that the coordinator has requested and the member has not completed.
    *
-   * @param sentThen the last cursor that the reader had been sent at that time
+   * @param lastSent the last cursor sent to the client when the revocation was requested
    */
-  private record LettingGo(long toldAtNanos, Optional<StreamCommits.SentCursor> sentThen) {}
+  private record PendingRevocation(
+      long requestedAtNanos, Optional<StreamAutoCommitter.SentCursor> lastSent) {}
 
   private ConsumerStream(
-      Polling polling,
-      CoordinatorRuntime runner,
-      BatchReader batches,
+      ResolvedPoll resolved,
+      CoordinatorRuntime runtime,
+      BatchReader batchReader,
       ReadLimits limits,
-      StreamLinger pace,
-      MemberPoll begun) {
-    var settings = StreamCommits.CommitSettings.of(begun.subscription(), polling.poll());
-    this.found = polling.found();
-    this.runner = runner;
-    this.batches = batches;
+      StreamLinger linger,
+      MemberPoll newPoll) {
+    var settings = StreamAutoCommitter.CommitSettings.of(newPoll.subscription(), resolved.poll());
+    this.consumerRef = resolved.consumerRef();
+    this.runtime = runtime;
+    this.batchReader = batchReader;
     this.limits = limits;
-    this.pace = pace;
-    this.givenNanos = System.nanoTime();
-    this.signOfLife = settings.sessionTimeout().dividedBy(SIGNS_OF_LIFE_PER_SESSION);
-    this.commits = new StreamCommits(found, runner, settings);
-    this.reached = polling.poll().cursor();
-    this.hasGiven = reached.isPresent();
-    this.poll = begun;
+    this.linger = linger;
+    this.lastChunkNanos = System.nanoTime();
+    this.heartbeatInterval = settings.sessionTimeout().dividedBy(HEARTBEATS_PER_SESSION);
+    this.committer = new StreamAutoCommitter(consumerRef, runtime, settings);
+    this.lastCursor = resolved.poll().cursor();
+    this.hasDelivered = lastCursor.isPresent();
+    this.poll = newPoll;
   }
 
-  /** Opens a stream by beginning its first poll. */
+  /** Opens a stream and starts its first poll. */
   static ServiceResult<ConsumerStream> open(
-      Polling polling,
-      CoordinatorRuntime runner,
-      BatchReader batches,
+      ResolvedPoll resolved,
+      CoordinatorRuntime runtime,
+      BatchReader batchReader,
       ReadLimits limits,
-      StreamLinger pace) {
-    GroupRequest.Poll asked = polling.poll();
-    GroupRequest.Poll first =
-        poll(polling.found(), asked.topics(), asked.initialSubscription(), asked.cursor());
-    return MemberPoll.begin(polling.found(), runner, batches, first, limits)
+      StreamLinger linger) {
+    GroupRequest.Poll request = resolved.poll();
+    GroupRequest.Poll initialRequest =
+        pollRequest(
+            resolved.consumerRef(),
+            request.topics(),
+            request.initialSubscription(),
+            request.cursor());
+    return MemberPoll.begin(resolved.consumerRef(), runtime, batchReader, initialRequest, limits)
         .then(
-            begun -> {
-              begun.register();
+            newPoll -> {
+              newPoll.register();
               return ServiceResult.ok(
-                  new ConsumerStream(polling, runner, batches, limits, pace, begun));
+                  new ConsumerStream(resolved, runtime, batchReader, limits, linger, newPoll));
             });
   }
 
   @Override
   public OptionalLong consumerId() {
-    return OptionalLong.of(found.consumer().id());
+    return OptionalLong.of(consumerRef.consumer().id());
   }
 
   @Override
-  public void readBy(StreamReader reader) {
-    commits.readBy(reader);
+  public void attachReader(StreamReader reader) {
+    committer.attachReader(reader);
   }
 
   @Override
-  public ServiceResult<StreamPart> next(Duration maxWait) throws InterruptedException {
+  public ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
-    noteSent();
-    if (mayGather) {
-      pace.await(givenNanos);
+    recordSent();
+    if (shouldLinger) {
+      linger.await(lastChunkNanos);
     }
     while (true) {
-      Duration left = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (step(left)) {
-        case ServiceResult.Ok<PollDelivery>(PollDelivery given) -> {
-          reached = Optional.of(given.delivered().cursor());
-          PollResult result = given.result();
-          StreamPart part = new StreamPart(result.records(), result.ids(), result.skipped());
-          if (!part.isEmpty()) {
-            hasGiven = true;
-            mayGather = !given.isFull();
-            givenNanos = System.nanoTime();
-            pace.given(givenNanos);
+      Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
+      switch (pollOnce(remaining)) {
+        case ServiceResult.Ok<PollDelivery>(PollDelivery delivery) -> {
+          lastCursor = Optional.of(delivery.delivered().cursor());
+          PollResult result = delivery.result();
+          Chunk chunk = new Chunk(result.records(), result.ids(), result.skipped());
+          if (!chunk.isEmpty()) {
+            hasDelivered = true;
+            shouldLinger = !delivery.isFull();
+            lastChunkNanos = System.nanoTime();
+            linger.recordChunk(lastChunkNanos);
           }
-          if (!part.isEmpty() || ended || !left.isPositive()) {
-            return ServiceResult.ok(part);
+          if (!chunk.isEmpty() || cancelled || !remaining.isPositive()) {
+            return ServiceResult.ok(chunk);
           }
-          noteSent();
+          recordSent();
         }
-        case ServiceResult.Rejected<PollDelivery>(ServiceError refusal) -> {
-          if (!refusal.code().retriable() || refusal.requiresForwarding()) {
-            return ServiceResult.rejected(refusal);
+        case ServiceResult.Rejected<PollDelivery>(ServiceError error) -> {
+          if (!error.code().retriable() || error.requiresForwarding()) {
+            return ServiceResult.rejected(error);
           }
-          if (ended || !left.isPositive()) {
+          if (cancelled || !remaining.isPositive()) {
             return ServiceResult.ok(
-                new StreamPart(List.of(), new FixedIds(reachedText()), List.of()));
+                new Chunk(List.of(), new FixedIds(encodeLastCursor()), List.of()));
           }
-          poll.awaitOnce(RETRY_PAUSE);
+          poll.awaitOnce(RETRY_BACKOFF);
         }
       }
     }
   }
 
   /**
-   * Notes that the reader was sent everything up to the last cursor. As long as the reader was
-   * given nothing, there is nothing to commit.
+   * Records that everything up to the last cursor was sent to the client. Before the first delivery
+   * there is nothing to commit.
    */
-  private void noteSent() {
-    if (hasGiven) {
-      reached.ifPresent(commits::sent);
+  private void recordSent() {
+    if (hasDelivered) {
+      lastCursor.ifPresent(committer::recordSent);
     }
   }
 
-  private byte[] reachedText() {
-    return reached.map(cursor -> cursor.encode().getBytes(US_ASCII)).orElse(new byte[0]);
+  private byte[] encodeLastCursor() {
+    return lastCursor.map(cursor -> cursor.encode().getBytes(US_ASCII)).orElse(new byte[0]);
   }
 
-  /** Looks for events once. If there are none, waits and looks again. */
-  private ServiceResult<PollDelivery> step(Duration leftWait) throws InterruptedException {
-    PollStatus standing = poll.standing();
-    if (standing == PollStatus.SUPERSEDED) {
+  /**
+   * Fetches and delivers the available events. If there are none, waits for one wakeup and fetches
+   * again.
+   */
+  private ServiceResult<PollDelivery> pollOnce(Duration remainingWait) throws InterruptedException {
+    PollStatus status = poll.status();
+    if (status == PollStatus.SUPERSEDED) {
       return ServiceResult.rejected(
-          ErrorCode.POLL_SUPERSEDED, "a newer request of the same consumer has begun");
+          ErrorCode.POLL_SUPERSEDED, "superseded by a newer request from the same consumer");
     }
-    if (standing == PollStatus.MEMBER_LEFT) {
-      return poll.deliver(); // its refusal says why
+    if (status == PollStatus.MEMBER_LEFT) {
+      return poll.deliver(); // fails with the specific error
     }
-    Optional<ServiceError> deleted = poll.deletedUnderWay();
-    if (deleted.isPresent()) {
-      return ServiceResult.rejected(deleted.get());
+    Optional<ServiceError> deletionError = poll.checkDeleted();
+    if (deletionError.isPresent()) {
+      return ServiceResult.rejected(deletionError.get());
     }
-    boolean letsGo = lettingGo != null && untilLetGo().isZero();
-    if (standing != PollStatus.CURRENT || letsGo || poll.hasUnstarted()) {
-      Optional<ServiceError> refusal = pollAgain(standing == PollStatus.REPOSITIONED);
-      if (refusal.isPresent()) {
-        return ServiceResult.rejected(refusal.get());
+    boolean revocationDue = pendingRevocation != null && timeUntilRevocation().isZero();
+    if (status != PollStatus.CURRENT || revocationDue || poll.hasUnresolvedPositions()) {
+      Optional<ServiceError> error = restartPoll(status == PollStatus.REPOSITIONED);
+      if (error.isPresent()) {
+        return ServiceResult.rejected(error.get());
       }
     }
-    if (!poll.look() && !ended && leftWait.isPositive() && mayWait()) {
+    if (!poll.fetch() && !cancelled && remainingWait.isPositive() && canWait()) {
       poll.awaitOnce(
-          shortest(shortest(leftWait, signOfLife), shortest(commits.untilDue(), untilLetGo())));
-      poll.look();
+          min(
+              min(remainingWait, heartbeatInterval),
+              min(committer.timeUntilDue(), timeUntilRevocation())));
+      poll.fetch();
     }
-    ServiceResult<PollDelivery> answer = poll.deliver();
-    if (answer instanceof ServiceResult.Ok<PollDelivery>(PollDelivery given)) {
-      if (given.delivered().membership().revoking().isEmpty()) {
-        lettingGo = null;
-      } else if (lettingGo == null) {
-        lettingGo = new LettingGo(System.nanoTime(), commits.sent());
+    ServiceResult<PollDelivery> result = poll.deliver();
+    if (result instanceof ServiceResult.Ok<PollDelivery>(PollDelivery delivery)) {
+      if (delivery.delivered().membership().revoking().isEmpty()) {
+        pendingRevocation = null;
+      } else if (pendingRevocation == null) {
+        pendingRevocation = new PendingRevocation(System.nanoTime(), committer.lastSent());
       }
-      commits.standsAt(given.delivered().membership());
-      commits.commitIfDue();
-      return answer;
+      committer.updateMembership(delivery.delivered().membership());
+      committer.commitIfDue();
+      return result;
     }
-    // If the positions were moved meanwhile, the next step begins a new poll.
-    return poll.standing() == PollStatus.REPOSITIONED ? step(leftWait) : answer;
+    // After a concurrent seek, retry with a new poll.
+    return poll.status() == PollStatus.REPOSITIONED ? pollOnce(remainingWait) : result;
   }
 
   /**
-   * Returns whether there is nothing to do but wait. The standing is checked again, as a new poll
-   * is not woken for changes before its registration. If partitions are to be released, the member
-   * has to be told first.
+   * Returns whether the stream can block. The status is checked again because a new poll gets no
+   * wakeup for changes made before it was registered. A new revocation must be picked up by a
+   * delivery first.
    */
-  private boolean mayWait() {
-    boolean isToBeTold = poll.revokes() && lettingGo == null;
-    return !isToBeTold && poll.standing() == PollStatus.CURRENT;
+  private boolean canWait() {
+    boolean hasNewRevocation = poll.hasPendingRevocation() && pendingRevocation == null;
+    return !hasNewRevocation && poll.status() == PollStatus.CURRENT;
   }
 
-  private Duration untilLetGo() {
-    return lettingGo == null ? signOfLife : commits.untilLetGo(lettingGo.toldAtNanos());
+  private Duration timeUntilRevocation() {
+    return pendingRevocation == null
+        ? heartbeatInterval
+        : committer.timeUntilRevocation(pendingRevocation.requestedAtNanos());
   }
 
   /**
-   * Begins another poll, for example after a change of the assignment, the coordinator or the
-   * position. This poll also releases the partitions that the member has to give up.
+   * Replaces the current poll, for example after a rebalance, a coordinator change or a seek. The
+   * new poll also completes any pending revocation.
    */
-  private Optional<ServiceError> pollAgain(boolean wasMoved) {
-    if (lettingGo != null) {
-      commits.commitBeforeLettingGo(lettingGo.sentThen(), lettingGo.toldAtNanos());
-      lettingGo = null;
+  private Optional<ServiceError> restartPoll(boolean afterSeek) {
+    if (pendingRevocation != null) {
+      committer.commitBeforeRevocation(
+          pendingRevocation.lastSent(), pendingRevocation.requestedAtNanos());
+      pendingRevocation = null;
     }
-    Optional<Cursor> cursor = wasMoved ? Optional.empty() : reached;
-    GroupRequest.Poll again = poll(found, List.of(), Optional.empty(), cursor);
-    return switch (MemberPoll.begin(found, runner, batches, again, limits)) {
-      case ServiceResult.Ok<MemberPoll>(MemberPoll begun) -> {
-        MemberPoll before = poll;
-        begun.register();
-        poll = begun;
-        before.close();
+    Optional<Cursor> cursor = afterSeek ? Optional.empty() : lastCursor;
+    GroupRequest.Poll request = pollRequest(consumerRef, List.of(), Optional.empty(), cursor);
+    return switch (MemberPoll.begin(consumerRef, runtime, batchReader, request, limits)) {
+      case ServiceResult.Ok<MemberPoll>(MemberPoll newPoll) -> {
+        MemberPoll previousPoll = poll;
+        newPoll.register();
+        poll = newPoll;
+        previousPoll.close();
         yield Optional.empty();
       }
-      case ServiceResult.Rejected<MemberPoll>(ServiceError refusal) -> Optional.of(refusal);
+      case ServiceResult.Rejected<MemberPoll>(ServiceError error) -> Optional.of(error);
     };
   }
 
   /**
-   * Creates a poll that commits nothing. {@link StreamCommits} makes the commits, and only for
-   * events that the reader has.
+   * Builds a poll request with auto-commit disabled. {@link StreamAutoCommitter} commits instead,
+   * and only events that the client has received.
    */
-  private static GroupRequest.Poll poll(
-      FoundConsumer found,
+  private static GroupRequest.Poll pollRequest(
+      ConsumerRef consumerRef,
       List<String> topics,
-      Optional<Subscription> ifNew,
+      Optional<Subscription> initialSubscription,
       Optional<Cursor> cursor) {
     return new GroupRequest.Poll(
-        found.consumer().group(),
-        found.memberId(),
+        consumerRef.consumer().group(),
+        consumerRef.memberId(),
         topics,
-        ifNew,
+        initialSubscription,
         Optional.of(false),
         0,
         cursor,
@@ -287,23 +302,23 @@ final class ConsumerStream implements EventStream {
         MemberClient.UNKNOWN);
   }
 
-  private static Duration shortest(Duration one, Duration other) {
-    return one.compareTo(other) < 0 ? one : other;
+  private static Duration min(Duration first, Duration second) {
+    return first.compareTo(second) < 0 ? first : second;
   }
 
   @Override
-  public void end() {
-    ended = true;
+  public void cancel() {
+    cancelled = true;
     poll.wake();
   }
 
   /**
-   * Closes the stream. The member is expected back soon. If it stays away, the others need not wait
-   * for the end of its session time-out.
+   * Closes the stream and starts the reconnect grace period. If the member does not reconnect, its
+   * partitions are reassigned without waiting for the session timeout.
    */
   @Override
   public void close() {
     poll.close();
-    poll.disconnected(RETURN_WITHIN);
+    poll.onDisconnect(RECONNECT_GRACE_PERIOD);
   }
 }

@@ -11,65 +11,67 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * A stream of events, which is endless unless its request names an end. At most one {@link
- * StreamPart} is read but not taken, which bounds the cost of a reader that stalls. One owner at a
- * time; any thread may {@link #end} the stream.
+ * A stream of events, which is unbounded unless the request specifies an end. At most one {@link
+ * Chunk} is buffered, which limits the memory used by a stalled client. Not thread-safe, except
+ * that any thread may call {@link #cancel}.
  */
 public interface EventStream extends AutoCloseable {
   /**
-   * The next events.
+   * The events returned by one read from the stream.
    *
-   * @param records empty if nothing came in time
-   * @param ids the names of the places along the records
-   * @param beyondEnd present if the stream was to begin beyond the partition's end
+   * @param records empty if no event arrived before the timeout
+   * @param ids the ids from which a client can resume, before and after each record
+   * @param skipped offset ranges that were deleted before they were read
+   * @param beyondEnd present if the requested start offset is past the end of the partition
    */
-  record StreamPart(
+  record Chunk(
       List<PartitionRecords> records,
       EventIds ids,
       List<Skipped> skipped,
       Optional<BeyondEnd> beyondEnd) {
-    /** Creates a part of a stream that did not begin beyond the partition's end. */
-    public StreamPart(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
+    /** Creates a chunk without a {@link BeyondEnd} notice. */
+    public Chunk(List<PartitionRecords> records, EventIds ids, List<Skipped> skipped) {
       this(records, ids, skipped, Optional.empty());
     }
 
-    /** Returns whether the part has nothing to report. */
+    /** Returns whether the chunk has neither records nor notices. */
     public boolean isEmpty() {
       return records.isEmpty() && skipped.isEmpty() && beyondEnd.isEmpty();
     }
   }
 
   /**
-   * The report that a stream begins at an offset where nothing has ever been. Events come when the
-   * partition has grown up to that offset.
+   * A notice that the requested start offset is past the end of the partition. Events are delivered
+   * once the log reaches that offset.
    *
-   * @param endOffset the next offset that the partition will give
+   * @param offset the requested start offset
+   * @param endOffset the partition's current end offset (exclusive)
    */
   record BeyondEnd(NamedPartition partition, long offset, long endOffset) {}
 
-  /** Returns the id of the consumer that reads; empty if there is no consumer. */
+  /** Returns the id of the stream's consumer, or empty for a partition stream. */
   OptionalLong consumerId();
 
   /**
-   * Sets the reader of the stream, before the first call of {@link #next}. Without a reader, each
-   * part counts as read when the next part is asked for.
+   * Attaches the source of the client's read progress. Call this before the first {@link #next}.
+   * Without a reader, a chunk counts as read as soon as the next one is requested.
    */
-  void readBy(StreamReader reader);
+  void attachReader(StreamReader reader);
 
   /**
-   * Returns the next events as soon as there is one, at the latest after {@code maxWait}. A caller
-   * of this method must have passed on the part before. Temporary failures, such as a change of
-   * leaders, are waited out. A refusal ends the stream.
+   * Returns the next chunk, blocking until an event is available or {@code maxWait} expires. The
+   * caller must already have sent the previous chunk to the client. Transient failures such as
+   * leader changes are retried internally; a returned error terminates the stream.
    */
-  ServiceResult<StreamPart> next(Duration maxWait) throws InterruptedException;
+  ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException;
 
-  /** Returns whether the stream has an end, and has given all events before it. */
-  default boolean isWhole() {
+  /** Returns whether the stream is bounded and has delivered all its events. */
+  default boolean isComplete() {
     return false;
   }
 
-  /** Ends a wait for the next events, because nobody reads the stream any more. */
-  void end();
+  /** Stops {@link #next} from waiting for events. Called when the client is no longer reading. */
+  void cancel();
 
   @Override
   void close();

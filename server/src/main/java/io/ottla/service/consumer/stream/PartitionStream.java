@@ -7,9 +7,9 @@ import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.poll.PollEvents.PollResult;
 import io.ottla.service.consumer.poll.PollEvents.PollResult.PartitionRecords;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.fetch.FetchResult;
-import io.ottla.service.fetch.PartitionTail;
+import io.ottla.service.fetch.PartitionTailer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -17,26 +17,26 @@ import java.util.OptionalLong;
 
 /** A stream of one partition's events, without a consumer. */
 final class PartitionStream implements EventStream {
-  private final PartitionTail tail;
-  private final StreamLinger pace;
-  private long givenNanos = System.nanoTime();
+  private final PartitionTailer tailer;
+  private final StreamLinger linger;
+  private long lastChunkNanos = System.nanoTime();
 
   /**
-   * Says whether the last part with events had all available events. A reader that lags behind need
-   * not wait for more.
+   * Whether the last non-empty chunk contained all available events. A lagging client gains nothing
+   * from lingering.
    */
-  private boolean mayGather;
+  private boolean shouldLinger;
 
-  private StreamPart before = new StreamPart(List.of(), new FixedIds(new byte[0]), List.of());
-  private boolean hasSaidBeyondEnd;
-  private volatile boolean ended;
+  private Chunk emptyChunk = new Chunk(List.of(), new FixedIds(new byte[0]), List.of());
+  private boolean reportedBeyondEnd;
+  private volatile boolean cancelled;
 
-  PartitionStream(PartitionTail tail, StreamLinger pace) {
-    this.tail = tail;
-    this.pace = pace;
+  PartitionStream(PartitionTailer tailer, StreamLinger linger) {
+    this.tailer = tailer;
+    this.linger = linger;
   }
 
-  /** Names each place by the next offset, in decimal. */
+  /** Uses the next offset, in decimal, as the id of each position. */
   private record OffsetIds(long startOffset) implements EventIds {
     @Override
     public byte[] start() {
@@ -55,70 +55,70 @@ final class PartitionStream implements EventStream {
   }
 
   @Override
-  public void readBy(StreamReader reader) {
-    // Nothing is committed.
+  public void attachReader(StreamReader reader) {
+    // A partition stream commits no offsets, so it does not need the read progress.
   }
 
   @Override
-  public ServiceResult<StreamPart> next(Duration maxWait) throws InterruptedException {
+  public ServiceResult<Chunk> next(Duration maxWait) throws InterruptedException {
     long startNanos = System.nanoTime();
-    if (mayGather) {
-      pace.await(givenNanos);
+    if (shouldLinger) {
+      linger.await(lastChunkNanos);
     }
     while (true) {
-      Duration left = maxWait.minusNanos(System.nanoTime() - startNanos);
-      switch (tail.next(left)) {
+      Duration remaining = maxWait.minusNanos(System.nanoTime() - startNanos);
+      switch (tailer.next(remaining)) {
         case ServiceResult.Ok<FetchResult>(FetchResult result) -> {
-          return ServiceResult.ok(part(result));
+          return ServiceResult.ok(toChunk(result));
         }
-        case ServiceResult.Rejected<FetchResult>(ServiceError refusal) -> {
-          if (!refusal.code().retriable()) {
-            return ServiceResult.rejected(refusal);
+        case ServiceResult.Rejected<FetchResult>(ServiceError error) -> {
+          if (!error.code().retriable()) {
+            return ServiceResult.rejected(error);
           }
-          if (ended || !left.isPositive()) {
-            return ServiceResult.ok(before);
+          if (cancelled || !remaining.isPositive()) {
+            return ServiceResult.ok(emptyChunk);
           }
-          tail.pause();
+          tailer.backOff();
         }
       }
     }
   }
 
-  private StreamPart part(FetchResult result) {
-    long at = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
-    OffsetIds ids = new OffsetIds(at);
-    before = new StreamPart(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
+  private Chunk toChunk(FetchResult result) {
+    long startOffset = result.runs().isEmpty() ? result.nextOffset() : result.startOffset();
+    OffsetIds ids = new OffsetIds(startOffset);
+    emptyChunk = new Chunk(List.of(), new FixedIds(ids.after(0, result.nextOffset())), List.of());
     var partition = new PollResult.NamedPartition(result.topic(), result.partition());
     if (result.runs().isEmpty()) {
-      boolean isNews = result.isBeyondEnd() && !hasSaidBeyondEnd;
-      hasSaidBeyondEnd = result.isBeyondEnd();
-      return isNews
-          ? new StreamPart(
+      boolean shouldReport = result.isBeyondEnd() && !reportedBeyondEnd;
+      reportedBeyondEnd = result.isBeyondEnd();
+      return shouldReport
+          ? new Chunk(
               List.of(),
-              before.ids(),
+              emptyChunk.ids(),
               List.of(),
               Optional.of(new BeyondEnd(partition, result.startOffset(), result.endOffset())))
-          : before;
+          : emptyChunk;
     }
-    mayGather = result.nextOffset() >= result.endOffset();
-    givenNanos = System.nanoTime();
-    pace.given(givenNanos);
-    return new StreamPart(List.of(new PartitionRecords(partition, result.runs())), ids, List.of());
+    shouldLinger = result.nextOffset() >= result.endOffset();
+    lastChunkNanos = System.nanoTime();
+    linger.recordChunk(lastChunkNanos);
+    return new Chunk(List.of(new PartitionRecords(partition, result.runs())), ids, List.of());
   }
 
   @Override
-  public boolean isWhole() {
-    return tail.isWhole();
+  public boolean isComplete() {
+    return tailer.isComplete();
   }
 
   @Override
-  public void end() {
-    ended = true;
-    tail.end();
+  public void cancel() {
+    cancelled = true;
+    tailer.cancel();
   }
 
   @Override
   public void close() {
-    tail.close();
+    tailer.close();
   }
 }

@@ -3,64 +3,66 @@ package io.ottla.service.consumer.stream;
 import io.ottla.cluster.api.TopicDirectory;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.PollEvents.PollRequest;
-import io.ottla.service.consumer.poll.PollingConsumers;
+import io.ottla.service.consumer.poll.PollResolver;
 import io.ottla.service.coordinator.CoordinatorRuntime;
 import io.ottla.service.coordinator.GroupCoordinators;
 import io.ottla.service.fetch.FetchRequest;
-import io.ottla.service.fetch.PartitionTail;
+import io.ottla.service.fetch.PartitionTailer;
 import io.ottla.service.fetch.reader.BatchReader;
 
 /**
- * Opens streams of events. A consumer's stream is a member of its group; a partition's stream has
- * no consumer. Thread-safe; the caller that opens a stream closes it.
+ * Opens event streams. A consumer stream is a member of a consumer group, whereas a partition
+ * stream reads one partition without a consumer. The caller must close each stream that it opens.
+ * Thread-safe.
  */
 public final class StreamEvents {
   private final TopicDirectory directory;
-  private final PollingConsumers consumers;
+  private final PollResolver consumers;
   private final GroupCoordinators coordinators;
-  private final BatchReader batches;
-  private final StreamLinger pace;
+  private final BatchReader batchReader;
+  private final StreamLinger linger;
 
   public StreamEvents(
-      TopicDirectory directory, GroupCoordinators coordinators, BatchReader batches) {
-    this(directory, coordinators, batches, new StreamLinger());
+      TopicDirectory directory, GroupCoordinators coordinators, BatchReader batchReader) {
+    this(directory, coordinators, batchReader, new StreamLinger());
   }
 
   private StreamEvents(
       TopicDirectory directory,
       GroupCoordinators coordinators,
-      BatchReader batches,
-      StreamLinger pace) {
+      BatchReader batchReader,
+      StreamLinger linger) {
     this.directory = directory;
-    this.consumers = new PollingConsumers(directory, coordinators);
+    this.consumers = new PollResolver(directory, coordinators);
     this.coordinators = coordinators;
-    this.batches = batches;
-    this.pace = pace;
+    this.batchReader = batchReader;
+    this.linger = linger;
   }
 
   /**
-   * Returns the same use case for a caller who finds topics in this directory. Both share all
-   * state.
+   * Returns a view of this service that resolves and authorizes topics through another directory.
+   * All other state is shared.
    */
-  public StreamEvents with(TopicDirectory other) {
-    return new StreamEvents(other, coordinators, batches, pace);
+  public StreamEvents withDirectory(TopicDirectory newDirectory) {
+    return new StreamEvents(newDirectory, coordinators, batchReader, linger);
   }
 
-  /** Opens a consumer's stream. The limits apply to each part. */
+  /** Opens a consumer stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(PollRequest request) {
-    return consumers.with(
+    return consumers.withConsumer(
         request,
-        polling -> {
-          CoordinatorRuntime runner =
-              coordinators.of(polling.found().cluster(), polling.found().consumer().group());
-          return ConsumerStream.open(polling, runner, batches, request.limits(), pace)
+        resolved -> {
+          CoordinatorRuntime runtime =
+              coordinators.runtimeFor(
+                  resolved.consumerRef().cluster(), resolved.consumerRef().consumer().group());
+          return ConsumerStream.open(resolved, runtime, batchReader, request.limits(), linger)
               .then(ServiceResult::ok);
         });
   }
 
-  /** Opens a partition's stream. The limits apply to each part. */
+  /** Opens a partition stream. The request's limits apply to each chunk. */
   public ServiceResult<EventStream> open(FetchRequest request) {
-    return PartitionTail.open(directory, request, batches)
-        .then(tail -> ServiceResult.ok(new PartitionStream(tail, pace)));
+    return PartitionTailer.open(directory, request, batchReader)
+        .then(tailer -> ServiceResult.ok(new PartitionStream(tailer, linger)));
   }
 }

@@ -1,12 +1,12 @@
 package io.ottla.service.consumer.stream;
 
 /**
- * The reader of a stream, as far as the connection shows. Used by the thread that writes the
- * stream.
+ * The read progress of a stream's client, as observed on its connection. Used by the thread that
+ * writes the stream.
  */
 public interface StreamReader {
-  /** A reader that has read everything it was sent. */
-  StreamReader PROMPT =
+  /** A reader that treats all sent bytes as read. */
+  StreamReader ALWAYS_CAUGHT_UP =
       new StreamReader() {
         @Override
         public long sentBytes() {
@@ -19,12 +19,12 @@ public interface StreamReader {
         }
       };
 
-  /** Returns the number of bytes that the reader was sent so far. */
+  /** Returns the total number of bytes sent to the client. */
   long sentBytes();
 
   /**
-   * Returns whether the reader has certainly read that many bytes. None of them then wait in a
-   * buffer on the way.
+   * Returns whether the client is known to have read this many bytes, so that none of them remain
+   * in an intermediate buffer.
    *
    * @param bytes an earlier value of {@link #sentBytes}
    */

@@ -1,6 +1,6 @@
 /**
- * Streams of events for a consumer or a partition, given in parts of bounded size. Called by {@code
- * http} on the thread that writes the stream.
+ * Event streams for a consumer or a single partition, delivered in chunks of bounded size. Called
+ * by {@code http} on the thread that writes the response.
  */
 @NullMarked
 package io.ottla.service.consumer.stream;

@@ -21,233 +21,243 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads records into answers. A batch near its partition's end is read and decoded once, and shared
- * by all readers that tail the partition. Sharing is safe, because committed batches never change,
- * unless compaction removes records of them. So what can be compacted is not shared: a reader would
- * get the value of a key whose deletion is already gone. A batch that was left in the middle is
- * kept for the reader that continues there. Batches further back have few readers and are not kept.
- * Thread-safe.
+ * Reads and decodes records for responses, using two caches. Thread-safe.
+ *
+ * <p>A batch near the end of its partition is read and decoded once, and shared by all readers that
+ * tail the partition. This is safe because committed batches change only through compaction.
+ * Batches eligible for compaction bypass this cache, since a reader could otherwise see the value
+ * of a key whose tombstone has already been removed.
+ *
+ * <p>A partially consumed batch is kept for the reader that resumes in it. Other older batches have
+ * few readers and are not cached.
  */
 public final class BatchReader {
   /**
-   * The largest distance from the partition's end, in offsets, at which a reader tails the
-   * partition.
+   * Maximum distance from the end of a partition, in offsets, at which a read populates the tail
+   * cache.
    */
-  private static final long TAIL_RECORDS = 4_096;
+  private static final long MAX_TAIL_DISTANCE = 4_096;
 
-  private static final long SHARED_BYTES = 24L * 1024 * 1024;
-  private static final long MOST_UNFINISHED = 1_000;
-  private static final Duration UNFINISHED_KEPT = Duration.ofSeconds(30);
+  private static final long TAIL_CACHE_BYTES = 24L * 1024 * 1024;
+  private static final long MAX_PARTIAL_BATCHES = 1_000;
+  private static final Duration PARTIAL_BATCH_TTL = Duration.ofSeconds(30);
 
-  private final AsyncCache<BatchStart, DecodedBatch> shared =
+  private final AsyncCache<CacheKey, DecodedBatch> tailCache =
       Caffeine.newBuilder()
-          .maximumWeight(SHARED_BYTES)
-          .<BatchStart, DecodedBatch>weigher(
+          .maximumWeight(TAIL_CACHE_BYTES)
+          .<CacheKey, DecodedBatch>weigher(
               (_, batch) -> (int) Math.min(Integer.MAX_VALUE, batch.memoryBytes()))
           .executor(Runnable::run)
           .buildAsync();
 
   /**
-   * The batches that were left in the middle, kept for a short time and while there is memory to
-   * spare. They are released in time even if nobody reads any more.
+   * Partially consumed batches, keyed by their first unread offset. They are softly referenced, and
+   * a scheduler expires them even if there are no further reads.
    */
-  private final Cache<BatchStart, DecodedBatch> unfinished =
+  private final Cache<CacheKey, DecodedBatch> partialBatches =
       Caffeine.newBuilder()
           .softValues()
-          .maximumSize(MOST_UNFINISHED)
-          .expireAfterWrite(UNFINISHED_KEPT)
+          .maximumSize(MAX_PARTIAL_BATCHES)
+          .expireAfterWrite(PARTIAL_BATCH_TTL)
           .scheduler(Scheduler.systemScheduler())
           .executor(Runnable::run)
           .build();
 
-  /** The events that were read into answers. */
+  /** Counts the events returned to clients. */
   private final TopicTraffic traffic = new TopicTraffic();
 
-  /** The place at which reading of a batch begins. */
-  private record BatchStart(UUID topicId, int partition, long offset) {
-    BatchStart at(long otherOffset) {
-      return new BatchStart(topicId, partition, otherOffset);
+  /** The partition and offset at which a read of a cached batch starts. */
+  private record CacheKey(UUID topicId, int partition, long offset) {
+    CacheKey withOffset(long otherOffset) {
+      return new CacheKey(topicId, partition, otherOffset);
     }
   }
 
-  /** The state of one read. One owner. */
+  /** The state of one read. Not thread-safe. */
   private final class ReadProgress {
-    private final BatchStart start;
+    private final CacheKey start;
     private final long endOffset;
     private final RecordCollector collector;
     private final List<RecordRun> runs = new ArrayList<>();
     private long nextOffset;
 
-    private ReadProgress(BatchStart start, long endOffset, RecordCollector collector) {
+    private ReadProgress(CacheKey start, long endOffset, RecordCollector collector) {
       this.start = start;
       this.endOffset = endOffset;
       this.collector = collector;
       this.nextOffset = start.offset();
     }
 
-    /** Takes the records of the batch that fit. A batch that is left in the middle is kept. */
-    void take(DecodedBatch batch) {
-      int from = batch.indexOf(nextOffset);
-      int to = collector.take(batch, from);
-      if (to > from) {
-        runs.add(new RecordRun(batch, from, to));
+    /** Collects as many of the batch's records as fit, and caches the batch if some remain. */
+    void collect(DecodedBatch batch) {
+      int fromIndex = batch.indexOf(nextOffset);
+      int toIndex = collector.collect(batch, fromIndex);
+      if (toIndex > fromIndex) {
+        runs.add(new RecordRun(batch, fromIndex, toIndex));
       }
-      if (to < batch.records().size()) {
-        nextOffset = batch.records().get(to).offset();
-        unfinished.put(start.at(nextOffset), batch);
+      if (toIndex < batch.records().size()) {
+        nextOffset = batch.records().get(toIndex).offset();
+        partialBatches.put(start.withOffset(nextOffset), batch);
       } else {
         nextOffset = Math.max(nextOffset, batch.nextOffset());
       }
     }
 
-    /** Takes batches as long as the next one is already shared. */
-    void takeShared() {
-      Optional<DecodedBatch> batch = sharedAt(start.at(nextOffset));
+    /**
+     * Collects consecutive batches from the tail cache, until a miss or until the response is full.
+     */
+    void collectCached() {
+      Optional<DecodedBatch> batch = cachedBatch(start.withOffset(nextOffset));
       while (batch.isPresent() && batch.get().nextOffset() <= endOffset && !collector.isFull()) {
-        take(batch.get());
-        batch = sharedAt(start.at(nextOffset));
+        collect(batch.get());
+        batch = cachedBatch(start.withOffset(nextOffset));
       }
     }
 
     /**
-     * Returns the records taken so far. The partition may have grown since its end was looked up,
-     * so the end offset is at least the next offset.
+     * Returns the records collected so far. The partition may have grown since its end offset was
+     * read, so the end offset is raised to the next offset if necessary.
      */
-    RecordRead taken() {
-      return new RecordRead.Taken(runs, nextOffset, Math.max(endOffset, nextOffset));
+    RecordRead toResult() {
+      return new RecordRead.Records(runs, nextOffset, Math.max(endOffset, nextOffset));
     }
   }
 
-  /** Returns the counts of the events that were read into answers, by topic. */
+  /** Returns the per-topic counters of events returned to clients. */
   public TopicTraffic traffic() {
     return traffic;
   }
 
   /**
-   * Reads from {@code offset} on, at most as many records as the collector has room for.
+   * Reads records starting at {@code offset}, up to the collector's limits and the last stable
+   * offset.
    *
-   * @param from the reader of the replica; a shared batch is used only if this replica has it, too
-   * @throws CorruptBatchException if the batch is damaged
-   * @throws IOException if the replica cannot answer now
+   * @param reader the replica to read; a batch from the tail cache is used only if this replica
+   *     also has it
+   * @throws CorruptBatchException if a batch is corrupt
+   * @throws IOException if the replica is unavailable
    */
   public RecordRead read(
-      PartitionReader from, UUID topicId, int partition, long offset, RecordCollector collector)
+      PartitionReader reader, UUID topicId, int partition, long offset, RecordCollector collector)
       throws IOException {
-    long eventsBefore = collector.takenEvents();
-    long bytesBefore = collector.takenBytes();
-    RecordRead read = readUncounted(from, topicId, partition, offset, collector);
-    long events = collector.takenEvents() - eventsBefore;
+    long eventsBefore = collector.collectedEvents();
+    long bytesBefore = collector.collectedBytes();
+    RecordRead read = readThroughCache(reader, topicId, partition, offset, collector);
+    long events = collector.collectedEvents() - eventsBefore;
     if (events > 0) {
-      traffic.add(topicId, events, collector.takenBytes() - bytesBefore);
+      traffic.add(topicId, events, collector.collectedBytes() - bytesBefore);
     }
     return read;
   }
 
-  private RecordRead readUncounted(
-      PartitionReader from, UUID topicId, int partition, long offset, RecordCollector collector)
+  private RecordRead readThroughCache(
+      PartitionReader reader, UUID topicId, int partition, long offset, RecordCollector collector)
       throws IOException {
-    Optional<Range> range = from.stableRange(topicId, partition);
+    Optional<Range> range = reader.stableRange(topicId, partition);
     if (range.isEmpty()) {
       return new RecordRead.NoSuchPartition();
     }
     long endOffset = range.get().endOffset();
-    // Only a position behind the real end is out of range.
+    // An offset between the last stable offset and the log end offset is still in range.
     if (offset < range.get().startOffset()
         || (offset > endOffset
-            && offset > from.range(topicId, partition).orElse(range.get()).endOffset())) {
+            && offset > reader.range(topicId, partition).orElse(range.get()).endOffset())) {
       return new RecordRead.OutOfRange(range.get().startOffset(), endOffset);
     }
-    ReadProgress reading =
-        new ReadProgress(new BatchStart(topicId, partition, offset), endOffset, collector);
+    ReadProgress progress =
+        new ReadProgress(new CacheKey(topicId, partition, offset), endOffset, collector);
     if (offset >= endOffset) {
-      return reading.taken();
+      return progress.toResult();
     }
-    boolean isSettled = offset >= from.compactableBelow(topicId, partition);
-    DecodedBatch left = unfinished.asMap().remove(reading.start);
-    if (left != null) {
-      reading.take(left);
-    } else if (isSettled) {
-      reading.takeShared();
+    boolean isCacheable = offset >= reader.compactableBelow(topicId, partition);
+    DecodedBatch partialBatch = partialBatches.asMap().remove(progress.start);
+    if (partialBatch != null) {
+      progress.collect(partialBatch);
+    } else if (isCacheable) {
+      progress.collectCached();
     }
-    if (reading.nextOffset > offset || collector.isFull()) {
-      return reading.taken();
+    if (progress.nextOffset > offset || collector.isFull()) {
+      return progress.toResult();
     }
-    boolean isTail = isSettled && endOffset - offset <= TAIL_RECORDS;
-    return isTail ? tail(from, reading) : readAlone(from, reading);
+    boolean isTail = isCacheable && endOffset - offset <= MAX_TAIL_DISTANCE;
+    return isTail ? readTail(reader, progress) : readUncached(reader, progress);
   }
 
-  private Optional<DecodedBatch> sharedAt(BatchStart place) {
-    CompletableFuture<DecodedBatch> batch = shared.getIfPresent(place);
+  private Optional<DecodedBatch> cachedBatch(CacheKey key) {
+    CompletableFuture<DecodedBatch> batch = tailCache.getIfPresent(key);
     return batch == null || !batch.isDone() || batch.isCompletedExceptionally()
         ? Optional.empty()
         : Optional.of(batch.join());
   }
 
-  private void share(BatchStart place, DecodedBatch batch) {
-    shared.asMap().putIfAbsent(place, CompletableFuture.completedFuture(batch));
+  private void addToCache(CacheKey key, DecodedBatch batch) {
+    tailCache.asMap().putIfAbsent(key, CompletableFuture.completedFuture(batch));
   }
 
   /**
-   * Reads a batch for all readers at the same place. One of them reads, and the others wait for the
-   * batch.
+   * Reads through the tail cache. Concurrent reads at the same offset are coalesced: one loads the
+   * batch while the others wait.
    */
-  private RecordRead tail(PartitionReader from, ReadProgress reading) throws IOException {
-    CompletableFuture<DecodedBatch> mine = new CompletableFuture<>();
-    CompletableFuture<DecodedBatch> others = shared.asMap().putIfAbsent(reading.start, mine);
-    if (others != null) {
-      // The other reader may use another replica or meet damage: then this one reads alone.
-      others.exceptionally(_ -> null).join();
-      reading.takeShared();
-      return reading.runs.isEmpty() ? readAlone(from, reading) : reading.taken();
+  private RecordRead readTail(PartitionReader reader, ReadProgress progress) throws IOException {
+    CompletableFuture<DecodedBatch> newLoad = new CompletableFuture<>();
+    CompletableFuture<DecodedBatch> existingLoad =
+        tailCache.asMap().putIfAbsent(progress.start, newLoad);
+    if (existingLoad != null) {
+      // The other load may fail or use a different replica. If it yields nothing usable, read
+      // directly.
+      existingLoad.exceptionally(_ -> null).join();
+      progress.collectCached();
+      return progress.runs.isEmpty() ? readUncached(reader, progress) : progress.toResult();
     }
     try {
-      return readForAll(from, reading, mine);
+      return readAndCache(reader, progress, newLoad);
     } finally {
-      if (mine.cancel(false)) {
-        shared.asMap().remove(reading.start, mine);
+      if (newLoad.cancel(false)) {
+        tailCache.asMap().remove(progress.start, newLoad);
       }
     }
   }
 
-  private RecordRead readForAll(
-      PartitionReader from, ReadProgress reading, CompletableFuture<DecodedBatch> awaited)
+  private RecordRead readAndCache(
+      PartitionReader reader, ReadProgress progress, CompletableFuture<DecodedBatch> load)
       throws IOException {
-    return read(
-        from,
-        reading,
+    return readAndDecode(
+        reader,
+        progress,
         batch -> {
-          if (!awaited.complete(batch)) {
-            share(reading.start.at(batch.baseOffset()), batch);
+          if (!load.complete(batch)) {
+            addToCache(progress.start.withOffset(batch.baseOffset()), batch);
           }
         });
   }
 
-  private RecordRead readAlone(PartitionReader from, ReadProgress reading) throws IOException {
-    return read(from, reading, _ -> {});
-  }
-
-  /** Receives each batch that was decoded. */
-  @FunctionalInterface
-  private interface Decoded {
-    void batch(DecodedBatch batch);
-  }
-
-  private static RecordRead read(PartitionReader from, ReadProgress reading, Decoded decoded)
+  private RecordRead readUncached(PartitionReader reader, ReadProgress progress)
       throws IOException {
-    BatchStart start = reading.start;
-    return switch (from.read(
-        start.topicId(), start.partition(), start.offset(), reading.collector.wantedBytes())) {
+    return readAndDecode(reader, progress, _ -> {});
+  }
+
+  /** Callback for each decoded batch. */
+  @FunctionalInterface
+  private interface DecodeListener {
+    void onDecoded(DecodedBatch batch);
+  }
+
+  private static RecordRead readAndDecode(
+      PartitionReader reader, ReadProgress progress, DecodeListener listener) throws IOException {
+    CacheKey start = progress.start;
+    return switch (reader.read(
+        start.topicId(), start.partition(), start.offset(), progress.collector.readSizeBytes())) {
       case PartitionRead.Batches read -> {
         int readBytes = read.bytes().remaining();
         for (RecordBatch batch : RecordBatches.iterate(read.bytes())) {
-          if (reading.collector.isFull()) {
+          if (progress.collector.isFull()) {
             break;
           }
-          DecodedBatch made = DecodedBatch.of(batch, readBytes);
-          decoded.batch(made);
-          reading.take(made);
+          DecodedBatch decoded = DecodedBatch.of(batch, readBytes);
+          listener.onDecoded(decoded);
+          progress.collect(decoded);
         }
-        yield reading.taken();
+        yield progress.toResult();
       }
       case PartitionRead.OutOfRange range ->
           new RecordRead.OutOfRange(range.startOffset(), range.endOffset());
@@ -258,19 +268,19 @@ public final class BatchReader {
   /** The result of reading records. Immutable. */
   public sealed interface RecordRead {
     /**
-     * Records that were read.
+     * The records that were read.
      *
-     * @param runs consecutive runs, as many as there was room for. Empty at the end of the
-     *     partition, and where all records were compacted away
-     * @param nextOffset the offset at which the next read continues
-     * @param endOffset the partition's next offset, an exclusive end
+     * @param runs consecutive runs of records, up to the collector's limits. Empty at the end of
+     *     the partition, or if compaction removed all records in the range
+     * @param nextOffset the offset for the next read
+     * @param endOffset the exclusive end of the partition's readable range
      */
-    record Taken(List<RecordRun> runs, long nextOffset, long endOffset) implements RecordRead {}
+    record Records(List<RecordRun> runs, long nextOffset, long endOffset) implements RecordRead {}
 
     /** The offset is lower than the partition's start offset or higher than its end offset. */
     record OutOfRange(long startOffset, long endOffset) implements RecordRead {}
 
-    /** The replica does not have the partition: it is not created yet, or it was deleted. */
+    /** The replica does not have the partition, which was deleted or has not been created yet. */
     record NoSuchPartition() implements RecordRead {}
   }
 }

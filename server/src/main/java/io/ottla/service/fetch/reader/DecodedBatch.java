@@ -11,23 +11,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The decoded records of one batch, shared by all of its readers. Immutable except for {@link
- * #form}, which any thread may call.
+ * The decoded records of one batch, shared by all its readers. Thread-safe, and immutable except
+ * for the value cached by {@link #encoded}.
  */
 public final class DecodedBatch {
-  /** The approximate size of a batch without records, and of its place among others. */
+  /** Estimated heap size of an empty batch, including its cache entry. */
   private static final int BATCH_OVERHEAD_BYTES = 500;
 
-  /** The approximate size of the objects around a record's bytes. */
+  /** Estimated object overhead per record. */
   private static final int RECORD_OVERHEAD_BYTES = 200;
 
-  private static final long LARGE_BYTES = 1024 * 1024;
+  private static final long LARGE_BATCH_BYTES = 1024 * 1024;
 
   private final long baseOffset;
   private final long nextOffset;
   private final List<StoredRecord> records;
   private final long contentBytes;
-  private volatile @Nullable Object form;
+  private volatile @Nullable Object cachedEncoding;
 
   private DecodedBatch(
       long baseOffset, long nextOffset, List<StoredRecord> records, long contentBytes) {
@@ -38,13 +38,14 @@ public final class DecodedBatch {
   }
 
   /**
-   * Decodes a batch. A batch of control records has no records for readers.
+   * Decodes a batch. A control batch yields no records.
    *
-   * @param readBytes the size of the read that the batch was a part of. Whoever keeps a small part
-   *     does not keep the whole read in memory
+   * @param readBytes the size of the read buffer that contains the batch. A small batch is copied,
+   *     so that caching it does not retain the entire buffer
    */
   static DecodedBatch of(RecordBatch batch, int readBytes) throws CorruptBatchException {
-    List<StoredRecord> records = batch.isControl() ? List.of() : toKeep(batch, readBytes).records();
+    List<StoredRecord> records =
+        batch.isControl() ? List.of() : copyIfSmallSlice(batch, readBytes).records();
     long contentBytes = 0;
     for (StoredRecord record : records) {
       contentBytes += RecordCollector.sizeBytes(record);
@@ -52,13 +53,14 @@ public final class DecodedBatch {
     return new DecodedBatch(batch.baseOffset(), batch.nextOffset(), records, contentBytes);
   }
 
-  /** Returns the batch, with bytes of its own if its records will be views on a larger read. */
-  private static RecordBatch toKeep(RecordBatch batch, int readBytes) throws CorruptBatchException {
+  /** Copies the batch if its records would otherwise be views of a much larger buffer. */
+  private static RecordBatch copyIfSmallSlice(RecordBatch batch, int readBytes)
+      throws CorruptBatchException {
     if (batch.compression() != Compression.NONE || batch.sizeBytes() >= readBytes / 2) {
       return batch;
     }
-    ByteBuffer own = ByteBuffer.allocate(batch.sizeBytes());
-    return RecordBatch.wrap(own.put(batch.bytes()).flip());
+    ByteBuffer copy = ByteBuffer.allocate(batch.sizeBytes());
+    return RecordBatch.wrap(copy.put(batch.bytes()).flip());
   }
 
   /** Returns the first offset that the batch covers. */
@@ -71,10 +73,7 @@ public final class DecodedBatch {
     return nextOffset;
   }
 
-  /**
-   * Returns the records, with growing offsets. There are fewer records than offsets if some were
-   * compacted away.
-   */
+  /** Returns the records in offset order. Compaction may have left gaps between the offsets. */
   public List<StoredRecord> records() {
     return records;
   }
@@ -84,10 +83,13 @@ public final class DecodedBatch {
    * text.
    */
   public boolean isLarge() {
-    return contentBytes > LARGE_BYTES;
+    return contentBytes > LARGE_BATCH_BYTES;
   }
 
-  /** Returns the approximate memory that the batch takes, including its later form as text. */
+  /**
+   * Returns the estimated heap size of the batch, including the text encoding that may be cached
+   * later.
+   */
   long memoryBytes() {
     return BATCH_OVERHEAD_BYTES
         + (long) RECORD_OVERHEAD_BYTES * records.size()
@@ -95,18 +97,18 @@ public final class DecodedBatch {
   }
 
   /**
-   * Returns the form that {@code make} creates from this batch. The batch keeps the form, so that
-   * the next reader need not create it again. Not to be used if the batch {@link #isLarge}. There
-   * is one form per batch, so all callers must ask for the same form. Two callers at the same
-   * moment may both create it.
+   * Returns the batch's response encoding, computing it with {@code encoder} on first use and
+   * caching it for other readers. Only one value is cached, so all callers must request the same
+   * encoding. Concurrent callers may each compute it. Must not be used if the batch {@link
+   * #isLarge}.
    */
-  public <T> T form(Class<T> type, Function<DecodedBatch, T> make) {
-    Object made = form;
-    if (made == null) {
-      made = make.apply(this);
-      form = made;
+  public <T> T encoded(Class<T> type, Function<DecodedBatch, T> encoder) {
+    Object encoding = cachedEncoding;
+    if (encoding == null) {
+      encoding = encoder.apply(this);
+      cachedEncoding = encoding;
     }
-    return type.cast(made);
+    return type.cast(encoding);
   }
 
   /**
@@ -128,10 +130,10 @@ public final class DecodedBatch {
   }
 
   /**
-   * Consecutive records of one batch, with the indexes {@code [from, to)}. Immutable.
+   * A run of consecutive records in one batch, with indexes {@code [from, to)}. Immutable.
    *
-   * @param from the first index, inclusive
-   * @param to the last index, exclusive and greater than {@code from}
+   * @param from the start index, inclusive
+   * @param to the end index, exclusive; greater than {@code from}
    */
   public record RecordRun(DecodedBatch batch, int from, int to) {
     /** Returns the records of this run. */

@@ -4,17 +4,18 @@ import io.ottla.platform.memory.MemoryReservation;
 import java.time.Duration;
 
 /**
- * The limits for the size of one answer and for the wait.
+ * The size and time limits of one read.
  *
- * @param maxEvents the maximum number of events, 1 to 100,000
- * @param maxBytes the maximum size, up to 16 MiB; an answer may always have one event, whatever its
- *     size
- * @param maxWait the longest wait; the answer comes as soon as there is one event
- * @param memory the memory for the answer's text; while memory is short, the answer has fewer
- *     events
+ * @param maxEvents the maximum number of events, from 1 to 100,000
+ * @param maxBytes the maximum response size, up to 16 MiB; the first event may exceed it
+ * @param maxWait the maximum time to wait for the first event
+ * @param memory the reservation for the encoded response; under memory pressure, fewer events are
+ *     returned
  */
 public record ReadLimits(int maxEvents, int maxBytes, Duration maxWait, MemoryReservation memory) {
-  /** Creates limits without a bound for memory, for callers that hold one answer at a time. */
+  /**
+   * Creates limits without memory accounting, for callers that hold only one response at a time.
+   */
   public ReadLimits(int maxEvents, int maxBytes, Duration maxWait) {
     this(maxEvents, maxBytes, maxWait, MemoryReservation.unbounded());
   }

@@ -17,16 +17,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches that were last decoded in each partition, for workers that each read a few records of
- * the same batch. They are kept for a short time, and while there is memory to spare. Thread-safe.
+ * Caches the most recently decoded batches of each partition, for queue workers that each read a
+ * few records of the same batch. Entries are softly referenced and expire after a short time.
+ * Thread-safe.
  */
 public final class RecentBatches {
   private static final int READ_BYTES = 32 * 1024;
-  private static final long DECODED_BYTES = 512 * 1024;
-  private static final int READS_KEPT = 4;
+  private static final long MAX_DECODED_BYTES = 512 * 1024;
+  private static final int CACHED_READS_PER_PARTITION = 4;
 
-  /** The batches of the last reads, the newest read first. */
-  private final Cache<PartitionId, List<List<DecodedBatch>>> recent =
+  /** The batches of each partition's latest reads, newest read first. */
+  private final Cache<PartitionId, List<List<DecodedBatch>>> cache =
       Caffeine.newBuilder()
           .softValues()
           .maximumSize(100)
@@ -35,34 +36,43 @@ public final class RecentBatches {
           .executor(Runnable::run)
           .build();
 
-  /** Returns the batch that has an offset, or the next batch; null if retention has removed it. */
-  public @Nullable DecodedBatch at(PartitionReader from, PartitionId id, long offset)
+  /**
+   * Returns the batch that contains an offset, or the next batch if the offset is in a gap.
+   *
+   * @return null if retention has deleted the offset
+   * @throws IOException if the read fails or the replica does not have the offset yet
+   */
+  public @Nullable DecodedBatch batchAt(PartitionReader reader, PartitionId id, long offset)
       throws IOException {
-    List<List<DecodedBatch>> reads = recent.asMap().getOrDefault(id, List.of());
-    for (List<DecodedBatch> read : reads) {
-      for (DecodedBatch batch : read) {
+    List<List<DecodedBatch>> cachedReads = cache.asMap().getOrDefault(id, List.of());
+    for (List<DecodedBatch> batches : cachedReads) {
+      for (DecodedBatch batch : batches) {
         if (batch.baseOffset() <= offset && offset < batch.nextOffset()) {
           return batch;
         }
       }
     }
-    PartitionRead found = from.read(id.topicId(), id.partition(), offset, READ_BYTES);
-    if (found instanceof PartitionRead.OutOfRange range && offset < range.startOffset()) {
+    PartitionRead result = reader.read(id.topicId(), id.partition(), offset, READ_BYTES);
+    if (result instanceof PartitionRead.OutOfRange range && offset < range.startOffset()) {
       return null;
     }
-    if (!(found instanceof PartitionRead.Batches(ByteBuffer bytes, _, _))
+    if (!(result instanceof PartitionRead.Batches(ByteBuffer bytes, _, _))
         || !bytes.hasRemaining()) {
       throw new IOException("this replica does not have offset " + offset);
     }
-    List<DecodedBatch> read = new ArrayList<>();
+    List<DecodedBatch> batches = new ArrayList<>();
     long decodedBytes = 0;
     for (RecordBatch batch : RecordBatches.iterate(bytes)) {
-      if (decodedBytes < DECODED_BYTES) {
-        read.add(DecodedBatch.of(batch, batch.sizeBytes()));
-        decodedBytes += read.getLast().memoryBytes();
+      if (decodedBytes < MAX_DECODED_BYTES) {
+        batches.add(DecodedBatch.of(batch, batch.sizeBytes()));
+        decodedBytes += batches.getLast().memoryBytes();
       }
     }
-    recent.put(id, Stream.concat(Stream.of(read), reads.stream()).limit(READS_KEPT).toList());
-    return read.getFirst();
+    cache.put(
+        id,
+        Stream.concat(Stream.of(batches), cachedReads.stream())
+            .limit(CACHED_READS_PER_PARTITION)
+            .toList());
+    return batches.getFirst();
   }
 }

@@ -10,154 +10,162 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides how many of the next records still fit into an answer, and takes the memory for their
- * text. The first record always fits if there is memory for it. One owner at a time.
+ * Enforces the limits of a response as records are added, and reserves memory for their JSON
+ * encoding. The first record is exempt from the size limit, but still needs memory. Not
+ * thread-safe.
  */
 public final class RecordCollector {
-  /** The approximate size of a record's own fields in an answer. */
+  /** Approximate per-record overhead that counts toward the response size limit. */
   private static final int RECORD_OVERHEAD_BYTES = 64;
 
-  /** The size of a record's text apart from the record's own bytes. It includes the topic name. */
-  private static final int TEXT_OVERHEAD_BYTES = 512;
+  /** JSON size of a record excluding its key, value and headers, but including the topic name. */
+  private static final int JSON_OVERHEAD_BYTES = 512;
 
-  /** The number of bytes that a control character of a string takes when it is escaped. */
-  private static final int LONGEST_ESCAPE_BYTES = 6;
+  /** Size of an escaped control character in a JSON string. */
+  private static final int MAX_ESCAPE_BYTES = 6;
 
-  private static final long LARGEST_STEP_BYTES = 256 * 1024;
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final long MAX_RESERVATION_STEP_BYTES = 256 * 1024;
+  private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(5);
 
   private final MemoryReservation memory;
-  private int eventsLeft;
-  private long takenEvents;
-  private long takenBytes;
-  private long bytesLeft;
+  private int remainingEvents;
+  private long collectedEvents;
+  private long collectedBytes;
+  private long remainingBytes;
 
-  /** The memory that was taken and is not needed by a record yet. */
-  private long roomBytes;
+  /** Memory that has been reserved but not yet assigned to a record. */
+  private long unusedReservedBytes;
 
-  private long stepBytes = TEXT_OVERHEAD_BYTES;
+  private long reservationStepBytes = JSON_OVERHEAD_BYTES;
   private boolean empty = true;
-  private boolean starved;
-  private long untilOffset = Long.MAX_VALUE;
-  private boolean reachedUntil;
+  private boolean memoryExhausted;
+  private long endOffset = Long.MAX_VALUE;
+  private boolean reachedEnd;
 
   /**
-   * Creates an empty collector. The first record fits whatever its size.
+   * Creates an empty collector.
    *
-   * @param memory the memory for the answer's text; the writer of the answer gives it back
+   * @param memory the reservation for the encoded response; the response writer releases it
    */
   public RecordCollector(int maxEvents, int maxBytes, MemoryReservation memory) {
-    this.eventsLeft = maxEvents;
-    this.bytesLeft = maxBytes;
+    this.remainingEvents = maxEvents;
+    this.remainingBytes = maxBytes;
     this.memory = memory;
   }
 
-  /** Refuses all records from this offset on. Use it only for answers about one partition. */
+  /** Excludes all records at or after this offset. Valid only for single-partition responses. */
   public void stopBefore(long offset) {
-    untilOffset = offset;
+    endOffset = offset;
   }
 
-  /** Returns whether nothing more fits. */
+  /** Returns whether no more records can be added. */
   public boolean isFull() {
-    return starved || reachedUntil || (!empty && (eventsLeft <= 0 || bytesLeft <= 0));
+    return memoryExhausted
+        || reachedEnd
+        || (!empty && (remainingEvents <= 0 || remainingBytes <= 0));
   }
 
   /**
-   * Returns whether there was no memory for even one record. {@link #tryAgain} resets this state.
+   * Returns whether memory could not be reserved even for the first record. Reset by {@link
+   * #clearMemoryExhausted}.
    */
-  public boolean isStarved() {
-    return starved;
+  public boolean isMemoryExhausted() {
+    return memoryExhausted;
   }
 
-  /** Allows another attempt, because there may be memory by now. */
-  public void tryAgain() {
-    starved = false;
+  /** Allows another attempt to reserve memory, since some may have been released. */
+  public void clearMemoryExhausted() {
+    memoryExhausted = false;
   }
 
-  /** Returns whether no record was taken yet. */
+  /** Returns whether no record has been collected. */
   public boolean isEmpty() {
     return empty;
   }
 
-  /** Returns the number of records that were taken. */
-  long takenEvents() {
-    return takenEvents;
+  long collectedEvents() {
+    return collectedEvents;
   }
 
-  /** Returns the size of all keys, values and headers that were taken. */
-  public long takenBytes() {
-    return takenBytes;
+  /** Returns the total size of the collected keys, values and headers. */
+  public long collectedBytes() {
+    return collectedBytes;
   }
 
-  /** Returns the number of bytes that are worth reading, at least 1. */
-  int wantedBytes() {
-    return (int) Math.max(1, bytesLeft);
+  /** Returns the number of bytes to request in the next read, at least 1. */
+  int readSizeBytes() {
+    return (int) Math.max(1, remainingBytes);
   }
 
   /**
-   * Takes as many of the batch's records as fit, beginning at the index {@code from}.
+   * Collects as many of the batch's records as fit, starting at index {@code from}.
    *
-   * @return the index after the last record that was taken
+   * @return the index after the last collected record
    */
-  int take(DecodedBatch batch, int from) {
+  int collect(DecodedBatch batch, int from) {
     int to = from;
-    while (to < batch.records().size() && fits(batch.records().get(to))) {
+    while (to < batch.records().size() && tryAdd(batch.records().get(to))) {
       to++;
     }
     return to;
   }
 
-  /** Takes the record if it fits, and returns whether it did. */
-  public boolean fits(StoredRecord record) {
-    if (record.offset() >= untilOffset) {
-      reachedUntil = true;
+  /**
+   * Counts a record toward the response if it fits, and returns whether it did. For the first
+   * record, may block for up to five seconds waiting for memory.
+   */
+  public boolean tryAdd(StoredRecord record) {
+    if (record.offset() >= endOffset) {
+      reachedEnd = true;
       return false;
     }
     long contentBytes = sizeBytes(record);
     long sizeBytes = RECORD_OVERHEAD_BYTES + contentBytes;
-    if (!empty && (eventsLeft < 1 || bytesLeft < sizeBytes)) {
-      eventsLeft = Math.min(eventsLeft, 0);
-      bytesLeft = 0;
+    if (!empty && (remainingEvents < 1 || remainingBytes < sizeBytes)) {
+      remainingEvents = Math.min(remainingEvents, 0);
+      remainingBytes = 0;
       return false;
     }
-    if (!takeMemory(textBytes(record))) {
-      starved = empty;
-      bytesLeft = empty ? bytesLeft : 0;
+    if (!reserveMemory(maxJsonBytes(record))) {
+      memoryExhausted = empty;
+      remainingBytes = empty ? remainingBytes : 0;
       return false;
     }
     empty = false;
-    eventsLeft--;
-    bytesLeft -= sizeBytes;
-    takenEvents++;
-    takenBytes += contentBytes;
+    remainingEvents--;
+    remainingBytes -= sizeBytes;
+    collectedEvents++;
+    collectedBytes += contentBytes;
     return true;
   }
 
   /**
-   * Takes the missing memory, in growing steps. Waits for memory only for the first record. Returns
-   * whether there is enough.
+   * Reserves memory for a record, growing the reservation in exponentially larger steps. Blocks
+   * only for the first record. Returns whether it succeeded.
    */
-  private boolean takeMemory(long bytes) {
-    if (roomBytes < bytes) {
-      long missingBytes = bytes - roomBytes;
-      stepBytes = Math.min(2 * stepBytes, LARGEST_STEP_BYTES);
-      if (stepBytes > missingBytes && memory.tryReserve(stepBytes)) {
-        roomBytes += stepBytes;
-      } else if (empty ? memory.reserve(missingBytes, PATIENCE) : memory.tryReserve(missingBytes)) {
-        roomBytes += missingBytes;
+  private boolean reserveMemory(long bytes) {
+    if (unusedReservedBytes < bytes) {
+      long missingBytes = bytes - unusedReservedBytes;
+      reservationStepBytes = Math.min(2 * reservationStepBytes, MAX_RESERVATION_STEP_BYTES);
+      if (reservationStepBytes > missingBytes && memory.tryReserve(reservationStepBytes)) {
+        unusedReservedBytes += reservationStepBytes;
+      } else if (empty
+          ? memory.reserve(missingBytes, MEMORY_TIMEOUT)
+          : memory.tryReserve(missingBytes)) {
+        unusedReservedBytes += missingBytes;
       } else {
         return false;
       }
     }
-    roomBytes -= bytes;
+    unusedReservedBytes -= bytes;
     return true;
   }
 
   /** Returns the maximum size of the record as JSON. */
-  private static long textBytes(StoredRecord record) {
-    long strings = sizeBytes(record.key()) + headersBytes(record);
-    long value = sizeBytes(record.value());
-    return TEXT_OVERHEAD_BYTES + LONGEST_ESCAPE_BYTES * strings + value + value / 2;
+  private static long maxJsonBytes(StoredRecord record) {
+    long stringBytes = sizeBytes(record.key()) + headersBytes(record);
+    long valueBytes = sizeBytes(record.value());
+    return JSON_OVERHEAD_BYTES + MAX_ESCAPE_BYTES * stringBytes + valueBytes + valueBytes / 2;
   }
 
   /** Returns the total size of the record's key, value and headers. */
@@ -177,11 +185,13 @@ public final class RecordCollector {
     return bytes == null ? 0 : bytes.remaining();
   }
 
-  /** Returns the refusal for a read that found an event but no memory to answer with it. */
-  public static ServiceError noMemory() {
+  /**
+   * Returns the retriable error for a read that found an event but could not reserve memory for the
+   * response.
+   */
+  public static ServiceError memoryExhaustedError() {
     return ServiceError.of(
-            ErrorCode.OVERLOADED,
-            "too much is held for clients that do not take their answers; ask again")
+            ErrorCode.OVERLOADED, "response memory is exhausted by slow clients; retry the request")
         .retrySoon();
   }
 }

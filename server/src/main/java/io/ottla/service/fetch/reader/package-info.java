@@ -1,7 +1,7 @@
 /**
- * Reads records out of partitions. Each batch is decoded once and shared by its readers, and
- * records are collected into answers of bounded size. Used by {@code fetch}, {@code poll} and
- * {@code stream}; runs on the readers' threads.
+ * Reads and decodes records from partitions. Decoded batches are cached and shared between readers,
+ * and records are collected into responses of bounded size. Used by {@code fetch}, {@code poll} and
+ * {@code stream}, on the calling thread.
  */
 @NullMarked
 package io.ottla.service.fetch.reader;

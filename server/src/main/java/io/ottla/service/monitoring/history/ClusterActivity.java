@@ -8,23 +8,26 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * What happened in a cluster during one interval. Immutable.
+ * The traffic and consumer lag of a cluster during one interval. Immutable.
  *
- * <p>The details are the traffic by topic and the lags. Old intervals lose them when there are too
- * many.
+ * <p>Per-topic traffic and per-group lag are called details. They are dropped from old intervals
+ * when the history exceeds its memory limit.
  */
 public final class ClusterActivity {
   private static final int COLUMNS = 4;
 
-  private final Optional<Flow> total;
-  private final boolean isWhole;
+  private final Optional<TrafficSample> total;
+  private final boolean isComplete;
   private final PackedRows<UUID> topics;
   private final PackedRows<String> lags;
 
   private ClusterActivity(
-      Optional<Flow> total, boolean isWhole, PackedRows<UUID> topics, PackedRows<String> lags) {
+      Optional<TrafficSample> total,
+      boolean isComplete,
+      PackedRows<UUID> topics,
+      PackedRows<String> lags) {
     this.total = total;
-    this.isWhole = isWhole;
+    this.isComplete = isComplete;
     this.topics = topics;
     this.lags = lags;
   }
@@ -32,88 +35,89 @@ public final class ClusterActivity {
   /**
    * Creates the activity of a cluster.
    *
-   * @param total the traffic of all topics; empty if it is not known
-   * @param isWhole whether every topic with traffic is in {@code topics}
-   * @param topics the traffic by topic; topics without traffic may be missing
-   * @param lags the lags of consumer groups at the end of the interval
-   * @param before the cluster's activity in the interval before, if there is one
+   * @param total the traffic of all topics; empty if unknown
+   * @param isComplete whether {@code topics} contains every topic that had traffic
+   * @param topics the traffic by topic id; topics without traffic may be omitted
+   * @param lags the lag of each consumer group at the end of the interval
+   * @param previous the activity in the previous interval, if any, whose key lists are reused to
+   *     save memory
    */
   public static ClusterActivity of(
-      Optional<Flow> total,
-      boolean isWhole,
-      Map<UUID, Flow> topics,
+      Optional<TrafficSample> total,
+      boolean isComplete,
+      Map<UUID, TrafficSample> topics,
       Map<String, Long> lags,
-      Optional<ClusterActivity> before) {
-    List<UUID> active = new ArrayList<>();
+      Optional<ClusterActivity> previous) {
+    List<UUID> activeTopics = new ArrayList<>();
     topics.forEach(
-        (topic, flow) -> {
-          if (!flow.equals(Flow.NONE)) {
-            active.add(topic);
+        (topic, traffic) -> {
+          if (!traffic.equals(TrafficSample.ZERO)) {
+            activeTopics.add(topic);
           }
         });
-    active.sort(null);
+    activeTopics.sort(null);
     return new ClusterActivity(
         total,
-        isWhole,
+        isComplete,
         PackedRows.of(
-            active,
+            activeTopics,
             COLUMNS,
-            topic -> row(topics.get(topic)),
-            before.map(one -> one.topics).orElse(PackedRows.none())),
+            topic -> toRow(topics.get(topic)),
+            previous.map(activity -> activity.topics).orElse(PackedRows.empty())),
         PackedRows.of(
             lags.keySet().stream().sorted().toList(),
             1,
             group -> new long[] {lags.get(group)},
-            before.map(one -> one.lags).orElse(PackedRows.none())));
+            previous.map(activity -> activity.lags).orElse(PackedRows.empty())));
   }
 
-  private static long[] row(Flow flow) {
+  private static long[] toRow(TrafficSample traffic) {
     return new long[] {
-      flow.publishedEvents(), flow.publishedBytes(), flow.readEvents(), flow.readBytes()
+      traffic.publishedEvents(), traffic.publishedBytes(), traffic.readEvents(), traffic.readBytes()
     };
   }
 
-  private static Flow flow(long[] row) {
-    return new Flow(row[0], row[1], row[2], row[3]);
+  private static TrafficSample fromRow(long[] row) {
+    return new TrafficSample(row[0], row[1], row[2], row[3]);
   }
 
-  /** Returns the same activity without its details. */
+  /** Returns a copy that has only the total traffic. */
   ClusterActivity withoutDetails() {
-    return new ClusterActivity(total, false, PackedRows.none(), PackedRows.none());
+    return new ClusterActivity(total, false, PackedRows.empty(), PackedRows.empty());
   }
 
-  /** Returns the memory of the details. */
+  /** Returns the estimated heap size of the details. */
   int detailBytes() {
     return topics.sizeBytes() + lags.sizeBytes();
   }
 
   /** Returns the traffic of all topics; empty if it is not known. */
-  public Optional<Flow> total() {
+  public Optional<TrafficSample> total() {
     return total;
   }
 
   /** Returns the traffic of one topic; empty if it is not known. */
-  public Optional<Flow> ofTopic(UUID topic) {
-    return topics.row(topic).map(ClusterActivity::flow).or(this::noneIfWhole);
+  public Optional<TrafficSample> ofTopic(UUID topic) {
+    return topics.row(topic).map(ClusterActivity::fromRow).or(this::zeroIfComplete);
   }
 
-  private Optional<Flow> noneIfWhole() {
-    return isWhole ? Optional.of(Flow.NONE) : Optional.empty();
+  private Optional<TrafficSample> zeroIfComplete() {
+    return isComplete ? Optional.of(TrafficSample.ZERO) : Optional.empty();
   }
 
-  /** Returns the traffic of some topics together; empty if it is not known. */
-  public Optional<Flow> ofTopics(Predicate<UUID> isWanted) {
-    if (!isWhole) {
+  /** Returns the combined traffic of the matching topics; empty if it is not known. */
+  public Optional<TrafficSample> ofTopics(Predicate<UUID> topicFilter) {
+    if (!isComplete) {
       return Optional.empty();
     }
-    List<Flow> wanted = new ArrayList<>();
+    List<TrafficSample> selected = new ArrayList<>();
     topics.forEach(
         (topic, row) -> {
-          if (isWanted.test(topic)) {
-            wanted.add(flow(row));
+          if (topicFilter.test(topic)) {
+            selected.add(fromRow(row));
           }
         });
-    return Optional.of(wanted.stream().reduce(Flow.NONE, Flow::plus));
+    return Optional.of(selected.stream().reduce(TrafficSample.ZERO, TrafficSample::plus));
   }
 
   /** Returns the lag of a consumer group at the end of the interval; empty if it is not known. */

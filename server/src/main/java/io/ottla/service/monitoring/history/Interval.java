@@ -6,19 +6,19 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * What was measured in one interval. Immutable.
+ * The measurements of one sampling interval. Immutable.
  *
- * @param seconds how long the interval was, by the monotonic clock
- * @param clusters the activity of each cluster, by its id
+ * @param seconds the actual duration of the interval, on the monotonic clock
+ * @param clusters the activity by cluster id
  */
 public record Interval(double seconds, Map<UUID, ClusterActivity> clusters) {
   public Interval {
     clusters = Map.copyOf(clusters);
   }
 
-  /** Returns the activity of a cluster; empty if the cluster was not there. */
-  public Optional<ClusterActivity> of(UUID cluster) {
-    return Optional.ofNullable(clusters.get(cluster));
+  /** Returns the activity of a cluster, or empty if it was not online during the interval. */
+  public Optional<ClusterActivity> activityOf(UUID clusterId) {
+    return Optional.ofNullable(clusters.get(clusterId));
   }
 
   int detailBytes() {

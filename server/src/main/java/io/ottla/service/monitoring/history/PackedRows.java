@@ -7,115 +7,118 @@ import java.util.function.BiConsumer;
 import java.util.function.Function;
 
 /**
- * Rows of numbers by key, in little memory. Immutable.
+ * A compact table with one row of non-negative longs per key. Immutable.
  *
  * <pre>{@code
- * number | number | … | number | …     columns numbers for each key, in the order of the keys
+ * varint | varint | … | varint | …     one value per column for each key, in key order
  * }</pre>
  *
- * Each number is 0 or more, and takes seven bits per byte, the lowest first. The highest bit of a
- * byte says that another byte follows. So a row takes one to nine bytes for each number.
+ * <p>Each value is an unsigned varint of one to nine bytes: seven bits per byte, least significant
+ * first, with the high bit set if another byte follows.
  */
 final class PackedRows<K> {
-  /** The memory of the objects around the numbers. */
-  private static final int FIXED_BYTES = 64;
+  /** Estimated object overhead of a table. */
+  private static final int OVERHEAD_BYTES = 64;
 
-  /** The memory of a reference to a key. The server holds the key itself anyway. */
-  private static final int KEY_BYTES = 4;
+  /**
+   * Size of a reference to a key. The key itself is not counted, since it is already held
+   * elsewhere.
+   */
+  private static final int KEY_REFERENCE_BYTES = 4;
 
   private final List<K> keys;
   private final int columns;
-  private final byte[] numbers;
+  private final byte[] data;
   private final int sizeBytes;
 
-  private PackedRows(List<K> keys, int columns, byte[] numbers, int sizeBytes) {
+  private PackedRows(List<K> keys, int columns, byte[] data, int sizeBytes) {
     this.keys = keys;
     this.columns = columns;
-    this.numbers = numbers;
+    this.data = data;
     this.sizeBytes = sizeBytes;
   }
 
-  /** Returns no rows. */
-  static <K> PackedRows<K> none() {
+  /** Returns an empty table. */
+  static <K> PackedRows<K> empty() {
     return new PackedRows<>(List.of(), 1, new byte[0], 0);
   }
 
   /**
-   * Packs a row for each key.
+   * Builds a table with one row per key.
    *
-   * @param before rows that often have the same keys, whose list is then shared
-   * @param row returns the numbers of a key, as many as there are columns
+   * @param rowForKey returns the values for a key, one per column
+   * @param previous a table whose key list is reused if it is equal to {@code keys}
    */
   static <K> PackedRows<K> of(
-      List<K> keys, int columns, Function<K, long[]> row, PackedRows<K> before) {
-    ByteArrayOutputStream packed = new ByteArrayOutputStream(keys.size() * columns * 2);
+      List<K> keys, int columns, Function<K, long[]> rowForKey, PackedRows<K> previous) {
+    ByteArrayOutputStream out = new ByteArrayOutputStream(keys.size() * columns * 2);
     for (K key : keys) {
-      for (long number : row.apply(key)) {
-        put(packed, number);
+      for (long value : rowForKey.apply(key)) {
+        writeVarint(out, value);
       }
     }
-    byte[] numbers = packed.toByteArray();
-    boolean isShared = keys.equals(before.keys);
+    byte[] data = out.toByteArray();
+    boolean reusesKeys = keys.equals(previous.keys);
     return new PackedRows<>(
-        isShared ? before.keys : List.copyOf(keys),
+        reusesKeys ? previous.keys : List.copyOf(keys),
         columns,
-        numbers,
-        FIXED_BYTES + numbers.length + (isShared ? 0 : KEY_BYTES * keys.size()));
+        data,
+        OVERHEAD_BYTES + data.length + (reusesKeys ? 0 : KEY_REFERENCE_BYTES * keys.size()));
   }
 
-  private static void put(ByteArrayOutputStream packed, long number) {
-    long rest = number;
-    while (rest > 0x7f) {
-      packed.write((int) (rest & 0x7f) | 0x80);
-      rest >>>= 7;
+  private static void writeVarint(ByteArrayOutputStream out, long value) {
+    long remaining = value;
+    while (remaining > 0x7f) {
+      out.write((int) (remaining & 0x7f) | 0x80);
+      remaining >>>= 7;
     }
-    packed.write((int) rest);
+    out.write((int) remaining);
   }
 
-  /** Returns the memory of these rows, without a list of keys that is shared with rows before. */
+  /** Returns the estimated heap size, excluding a key list reused from a previous table. */
   int sizeBytes() {
     return sizeBytes;
   }
 
-  /** Returns the numbers of a key; empty if it has no row. */
+  /** Returns the values for a key, or empty if it has no row. Takes linear time. */
   Optional<long[]> row(K key) {
-    int wanted = keys.indexOf(key);
-    if (wanted < 0) {
+    int rowIndex = keys.indexOf(key);
+    if (rowIndex < 0) {
       return Optional.empty();
     }
-    int at = 0;
-    for (int skipped = 0; skipped < wanted * columns; at++) {
-      if (numbers[at] >= 0) {
+    int position = 0;
+    for (int skipped = 0; skipped < rowIndex * columns; position++) {
+      if (data[position] >= 0) {
         skipped++;
       }
     }
     long[] row = new long[columns];
-    read(at, row);
+    readRow(position, row);
     return Optional.of(row);
   }
 
-  /** Calls back with each key and its numbers. The array is reused. */
+  /** Calls the action with each key and its values. The array is reused between calls. */
   void forEach(BiConsumer<K, long[]> action) {
     long[] row = new long[columns];
-    int at = 0;
+    int position = 0;
     for (K key : keys) {
-      at = read(at, row);
+      position = readRow(position, row);
       action.accept(key, row);
     }
   }
 
-  /** Reads the row that begins at a position, and returns the position behind it. */
-  private int read(int start, long[] row) {
-    int at = start;
+  /** Decodes the row at a byte position, and returns the position of the next row. */
+  private int readRow(int start, long[] row) {
+    int position = start;
     for (int column = 0; column < columns; column++) {
-      long number = 0;
+      long value = 0;
       int shift = 0;
-      while (numbers[at] < 0) {
-        number |= (numbers[at++] & 0x7fL) << shift;
+      while (data[position] < 0) {
+        value |= (data[position++] & 0x7fL) << shift;
         shift += 7;
       }
-      row[column] = number | (long) numbers[at++] << shift;
+      row[column] = value | (long) data[position++] << shift;
     }
-    return at;
+    return position;
   }
 }

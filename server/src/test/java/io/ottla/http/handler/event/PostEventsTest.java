@@ -74,7 +74,7 @@ class PostEventsTest {
         bytes.length,
         RequestMemory.unbounded(),
         Principal.ANONYMOUS,
-        WaitingClient.PATIENT,
+        WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
         Optional::empty);
   }
@@ -154,7 +154,7 @@ class PostEventsTest {
         body.length,
         held,
         Principal.ANONYMOUS,
-        WaitingClient.PATIENT,
+        WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
         Optional::empty);
   }

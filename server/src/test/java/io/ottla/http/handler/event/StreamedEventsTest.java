@@ -8,7 +8,7 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.service.consumer.poll.EventIds;
 import io.ottla.service.consumer.stream.EventStream;
-import io.ottla.service.consumer.stream.EventStream.StreamPart;
+import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.consumer.stream.StreamReader;
 import java.time.Duration;
 import java.util.List;
@@ -32,10 +32,10 @@ class StreamedEventsTest {
     }
 
     @Override
-    public void readBy(StreamReader reader) {}
+    public void attachReader(StreamReader reader) {}
 
     @Override
-    public ServiceResult<StreamPart> next(Duration maxWait) {
+    public ServiceResult<Chunk> next(Duration maxWait) {
       EventIds ids =
           new EventIds() {
             @Override
@@ -49,12 +49,12 @@ class StreamedEventsTest {
             }
           };
       return silences-- > 0
-          ? ServiceResult.ok(new StreamPart(List.of(), ids, List.of()))
+          ? ServiceResult.ok(new Chunk(List.of(), ids, List.of()))
           : ServiceResult.rejected(ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "gone"));
     }
 
     @Override
-    public void end() {}
+    public void cancel() {}
 
     @Override
     public void close() {}

@@ -7,7 +7,7 @@ import io.ottla.kafka.request.Response;
 import io.ottla.kafka.wire.Records;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.security.authorization.Permissions;
-import io.ottla.service.fetch.ReadBuffers;
+import io.ottla.service.fetch.ReadBufferPool;
 import io.ottla.state.metadata.CleanupPolicy;
 import io.ottla.state.metadata.Topic;
 import io.ottla.storage.record.RecordBatch;
@@ -38,7 +38,7 @@ class FetchTest {
 
   @TempDir private static Path directory;
   private static ServedTopics topics;
-  private final Fetch fetch = new Fetch(new ReadBuffers(32, 64));
+  private final Fetch fetch = new Fetch(new ReadBufferPool(32, 64));
 
   @BeforeAll
   static void open() throws IOException {
@@ -252,7 +252,7 @@ class FetchTest {
     for (int i = 0; i < 10; i++) {
       topics.append("held", 0, 20_000, i);
     }
-    Fetch few = new Fetch(new ReadBuffers(8, 64));
+    Fetch few = new Fetch(new ReadBufferPool(8, 64));
     FetchRequestData request = request(0, 1, topic, partition(0, 0));
     for (int i = 0; i < 8; i++) {
       few.handle(topics.call(NEWEST, request, 1));

@@ -49,7 +49,7 @@ class WaitingFetchTest {
   @Test
   void aRequestOfAnotherKindEndsTheWait() throws IOException {
     try (Socket client = connect()) {
-      send(client, 1, VERSION, fetch(FetchBatches.LONGEST_WAIT));
+      send(client, 1, VERSION, fetch(FetchBatches.MAX_WAIT));
       send(client, 2, (short) 0, new ApiVersionsRequestData());
 
       assertFetchAnswered(client, 1);
@@ -60,7 +60,7 @@ class WaitingFetchTest {
   @Test
   void aClientThatLeavesEndsTheWait() throws IOException {
     try (Socket client = connect()) {
-      send(client, 1, VERSION, fetch(FetchBatches.LONGEST_WAIT));
+      send(client, 1, VERSION, fetch(FetchBatches.MAX_WAIT));
       client.shutdownOutput();
 
       assertFetchAnswered(client, 1);
@@ -85,7 +85,7 @@ class WaitingFetchTest {
   /** Connects a client that gives up long before the longest wait is over. */
   private static Socket connect() throws IOException {
     Socket client = new Socket(address.getHost(), address.getPort());
-    client.setSoTimeout((int) FetchBatches.LONGEST_WAIT.dividedBy(2).toMillis());
+    client.setSoTimeout((int) FetchBatches.MAX_WAIT.dividedBy(2).toMillis());
     return client;
   }
 

@@ -267,7 +267,7 @@ class JavaConsumersTest {
     for (long offset : new long[] {7, -1, -2}) {
       var commits = List.of(new GroupOffsets.KafkaCommit(first, offset, -1, ""));
       var request = new GroupOffsets.KafkaCommitRequest("negative", nobody, -1, commits);
-      assertThat(value(offsets.commit(served.cluster(), request)).refusals())
+      assertThat(value(offsets.commit(served.cluster(), request)).errors())
           .containsExactly(Optional.empty());
       assertThat(value(offsets.fetch(served.cluster(), "negative")).get(first).offset())
           .isEqualTo(offset);
@@ -280,7 +280,7 @@ class JavaConsumersTest {
             .getFirst();
     assertThat(progress.committed()).isEmpty();
     assertThat(progress.lag()).isEqualTo(EVENTS);
-    value(offsets.forget(served.cluster(), "negative", List.of(first)));
+    value(offsets.deleteOffsets(served.cluster(), "negative", List.of(first)));
     assertThat(value(offsets.fetch(served.cluster(), "negative"))).isEmpty();
   }
 

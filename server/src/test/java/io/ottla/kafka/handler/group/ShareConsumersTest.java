@@ -161,7 +161,7 @@ class ShareConsumersTest {
             .uses
             .queues(Permissions.ALL, Action.DESCRIBE)
             .find(served.cluster(), name)
-            .then(ServedQueue::whenReady)
+            .then(ServedQueue::awaitReady)
             .then(ServedQueue::counts));
   }
 

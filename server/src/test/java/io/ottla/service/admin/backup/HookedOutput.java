@@ -3,16 +3,16 @@ package io.ottla.service.admin.backup;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** An output that runs something once, when so many bytes were written. */
+/** An output stream that runs a hook once, as soon as a given number of bytes has been written. */
 final class HookedOutput extends OutputStream {
   private final OutputStream out;
-  private final long at;
+  private final long thresholdBytes;
   private Runnable hook;
-  private long written;
+  private long bytesWritten;
 
-  HookedOutput(OutputStream out, long at, Runnable hook) {
+  HookedOutput(OutputStream out, long thresholdBytes, Runnable hook) {
     this.out = out;
-    this.at = at;
+    this.thresholdBytes = thresholdBytes;
     this.hook = hook;
   }
 
@@ -22,13 +22,13 @@ final class HookedOutput extends OutputStream {
   }
 
   @Override
-  public void write(byte[] bytes, int from, int count) throws IOException {
-    out.write(bytes, from, count);
-    written += count;
-    if (written >= at && hook != null) {
-      Runnable due = hook;
+  public void write(byte[] bytes, int offset, int length) throws IOException {
+    out.write(bytes, offset, length);
+    bytesWritten += length;
+    if (bytesWritten >= thresholdBytes && hook != null) {
+      Runnable pendingHook = hook;
       hook = null;
-      due.run();
+      pendingHook.run();
     }
   }
 }

@@ -5,37 +5,41 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.concurrent.CountDownLatch;
 
-/** An input whose last bytes come only when they are let go. */
+/**
+ * An input stream that blocks at a given position until it is released, and then fails as if the
+ * client had disconnected.
+ */
 final class StalledInput extends InputStream {
   private final ByteArrayInputStream in;
-  private final int lastBytes;
-  private final CountDownLatch reached;
-  private final CountDownLatch goOn;
+  private final int withheldBytes;
+  private final CountDownLatch stallReached;
+  private final CountDownLatch resume;
 
-  StalledInput(byte[] bytes, int stallAt, CountDownLatch reached, CountDownLatch goOn) {
+  StalledInput(
+      byte[] bytes, int stallPosition, CountDownLatch stallReached, CountDownLatch resume) {
     this.in = new ByteArrayInputStream(bytes);
-    this.lastBytes = bytes.length - stallAt;
-    this.reached = reached;
-    this.goOn = goOn;
+    this.withheldBytes = bytes.length - stallPosition;
+    this.stallReached = stallReached;
+    this.resume = resume;
   }
 
   @Override
   public int read() throws IOException {
-    byte[] one = new byte[1];
-    return read(one, 0, 1) < 0 ? -1 : one[0] & 0xff;
+    byte[] buffer = new byte[1];
+    return read(buffer, 0, 1) < 0 ? -1 : buffer[0] & 0xff;
   }
 
   @Override
-  public int read(byte[] into, int from, int length) throws IOException {
-    if (in.available() <= lastBytes) {
-      reached.countDown();
+  public int read(byte[] buffer, int offset, int length) throws IOException {
+    if (in.available() <= withheldBytes) {
+      stallReached.countDown();
       try {
-        goOn.await();
+        resume.await();
       } catch (InterruptedException e) {
         throw new IOException(e);
       }
-      throw new IOException("the client is gone");
+      throw new IOException("client disconnected");
     }
-    return in.read(into, from, Math.min(length, in.available() - lastBytes));
+    return in.read(buffer, offset, Math.min(length, in.available() - withheldBytes));
   }
 }

@@ -17,22 +17,22 @@ import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** What a comparison says of replicas whose disks fail while they are read. */
+/** Tests the comparison of replicas when some of them fail with read errors. */
 class PartitionComparisonTest {
   private static final Topic TOPIC =
       new Topic(UUID.randomUUID(), "t", List.of(1), TopicConfig.defaults(1), 0);
   private static final SegmentSummary SEGMENT = new SegmentSummary(0, 0, 300, 0, 0, 0);
 
-  private interface Digests {
-    SegmentDigest of(SegmentSummary segment) throws IOException;
+  private interface DigestFunction {
+    SegmentDigest apply(SegmentSummary segment) throws IOException;
   }
 
-  private static Optional<SegmentSource> reader(Digests digests) {
+  private static Optional<SegmentSource> source(DigestFunction digestFunction) {
     return Optional.of(
         new SegmentSource() {
           @Override
-          public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition place) {
-            throw new AssertionError("a comparison copies nothing");
+          public Optional<ByteBuffer> batchAt(UUID topicId, int partition, BatchPosition position) {
+            throw new AssertionError("a comparison must not fetch batches");
           }
 
           @Override
@@ -43,31 +43,32 @@ class PartitionComparisonTest {
           @Override
           public Optional<SegmentDigest> digest(UUID topicId, int partition, SegmentSummary upTo)
               throws IOException {
-            return Optional.of(digests.of(upTo));
+            return Optional.of(digestFunction.apply(upTo));
           }
         });
   }
 
-  private static Optional<SegmentSource> whole() {
-    return reader(segment -> new SegmentDigest("a", segment.sizeBytes(), List.of()));
+  private static Optional<SegmentSource> intactSource() {
+    return source(segment -> new SegmentDigest("a", segment.sizeBytes(), List.of()));
   }
 
-  private static Optional<SegmentSource> failing() {
-    return reader(
+  private static Optional<SegmentSource> failingSource() {
+    return source(
         _ -> {
           throw new IOException("Input/output error");
         });
   }
 
-  private static PartitionCheck compare(Map<Integer, Optional<SegmentSource>> readers) {
-    PartitionComparison comparison = new PartitionComparison(TOPIC, 0, readers);
+  private static PartitionCheck compare(Map<Integer, Optional<SegmentSource>> sources) {
+    PartitionComparison comparison = new PartitionComparison(TOPIC, 0, sources);
     assertThat(comparison.run(0, () -> false)).isEmpty();
     return comparison.result();
   }
 
   @Test
-  void aReplicaThatCannotBeReadIsMissingAndTheOthersAreCompared() {
-    PartitionCheck check = compare(Map.of(1, whole(), 2, failing(), 3, whole()));
+  void unreadableReplicaIsReportedMissingAndOthersAreCompared() {
+    PartitionCheck check =
+        compare(Map.of(1, intactSource(), 2, failingSource(), 3, intactSource()));
 
     assertThat(check.missing()).containsExactly(2);
     assertThat(check.comparedOffsets()).isEqualTo(30);
@@ -75,8 +76,9 @@ class PartitionComparisonTest {
   }
 
   @Test
-  void whatNoReplicaCanReadIsNotCompared() {
-    PartitionCheck check = compare(Map.of(1, failing(), 2, failing(), 3, Optional.empty()));
+  void nothingIsComparedIfNoReplicaIsReadable() {
+    PartitionCheck check =
+        compare(Map.of(1, failingSource(), 2, failingSource(), 3, Optional.empty()));
 
     assertThat(check.missing()).containsExactly(1, 2, 3);
     assertThat(check.comparedOffsets()).isZero();

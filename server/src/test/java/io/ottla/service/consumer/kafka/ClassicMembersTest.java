@@ -68,51 +68,56 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members of classic groups as threads, over a real deployment of three brokers. */
+/**
+ * Tests the classic consumer group protocol on a real three-broker deployment, with a thread for
+ * each member.
+ */
 class ClassicMembersTest {
   private static final int PARTITIONS = 6;
   private static final int MEMBERS = 5;
   private static final String TOPIC = "t";
 
-  /** The number of commits that were answered. */
+  /** The number of successful offset commits. */
   private static final AtomicInteger COMMITS = new AtomicInteger();
 
-  @TempDir static Path data;
+  @TempDir static Path dataDirectory;
   private static TestDeployment deployment;
-  private static Services uses;
+  private static Services services;
 
   @BeforeAll
   static void open() throws IOException {
-    deployment = TestDeployment.open(data);
+    deployment = TestDeployment.open(dataDirectory);
     deployment.createCluster("c1", 3);
     deployment.createTopic(TOPIC, PARTITIONS);
-    uses = Services.of(deployment.deployment(), InstantSource.system());
+    services = Services.of(deployment.deployment(), InstantSource.system());
   }
 
   @AfterAll
   static void close() throws IOException {
-    uses.close();
+    services.close();
     deployment.close();
   }
 
   @Test
-  void membersOfBothProtocolsSeeEachOthersCommitsButDoNotMix() throws InterruptedException {
+  void classicAndHttpMembersSeeSameOffsetsButCannotJoinTogether() throws InterruptedException {
     Member member = new Member("g", "a");
-    member.enter();
+    member.joinAndSync();
     member.commit(0, 0);
 
     assertThat(error(createConsumer("g")).code()).isEqualTo(ErrorCode.GROUP_PROTOCOL);
-    assertThat(error(uses.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g")).code())
+    assertThat(error(services.deleteGroup(Permissions.ALL).delete(Optional.empty(), "g")).code())
         .isEqualTo(ErrorCode.GROUP_ACTIVE);
-    GroupDescription seen = value(uses.describeGroups(Permissions.ALL).one(Optional.empty(), "g"));
-    assertThat(seen.protocol()).isEqualTo("classic");
-    assertThat(seen.members()).hasSize(1);
-    assertThat(seen.members().getFirst().client().id()).contains("a");
-    assertThat(seen.members().getFirst().assignment()).hasSize(PARTITIONS);
+    GroupDescription description =
+        value(services.describeGroups(Permissions.ALL).describe(Optional.empty(), "g"));
+    assertThat(description.protocol()).isEqualTo("classic");
+    assertThat(description.members()).hasSize(1);
+    assertThat(description.members().getFirst().client().id()).contains("a");
+    assertThat(description.members().getFirst().assignment()).hasSize(PARTITIONS);
     assertThat(
             value(
-                uses.describeConsumers(Permissions.ALL)
-                    .lastSeen(Optional.empty(), Optional.of("g"), 10)))
+                services
+                    .describeConsumers(Permissions.ALL)
+                    .listRecent(Optional.empty(), Optional.of("g"), 10)))
         .singleElement()
         .satisfies(
             consumer -> {
@@ -123,18 +128,18 @@ class ClassicMembersTest {
 
     member.leave();
     long consumer = value(createConsumer("g")).consumerId();
-    assertThat(refused(member.join())).isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
-    assertThat(value(uses.groupOffsets(Permissions.ALL).fetch(cluster(), "g"))).hasSize(1);
-    value(uses.consumers(Permissions.ALL).delete(consumer));
-    value(uses.coordinatedGroups(Permissions.ALL).delete(cluster(), "g"));
-    assertThat(error(uses.coordinatedGroups(Permissions.ALL).describe(cluster(), "g")).code())
+    assertThat(errorOf(member.join())).isEqualTo(KafkaGroupError.INCONSISTENT_PROTOCOL);
+    assertThat(value(services.groupOffsets(Permissions.ALL).fetch(cluster(), "g"))).hasSize(1);
+    value(services.consumers(Permissions.ALL).delete(consumer));
+    value(services.coordinatedGroups(Permissions.ALL).delete(cluster(), "g"));
+    assertThat(error(services.coordinatedGroups(Permissions.ALL).describe(cluster(), "g")).code())
         .isEqualTo(ErrorCode.GROUP_NOT_FOUND);
   }
 
   @Test
-  void aReaderOverHttpGoesOnAtTheEndIfACommitLiesBeyondIt() {
+  void httpConsumerResumesAtLogEndIfCommittedOffsetIsPastIt() {
     Member member = new Member("beyond", "a");
-    member.enter();
+    member.joinAndSync();
     for (int i = 0; i < PARTITIONS; i++) {
       assertThat(member.commit(i, 1_000_000)).isTrue();
     }
@@ -144,7 +149,8 @@ class ClassicMembersTest {
     List<Event> events =
         List.of(new Event(0, null, Member.bytes("1"), List.of(), Event.NO_TIMESTAMP));
     value(
-        uses.produceEvents(Permissions.ALL)
+        services
+            .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), TOPIC, events, Duration.ofSeconds(20), Optional.empty())));
@@ -154,7 +160,8 @@ class ClassicMembersTest {
 
   private static PollResult poll(long consumer) {
     return value(
-        uses.pollEvents(Permissions.ALL)
+        services
+            .pollEvents(Permissions.ALL)
             .poll(
                 new PollRequest(
                     Optional.empty(),
@@ -171,37 +178,36 @@ class ClassicMembersTest {
   }
 
   @Test
-  void threadsThatComeAndGoNeverShareAPartitionAndNeverLoseACommitThroughFailOver()
-      throws Exception {
+  void assignmentsStayExclusiveAndCommitsSurviveChurnAndFailover() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     String group = "random";
-    AtomicBoolean ends = new AtomicBoolean();
+    AtomicBoolean stopped = new AtomicBoolean();
     Map<String, String> owners = new ConcurrentHashMap<>();
     Map<Integer, Long> committed = new ConcurrentHashMap<>();
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<?>> members = new ArrayList<>();
       for (int i = 0; i < MEMBERS; i++) {
         Member member = new Member(group, "m" + i);
         Random random = new Random(seed + i);
         members.add(
-            threads.submit(
+            executor.submit(
                 () -> {
-                  member.live(random, owners, committed, ends);
+                  member.runUntilStopped(random, owners, committed, stopped);
                   return null;
                 }));
       }
-      int coordinator = GroupCoordinators.dataGroupOf(group, 3);
+      int coordinatorGroup = GroupCoordinators.dataGroupOf(group, 3);
       for (int i = 0; i < 2; i++) {
-        int before = COMMITS.get();
-        await().atMost(Duration.ofSeconds(60)).until(() -> COMMITS.get() > before + 20);
-        var leadership = cluster().dataGroup(coordinator).replication().leadership();
+        int initialCommits = COMMITS.get();
+        await().atMost(Duration.ofSeconds(60)).until(() -> COMMITS.get() > initialCommits + 20);
+        var leadership = cluster().dataGroup(coordinatorGroup).replication().leadership();
         if (leadership.isPresent()) {
           int broker = leadership.get().brokerId();
-          value(uses.clusters().stopBroker("c1", broker, StopMode.CRASH));
-          value(uses.clusters().startBroker("c1", broker));
+          value(services.clusters().stopBroker("c1", broker, StopMode.CRASH));
+          value(services.clusters().startBroker("c1", broker));
         }
       }
-      ends.set(true);
+      stopped.set(true);
       for (Future<?> member : members) {
         member.get();
       }
@@ -209,18 +215,19 @@ class ClassicMembersTest {
       throw new AssertionError("seed " + seed, e);
     }
     assertThat(committed).isNotEmpty();
-    var stored = value(uses.groupOffsets(Permissions.ALL).fetch(cluster(), group));
+    var storedOffsets = value(services.groupOffsets(Permissions.ALL).fetch(cluster(), group));
     committed.forEach(
         (partition, offset) ->
-            assertThat(stored.get(new NamedTopicPartition(TOPIC, partition)).offset())
-                .as("commit of partition %d", partition)
+            assertThat(storedOffsets.get(new NamedTopicPartition(TOPIC, partition)).offset())
+                .as("committed offset of partition %d", partition)
                 .isGreaterThanOrEqualTo(offset));
   }
 
   private static ServiceResult<io.ottla.service.consumer.ConsumerMembership> createConsumer(
       String group) {
     var settings = new ConsumerSettings(List.of(TOPIC), new StartFrom.Earliest(), 45_000, false);
-    return uses.consumers(Permissions.ALL)
+    return services
+        .consumers(Permissions.ALL)
         .create(
             new Consumers.NewConsumer(
                 Optional.empty(), Optional.of(group), settings, MemberClient.UNKNOWN));
@@ -230,90 +237,99 @@ class ClassicMembersTest {
     return deployment.deployment().clusters().getFirst();
   }
 
-  private static KafkaGroupError refused(KafkaGroupReply<?> reply) {
+  private static KafkaGroupError errorOf(KafkaGroupReply<?> reply) {
     return ((Rejected<?>) reply).error();
   }
 
-  /** A client that follows the protocol. */
+  /** A minimal client of the classic group protocol. */
   private static final class Member {
     private final String group;
     private final String name;
     private String id = "";
     private int generation = -1;
     private List<Integer> partitions = List.of();
-    private int ids;
+    private int joinCount;
 
     Member(String group, String name) {
       this.group = group;
       this.name = name;
     }
 
-    private RequestingMember caller() {
+    private RequestingMember identity() {
       return new RequestingMember(id, Optional.empty());
     }
 
     KafkaGroupReply<JoinResult> join() throws InterruptedException {
-      ids++;
-      return answered(
-          uses.groupMembership(Permissions.ALL)
+      joinCount++;
+      return replyOf(
+          services
+              .groupMembership(Permissions.ALL)
               .join(
                   cluster(),
                   new Join(
                       group,
-                      caller(),
-                      name + "-" + ids,
+                      identity(),
+                      name + "-" + joinCount,
                       false,
                       new JoiningClient(name, "h", 6_000, 5_000),
                       "consumer",
                       List.of(new Protocol("range", bytes(name), List.of(TOPIC))))));
     }
 
-    /** Returns the reply; a member of which the coordinator has changed joins again. */
-    private static <T> KafkaGroupReply<T> answered(ServiceResult<KafkaGroupReply<T>> answer) {
-      return answer instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply)
+    /**
+     * Unwraps the reply. Maps a service error, such as a coordinator change, to a rebalance so that
+     * the member rejoins.
+     */
+    private static <T> KafkaGroupReply<T> replyOf(ServiceResult<KafkaGroupReply<T>> result) {
+      return result instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply)
           ? reply
           : KafkaGroupReply.rejected(KafkaGroupError.REBALANCING);
     }
 
-    /** Joins and gets partitions, or returns false if another attempt is needed. */
-    private boolean tryToEnter() throws InterruptedException {
+    /** Joins the group and fetches the assignment. Returns false if the member must retry. */
+    private boolean tryJoinAndSync() throws InterruptedException {
       KafkaGroupReply<JoinResult> reply = join();
-      if (!(reply instanceof Ready<JoinResult>(JoinResult place))) {
-        id = refused(reply) == KafkaGroupError.REBALANCING ? id : "";
+      if (!(reply instanceof Ready<JoinResult>(JoinResult joined))) {
+        id = errorOf(reply) == KafkaGroupError.REBALANCING ? id : "";
         return false;
       }
-      id = place.memberId();
-      Map<String, List<NamedTopicPartition>> dealt = new HashMap<>();
-      for (int i = 0; i < PARTITIONS && !place.members().isEmpty(); i++) {
-        String owner = place.members().get(i % place.members().size()).memberId();
-        dealt.computeIfAbsent(owner, _ -> new ArrayList<>()).add(new NamedTopicPartition(TOPIC, i));
+      id = joined.memberId();
+      Map<String, List<NamedTopicPartition>> partitionsByMember = new HashMap<>();
+      for (int i = 0; i < PARTITIONS && !joined.members().isEmpty(); i++) {
+        String owner = joined.members().get(i % joined.members().size()).memberId();
+        partitionsByMember
+            .computeIfAbsent(owner, _ -> new ArrayList<>())
+            .add(new NamedTopicPartition(TOPIC, i));
       }
       Map<String, Assignment> assignments = new HashMap<>();
-      dealt.forEach(
-          (member, own) ->
+      partitionsByMember.forEach(
+          (member, assigned) ->
               assignments.put(
                   member,
                   new Assignment(
-                      bytes(String.join(",", own.stream().map(p -> "" + p.partition()).toList())),
-                      own)));
-      KafkaGroupReply<SyncResult> synced =
-          answered(
-              uses.groupMembership(Permissions.ALL)
+                      bytes(
+                          String.join(
+                              ",", assigned.stream().map(p -> "" + p.partition()).toList())),
+                      assigned)));
+      KafkaGroupReply<SyncResult> syncReply =
+          replyOf(
+              services
+                  .groupMembership(Permissions.ALL)
                   .sync(
                       cluster(),
                       new Sync(
                           group,
-                          caller(),
-                          place.generation(),
+                          identity(),
+                          joined.generation(),
                           Optional.empty(),
                           Optional.empty(),
                           assignments)));
-      if (!(synced instanceof Ready<SyncResult>(SyncResult given))) {
-        id = refused(synced) == KafkaGroupError.REBALANCING ? id : "";
+      if (!(syncReply instanceof Ready<SyncResult>(SyncResult syncResult))) {
+        id = errorOf(syncReply) == KafkaGroupError.REBALANCING ? id : "";
         return false;
       }
-      generation = place.generation();
-      String text = StandardCharsets.UTF_8.decode(given.assignment().duplicate()).toString();
+      generation = joined.generation();
+      String text = StandardCharsets.UTF_8.decode(syncResult.assignment().duplicate()).toString();
       partitions =
           text.isEmpty()
               ? List.of()
@@ -321,59 +337,71 @@ class ClassicMembersTest {
       return true;
     }
 
-    void enter() {
-      await().atMost(Duration.ofSeconds(60)).until(this::tryToEnter);
+    void joinAndSync() {
+      await().atMost(Duration.ofSeconds(60)).until(this::tryJoinAndSync);
     }
 
     boolean commit(int partition, long offset) {
       KafkaCommit commit =
           new KafkaCommit(new NamedTopicPartition(TOPIC, partition), offset, -1, "");
-      ServiceResult<CommitOutcome> answer =
-          uses.groupOffsets(Permissions.ALL)
+      ServiceResult<CommitOutcome> result =
+          services
+              .groupOffsets(Permissions.ALL)
               .commit(
-                  cluster(), new KafkaCommitRequest(group, caller(), generation, List.of(commit)));
-      return answer instanceof ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome)
+                  cluster(),
+                  new KafkaCommitRequest(group, identity(), generation, List.of(commit)));
+      return result instanceof ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome)
           && outcome.reply() instanceof Ready<?>;
     }
 
-    private boolean isAlive() {
-      Heartbeat heartbeat = new Heartbeat(group, caller(), generation);
-      return answered(uses.groupMembership(Permissions.ALL).heartbeat(cluster(), heartbeat))
+    private boolean sendHeartbeat() {
+      Heartbeat heartbeat = new Heartbeat(group, identity(), generation);
+      return replyOf(services.groupMembership(Permissions.ALL).heartbeat(cluster(), heartbeat))
           instanceof Ready<?>;
     }
 
     void leave() {
       value(
-          uses.groupMembership(Permissions.ALL)
-              .leave(cluster(), new Leave(group, List.of(caller()))));
+          services
+              .groupMembership(Permissions.ALL)
+              .leave(cluster(), new Leave(group, List.of(identity()))));
       id = "";
     }
 
-    /** Joins, works and leaves, again and again. */
-    void live(
-        Random random, Map<String, String> owners, Map<Integer, Long> committed, AtomicBoolean ends)
+    /**
+     * Repeatedly joins, commits offsets and leaves. Verifies that each partition has one owner per
+     * generation.
+     */
+    void runUntilStopped(
+        Random random,
+        Map<String, String> owners,
+        Map<Integer, Long> committed,
+        AtomicBoolean stopped)
         throws InterruptedException {
-      while (!ends.get()) {
-        if (!tryToEnter()) {
+      while (!stopped.get()) {
+        if (!tryJoinAndSync()) {
           continue;
         }
         for (int partition : partitions) {
-          String before = owners.putIfAbsent(generation + ":" + partition, id);
-          assertThat(before == null || before.equals(id))
-              .as("partition %d in generation %d: %s, %s", partition, generation, before, id)
+          String previousOwner = owners.putIfAbsent(generation + ":" + partition, id);
+          assertThat(previousOwner == null || previousOwner.equals(id))
+              .as(
+                  "owners of partition %d in generation %d: %s, %s",
+                  partition, generation, previousOwner, id)
               .isTrue();
         }
-        while (!ends.get() && isAlive()) {
+        while (!stopped.get() && sendHeartbeat()) {
           for (int partition : partitions) {
-            long next = committed.getOrDefault(partition, 0L) + 1;
-            if (commit(partition, next)) {
-              committed.merge(partition, next, Math::max);
+            long nextOffset = committed.getOrDefault(partition, 0L) + 1;
+            if (commit(partition, nextOffset)) {
+              committed.merge(partition, nextOffset, Math::max);
               COMMITS.incrementAndGet();
             }
           }
           if (random.nextInt(40) == 0) {
-            uses.groupMembership(Permissions.ALL)
-                .leave(cluster(), new Leave(group, List.of(caller())));
+            services
+                .groupMembership(Permissions.ALL)
+                .leave(cluster(), new Leave(group, List.of(identity())));
             id = "";
             break;
           }

@@ -9,23 +9,23 @@ import org.junit.jupiter.api.Test;
 
 class TopicPatternsTest {
   @Test
-  void usualPatternsAreTaken() {
-    String uuid = "job-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
+  void acceptsTypicalPatterns() {
+    String uuidPattern = "job-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}";
 
-    assertThat(matches(uuid, "job-cf092abb-8db2-408b-b857-3137efb4e2f2")).isTrue();
+    assertThat(matches(uuidPattern, "job-cf092abb-8db2-408b-b857-3137efb4e2f2")).isTrue();
     assertThat(matches("(^orders.*)|(^log-\\d{4}-\\d{2}-\\d{2})", "log-2026-01-31")).isTrue();
     assertThat(matches("(?i)ORDERS\\..{1,200}", "orders.eu")).isTrue();
   }
 
   @Test
-  void theLargestPatternsFitTheStack() {
+  void largestAllowedPatternsDoNotOverflowStack() {
     assertThat(matches("(".repeat(999) + "a" + ")".repeat(999), "a")).isTrue();
     assertThat(matches("a?".repeat(1_000), "a".repeat(249))).isTrue();
     assertThat(matches("a{0,990}b{0,990}", "ab")).isTrue();
   }
 
   @Test
-  void patternsThatWouldTakeAllMemoryOrTimeAreRefused() {
+  void rejectsPatternsThatWouldExhaustMemoryOrCpu() {
     for (String pattern :
         List.of(
             "(((a{1000}){1000}){1000}){1000}",

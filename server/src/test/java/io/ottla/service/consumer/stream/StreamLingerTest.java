@@ -6,14 +6,14 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class StreamLingerTest {
-  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final long SECOND_NANOS = Duration.ofSeconds(1).toNanos();
 
   @Test
-  void theMorePartsTheLongerStreamsGatherButNeverForLong() {
-    assertThat(StreamLinger.gatherNanos(0, SECOND)).isZero();
-    assertThat(Duration.ofNanos(StreamLinger.gatherNanos(400, SECOND)))
+  void lingerGrowsWithDeliveryRateUpToMaximum() {
+    assertThat(StreamLinger.lingerNanos(0, SECOND_NANOS)).isZero();
+    assertThat(Duration.ofNanos(StreamLinger.lingerNanos(400, SECOND_NANOS)))
         .isLessThan(Duration.ofNanos(200_000));
-    assertThat(StreamLinger.gatherNanos(10_000, SECOND)).isBetween(2_000_000L, 3_000_000L);
-    assertThat(StreamLinger.gatherNanos(1_000_000, SECOND)).isEqualTo(5_000_000);
+    assertThat(StreamLinger.lingerNanos(10_000, SECOND_NANOS)).isBetween(2_000_000L, 3_000_000L);
+    assertThat(StreamLinger.lingerNanos(1_000_000, SECOND_NANOS)).isEqualTo(5_000_000);
   }
 }

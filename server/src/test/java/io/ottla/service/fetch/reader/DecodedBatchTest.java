@@ -19,43 +19,49 @@ import org.junit.jupiter.api.Test;
 class DecodedBatchTest {
   private static final int BATCHES = 100;
 
-  /** One kept batch of each read would otherwise keep megabytes, and count as a few bytes. */
+  /**
+   * Otherwise a retained batch would pin megabytes of heap while being accounted as a few bytes.
+   */
   @Test
-  void whoKeepsABatchDoesNotKeepAllThatWasReadWithIt() throws Exception {
-    List<DecodedBatch> kept = new ArrayList<>();
-    WeakReference<byte[]> read = readAndKeepOne(kept);
+  void retainedBatchDoesNotPinReadBuffer() throws Exception {
+    List<DecodedBatch> retained = new ArrayList<>();
+    WeakReference<byte[]> readBuffer = readAndRetainOneBatch(retained);
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))
         .until(
             () -> {
               System.gc();
-              return read.refersTo(null);
+              return readBuffer.refersTo(null);
             });
 
-    assertThat(kept.getFirst().records().getFirst().value()).isEqualTo(value(7));
+    assertThat(retained.getFirst().records().getFirst().value()).isEqualTo(value(7));
   }
 
-  private static WeakReference<byte[]> readAndKeepOne(List<DecodedBatch> kept)
+  /**
+   * Adds one batch of a large read to {@code retained}, and returns a weak reference to the array
+   * that backs the read.
+   */
+  private static WeakReference<byte[]> readAndRetainOneBatch(List<DecodedBatch> retained)
       throws CorruptBatchException {
     List<ByteBuffer> batches = new ArrayList<>();
-    int bytes = 0;
+    int totalBytes = 0;
     for (int i = 0; i < BATCHES; i++) {
       RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
       builder.append(1, null, value(i), List.of());
       ByteBuffer batch = builder.build();
       batches.add(batch);
-      bytes += batch.remaining();
+      totalBytes += batch.remaining();
     }
-    ByteBuffer read = ByteBuffer.allocate(bytes);
-    batches.forEach(read::put);
+    ByteBuffer readBuffer = ByteBuffer.allocate(totalBytes);
+    batches.forEach(readBuffer::put);
     int i = 0;
-    for (RecordBatch batch : RecordBatches.iterate(read.flip())) {
+    for (RecordBatch batch : RecordBatches.iterate(readBuffer.flip())) {
       if (i++ == 7) {
-        kept.add(DecodedBatch.of(batch, read.limit()));
+        retained.add(DecodedBatch.of(batch, readBuffer.limit()));
       }
     }
-    return new WeakReference<>(read.array());
+    return new WeakReference<>(readBuffer.array());
   }
 
   private static ByteBuffer value(int i) {

@@ -1,0 +1,257 @@
+package io.ottla.service.consumer.poll;
+
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicsSnapshot;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.BatchReader.RecordRead;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.group.decision.LogBounds;
+import io.ottla.state.group.model.TopicPartition;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.record.CorruptBatchException;
+import io.ottla.storage.segment.LeaderEpochCache;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * Reads a poll's partitions from their leaders, each from its current position, until the response
+ * is full. A partition that has no leader or does not exist yet is retried by the next {@link
+ * #fetch}. Not thread-safe.
+ */
+final class PollFetcher {
+  private final ServingCluster cluster;
+  private final BatchReader batchReader;
+  private final Map<TopicPartition, Long> startOffsets;
+  private final Map<TopicPartition, Long> positions;
+
+  /** Leader epochs of the positions that have not been checked for log truncation yet. */
+  private final Map<TopicPartition, Integer> unvalidatedEpochs;
+
+  private final Set<TopicPartition> updatedPartitions = new HashSet<>();
+
+  private final RecordCollector collector;
+  private final Map<TopicPartition, List<RecordRun>> runs = new LinkedHashMap<>();
+  private final Map<TopicPartition, RemovedOffsets> skipped = new LinkedHashMap<>();
+  private Optional<ServiceError> corruptionError = Optional.empty();
+
+  /**
+   * Leadership must have been confirmed at or after this time. A stream reuses its initial
+   * confirmations, and follows leader changes from then on.
+   */
+  private long confirmedSinceNanos = System.nanoTime();
+
+  /**
+   * Creates a fetcher. The partition order depends only on the positions; see {@link
+   * #rotationDistance}.
+   *
+   * @param leaderEpochs the leader epoch of each position, or {@link LogBounds#UNKNOWN_EPOCH}
+   */
+  PollFetcher(
+      ServingCluster cluster,
+      BatchReader batchReader,
+      Map<TopicPartition, Long> positions,
+      Map<TopicPartition, Integer> leaderEpochs,
+      ReadLimits limits) {
+    this.cluster = cluster;
+    this.unvalidatedEpochs = new HashMap<>(leaderEpochs);
+    this.unvalidatedEpochs.values().removeIf(epoch -> epoch == LogBounds.UNKNOWN_EPOCH);
+    this.batchReader = batchReader;
+    this.collector = new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    List<TopicPartition> order = new ArrayList<>(positions.keySet());
+    Collections.sort(order);
+    Collections.rotate(order, rotationDistance(positions));
+    this.positions = new LinkedHashMap<>();
+    order.forEach(partition -> this.positions.put(partition, positions.get(partition)));
+    this.startOffsets = new HashMap<>(positions);
+  }
+
+  /**
+   * Returns a fetcher that continues where this one stopped. Partitions that are not in {@code
+   * delivered} are rewound, so that their undelivered events are read again if they remain
+   * assigned.
+   */
+  PollFetcher nextFetcher(ReadLimits limits, Set<TopicPartition> delivered) {
+    Map<TopicPartition, Long> offsets = new HashMap<>(positions);
+    offsets.replaceAll(
+        (partition, position) ->
+            delivered.contains(partition) ? position : startOffsets.get(partition));
+    PollFetcher fetcher = new PollFetcher(cluster, batchReader, offsets, unvalidatedEpochs, limits);
+    fetcher.confirmedSinceNanos = confirmedSinceNanos;
+    return fetcher;
+  }
+
+  /**
+   * The offsets {@code [fromOffset, toOffset)}, which were deleted before they were read. If the
+   * tail of the log was truncated, {@code toOffset} is less than {@code fromOffset}.
+   */
+  record RemovedOffsets(long fromOffset, long toOffset) {}
+
+  /**
+   * Returns the distance by which to rotate the partition order. It varies between responses, so
+   * that no partition is starved, but depends only on the positions, so that replaying a cursor
+   * returns the same events. The sum of the positions is hashed because equally sized responses
+   * could otherwise always start at the same partition.
+   */
+  private static int rotationDistance(Map<TopicPartition, Long> positions) {
+    long sum = 0;
+    for (long position : positions.values()) {
+      sum += position;
+    }
+    return (int) ((sum * 0x9e3779b97f4a7c15L) >>> 33);
+  }
+
+  /** Makes one pass over all partitions, and returns whether there is a result to deliver. */
+  boolean fetch() {
+    collector.clearMemoryExhausted();
+    // Start all leadership confirmations up front, so that they run concurrently.
+    if (cluster.isMultiNode()) {
+      positions
+          .keySet()
+          .forEach(
+              partition ->
+                  TopicsSnapshot.dataGroup(cluster, partition)
+                      .ifPresent(group -> group.tryLeaderReader(confirmedSinceNanos)));
+    }
+    for (TopicPartition partition : positions.keySet()) {
+      while (!collector.isFull() && readNextBatches(partition)) {
+        // Keep reading until the partition is exhausted.
+      }
+    }
+    return hasResult();
+  }
+
+  /** Returns whether the response is full, in which case more events may be available. */
+  boolean isFull() {
+    return collector.isFull();
+  }
+
+  /** Returns whether there are events, skipped offsets or an error to deliver. */
+  boolean hasResult() {
+    return !collector.isEmpty() || !skipped.isEmpty() || error().isPresent();
+  }
+
+  /**
+   * Reads the partition's next batches. Returns whether the position in the partition has changed.
+   */
+  private boolean readNextBatches(TopicPartition partition) {
+    Optional<PartitionReader> leader =
+        TopicsSnapshot.dataGroup(cluster, partition)
+            .flatMap(group -> group.leaderReader(confirmedSinceNanos));
+    if (leader.isEmpty()) {
+      return false;
+    }
+    validatePosition(partition, leader.get());
+    long position = positions.get(partition);
+    try {
+      return switch (batchReader.read(
+          leader.get(), partition.topicId(), partition.partition(), position, collector)) {
+        case RecordRead.Records records -> {
+          if (!records.runs().isEmpty()) {
+            runs.computeIfAbsent(partition, _ -> new ArrayList<>()).addAll(records.runs());
+          }
+          if (records.nextOffset() > position) {
+            updatePosition(partition, records.nextOffset());
+          }
+          yield records.nextOffset() > position;
+        }
+        case RecordRead.OutOfRange range -> {
+          // A position can be past the log end only after recovery to an older state. Reset it,
+          // since waiting there would skip new events.
+          long resetOffset =
+              position < range.startOffset() ? range.startOffset() : range.endOffset();
+          skipTo(partition, resetOffset);
+          yield true;
+        }
+        case RecordRead.NoSuchPartition() -> false;
+      };
+    } catch (CorruptBatchException e) {
+      corruptionError =
+          Optional.of(
+              ServiceError.of(ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage()));
+      return false;
+    } catch (IOException e) {
+      return false; // the broker is shutting down; retry on the next leader
+    }
+  }
+
+  /**
+   * Detects log truncation by leader epoch, and rewinds the position to the truncation point. The
+   * offsets after that point may have been reused for new records that have not been consumed.
+   */
+  private void validatePosition(TopicPartition partition, PartitionReader leader) {
+    Integer leaderEpoch = unvalidatedEpochs.get(partition);
+    if (leaderEpoch == null) {
+      return;
+    }
+    Optional<LeaderEpochCache.EpochEndOffset> epochEnd =
+        leader.endOfEpoch(partition.topicId(), partition.partition(), leaderEpoch);
+    if (epochEnd.isPresent()) {
+      unvalidatedEpochs.remove(partition);
+      if (epochEnd.get().endOffset() < positions.get(partition)) {
+        skipTo(partition, epochEnd.get().endOffset());
+      }
+    }
+  }
+
+  private void skipTo(TopicPartition partition, long offset) {
+    skipped.merge(
+        partition,
+        new RemovedOffsets(positions.get(partition), offset),
+        (earlier, latest) -> new RemovedOffsets(earlier.fromOffset(), latest.toOffset()));
+    startOffsets.computeIfPresent(partition, (_, start) -> Math.min(start, offset));
+    updatePosition(partition, offset);
+  }
+
+  private void updatePosition(TopicPartition partition, long offset) {
+    positions.put(partition, offset);
+    updatedPartitions.add(partition);
+  }
+
+  /** Returns the offset at which this fetch started in each partition. */
+  Map<TopicPartition, Long> startOffsets() {
+    return startOffsets;
+  }
+
+  /**
+   * Returns the next offset of each partition whose position was updated. After a truncation, this
+   * may equal the original position although the preceding events differ.
+   */
+  Map<TopicPartition, Long> nextOffsets() {
+    Map<TopicPartition, Long> offsets = new HashMap<>();
+    updatedPartitions.forEach(partition -> offsets.put(partition, positions.get(partition)));
+    return offsets;
+  }
+
+  Map<TopicPartition, List<RecordRun>> runs() {
+    return runs;
+  }
+
+  Map<TopicPartition, RemovedOffsets> skipped() {
+    return skipped;
+  }
+
+  /**
+   * Returns an error if events exist but none can be returned, because of corruption or a lack of
+   * memory.
+   */
+  Optional<ServiceError> error() {
+    if (!collector.isEmpty() || !skipped.isEmpty()) {
+      return Optional.empty();
+    }
+    return collector.isMemoryExhausted()
+        ? Optional.of(RecordCollector.memoryExhaustedError())
+        : corruptionError;
+  }
+}

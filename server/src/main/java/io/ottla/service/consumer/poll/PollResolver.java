@@ -1,0 +1,143 @@
+package io.ottla.service.consumer.poll;
+
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.poll.PollEvents.PollRequest;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.ConsumerLookup.ConsumerRef;
+import io.ottla.service.coordinator.ConsumerRegistration;
+import io.ottla.service.coordinator.GroupCoordinators;
+import io.ottla.state.group.GroupRequest;
+import io.ottla.state.group.cursor.Cursor;
+import io.ottla.state.group.model.Member.Subscription;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Function;
+
+/** Resolves a poll request to an existing consumer, or registers a new one. Thread-safe. */
+public final class PollResolver {
+  private final TopicDirectory directory;
+  private final GroupCoordinators coordinators;
+  private final ConsumerLookup consumers;
+
+  public PollResolver(TopicDirectory directory, GroupCoordinators coordinators) {
+    this.directory = directory;
+    this.coordinators = coordinators;
+    this.consumers = new ConsumerLookup(directory);
+  }
+
+  /**
+   * A consumer and the poll request to submit to its coordinator.
+   *
+   * @param poll the initial request; a stream builds its own requests for subsequent polls
+   */
+  public record ResolvedPoll(ConsumerRef consumerRef, GroupRequest.Poll poll) {}
+
+  /**
+   * Resolves the request's consumer and applies {@code action} to it. If that fails, a consumer
+   * created for this request is deleted asynchronously.
+   */
+  public <T> ServiceResult<T> withConsumer(
+      PollRequest request, Function<ResolvedPoll, ServiceResult<T>> action) {
+    Optional<Cursor> cursor = request.cursor().flatMap(Cursor::decode);
+    if (request.cursor().isPresent() && cursor.isEmpty()) {
+      return ServiceResult.rejected(invalidCursor());
+    }
+    Optional<Long> consumerId = request.consumerId();
+    if (consumerId.isEmpty() && cursor.isPresent()) {
+      consumerId = consumerIdOf(cursor.get());
+      if (consumerId.isEmpty()) {
+        return ServiceResult.rejected(invalidCursor());
+      }
+    }
+    return consumerId.isPresent()
+        ? consumers
+            .find(consumerId.get())
+            .then(consumerRef -> validate(consumerRef, request))
+            .then(consumerRef -> action.apply(resolve(consumerRef, request, cursor)))
+        : withNewConsumer(request, action);
+  }
+
+  private static Optional<Long> consumerIdOf(Cursor cursor) {
+    try {
+      return Optional.of(Long.valueOf(cursor.memberId()));
+    } catch (NumberFormatException e) {
+      return Optional.empty();
+    }
+  }
+
+  private static ServiceError invalidCursor() {
+    return ServiceError.invalid("cursor", "invalid cursor: use one from an earlier response");
+  }
+
+  private static ServiceResult<ConsumerRef> validate(ConsumerRef consumerRef, PollRequest request) {
+    String group = consumerRef.consumer().group();
+    if (request.group().isPresent() && !request.group().get().equals(group)) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "group", "consumer %s is in group %s".formatted(consumerRef.memberId(), group)));
+    }
+    if (request.cluster().isPresent()
+        && !request.cluster().get().equals(consumerRef.cluster().name())) {
+      return ServiceResult.rejected(
+          ServiceError.invalid(
+              "cluster",
+              "consumer %s reads from cluster %s"
+                  .formatted(consumerRef.memberId(), consumerRef.cluster().name())));
+    }
+    return request.topic().isEmpty()
+        ? ServiceResult.ok(consumerRef)
+        : consumerRef.topic(request.topic().get()).then(_ -> ServiceResult.ok(consumerRef));
+  }
+
+  private <T> ServiceResult<T> withNewConsumer(
+      PollRequest request, Function<ResolvedPoll, ServiceResult<T>> action) {
+    if (request.topic().isEmpty()) {
+      return ServiceResult.rejected(
+          ServiceError.invalid("topic", "topic is required without consumer_id"));
+    }
+    Optional<ServiceError> error = ConsumerRegistration.validateGroupName(request.group());
+    if (error.isPresent()) {
+      return ServiceResult.rejected(error.get());
+    }
+    return directory
+        .topicForGroup(request.cluster(), request.topic().get(), request.group())
+        .then(
+            topic ->
+                ConsumerRegistration.register(
+                    topic.cluster(), request.group(), directory.authorization()))
+        .then(
+            newConsumer ->
+                coordinators.deleteConsumerOnError(
+                    newConsumer, action.apply(resolve(newConsumer, request, Optional.empty()))));
+  }
+
+  private static ResolvedPoll resolve(
+      ConsumerRef consumerRef, PollRequest request, Optional<Cursor> cursor) {
+    Optional<Boolean> autoCommit = request.autoCommit().enabled();
+    List<String> topics = request.topic().map(List::of).orElse(List.of());
+    Optional<Subscription> initialSubscription =
+        request
+            .topic()
+            .map(
+                topic ->
+                    new Subscription(
+                        topics,
+                        request.from(),
+                        request.sessionTimeout().toMillis(),
+                        autoCommit.orElse(true)));
+    return new ResolvedPoll(
+        consumerRef,
+        new GroupRequest.Poll(
+            consumerRef.consumer().group(),
+            consumerRef.memberId(),
+            topics,
+            initialSubscription,
+            autoCommit,
+            request.autoCommit().interval().toMillis(),
+            cursor,
+            request.limits().maxWait().toMillis(),
+            request.client()));
+  }
+}

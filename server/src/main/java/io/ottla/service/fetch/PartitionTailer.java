@@ -1,0 +1,319 @@
+package io.ottla.service.fetch;
+
+import io.ottla.cluster.api.DataGroup;
+import io.ottla.cluster.api.PartitionWaiters.Waiter;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ErrorDetail;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.coordinator.ConsumerLookup;
+import io.ottla.service.coordinator.CoordinatorErrors;
+import io.ottla.service.coordinator.DeletionChecks;
+import io.ottla.service.fetch.reader.BatchReader;
+import io.ottla.service.fetch.reader.BatchReader.RecordRead;
+import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
+import io.ottla.service.fetch.reader.ReadLimits;
+import io.ottla.service.fetch.reader.RecordCollector;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.PartitionId;
+import io.ottla.state.partition.PartitionReader;
+import io.ottla.storage.record.CorruptBatchException;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Reads one partition sequentially, without a consumer. Reads are served by the leader, so they see
+ * every append that was acknowledged before the tailer was opened. If there is no leader, the most
+ * up-to-date replica with a trusted state is used, and {@link FetchResult#fromLeader} is false.
+ *
+ * <p>Not thread-safe, except that any thread may call {@link #cancel}.
+ */
+public final class PartitionTailer implements AutoCloseable {
+  /** Maximum wait before retrying when no replica is available. A wakeup ends it early. */
+  private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** How long to keep retrying while no replica can serve the read. */
+  private static final long RETRY_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
+
+  private final TopicDirectory directory;
+  private final ServingCluster cluster;
+  private final Topic topic;
+  private final FetchRequest request;
+  private final BatchReader batchReader;
+
+  private final Waiter waiter;
+  private final long openedNanos = System.nanoTime();
+
+  /** The offset of the next read. Empty until the start position has been resolved. */
+  private OptionalLong nextOffset;
+
+  /**
+   * The exclusive end offset. Empty if the read is unbounded or the leader has not resolved it yet.
+   */
+  private OptionalLong untilOffset = OptionalLong.empty();
+
+  private volatile boolean cancelled;
+
+  private PartitionTailer(
+      TopicDirectory directory, TopicRef topicRef, FetchRequest request, BatchReader batchReader) {
+    this.directory = directory;
+    this.cluster = topicRef.cluster();
+    this.topic = topicRef.topic();
+    this.request = request;
+    this.batchReader = batchReader;
+
+    this.nextOffset = request.offset().map(OptionalLong::of).orElse(OptionalLong.empty());
+    this.waiter =
+        cluster.waiters().register(List.of(new PartitionId(topic.id(), request.partition())));
+  }
+
+  /** Opens a tailer at the requested start position. The caller must close it. */
+  public static ServiceResult<PartitionTailer> open(
+      TopicDirectory directory, FetchRequest request, BatchReader batchReader) {
+    return directory
+        .topic(request.cluster(), request.topic())
+        .then(
+            topicRef -> {
+              Optional<ServiceError> error =
+                  validateTopicId(topicRef.topic(), request)
+                      .or(
+                          () ->
+                              ConsumerLookup.validatePartition(
+                                  topicRef.topic(), request.partition()));
+              return error.isPresent()
+                  ? ServiceResult.rejected(error.get())
+                  : ServiceResult.ok(
+                      new PartitionTailer(directory, topicRef, request, batchReader));
+            });
+  }
+
+  private static Optional<ServiceError> validateTopicId(Topic topic, FetchRequest request) {
+    return request
+        .topicId()
+        .filter(id -> !id.equals(topic.id()))
+        .map(
+            id ->
+                ServiceError.of(
+                        ErrorCode.TOPIC_NOT_FOUND,
+                        "topic %s was recreated: its id is %s, not %s"
+                            .formatted(topic.name(), topic.id(), id))
+                    .inField("topic_id"));
+  }
+
+  /** A partition reader, and whether it reads from the leader. */
+  private record ReadSource(PartitionReader reader, boolean isLeader) {}
+
+  /**
+   * Reads the next records, up to the request's limits. Blocks until a record is available, {@code
+   * maxWait} expires or {@link #cancel} is called. An unavailable replica is retried for up to two
+   * seconds, even if {@code maxWait} is shorter.
+   */
+  public ServiceResult<FetchResult> next(Duration maxWait) throws InterruptedException {
+    long startNanos = System.nanoTime();
+    while (true) {
+      Optional<ServiceError> deletionError =
+          DeletionChecks.checkCluster(directory, cluster)
+              .or(() -> DeletionChecks.checkTopic(cluster, topic.id(), topic.name()));
+      if (deletionError.isPresent()) {
+        return ServiceResult.rejected(deletionError.get());
+      }
+      Optional<ServiceResult<FetchResult>> outcome = tryRead();
+      long waitedNanos = System.nanoTime() - startNanos;
+      long remainingNanos = maxWait.toNanos() - waitedNanos;
+      if (outcome.isPresent()) {
+        if (cancelled || isComplete() || !isEmpty(outcome.get())) {
+          return outcome.get();
+        }
+        if (hasAdvanced(outcome.get())) {
+          continue; // there may be a record after the gap
+        }
+        if (remainingNanos <= 0) {
+          return outcome.get();
+        }
+        waiter.await(remainingNanos);
+      } else if ((!cluster.isMultiNode() && selectSource().isEmpty())
+          || waitedNanos >= RETRY_TIMEOUT_NANOS) {
+        return ServiceResult.rejected(
+            CoordinatorErrors.noLeader(
+                "partition " + request.partition() + " of topic " + topic.name()));
+      } else {
+        waiter.await(RETRY_BACKOFF_NANOS);
+      }
+    }
+  }
+
+  /**
+   * Returns whether a bounded read has reached its end offset. Subsequent reads do not wait for
+   * records.
+   */
+  public boolean isComplete() {
+    return untilOffset.isPresent() && nextOffset.orElse(-1) >= untilOffset.getAsLong();
+  }
+
+  /** Attempts one read. Returns empty if no replica is available. */
+  private Optional<ServiceResult<FetchResult>> tryRead() {
+    Optional<ReadSource> source = selectSource();
+    if (nextOffset.isEmpty() && source.isPresent()) {
+      StartFrom from = request.from().orElse(new StartFrom.Earliest());
+      nextOffset =
+          StartOffsets.resolve(source.get().reader(), topic.id(), request.partition(), from);
+    }
+    if (request.until().isPresent() && untilOffset.isEmpty()) {
+      // Resolve the end only on the leader. A lagging replica could end the read too early.
+      if (source.filter(ReadSource::isLeader).isPresent()) {
+        untilOffset =
+            StartOffsets.resolve(
+                source.get().reader(), topic.id(), request.partition(), request.until().get());
+      }
+      if (untilOffset.isEmpty()) {
+        return Optional.empty();
+      }
+    }
+    return source.isEmpty() || nextOffset.isEmpty()
+        ? Optional.empty()
+        : read(source.get(), nextOffset.getAsLong());
+  }
+
+  private Optional<ReadSource> selectSource() {
+    DataGroup dataGroup = cluster.dataGroup(topic, request.partition());
+    return dataGroup
+        .leaderReader(openedNanos)
+        .map(reader -> new ReadSource(reader, true))
+        .or(() -> dataGroup.mostRecentReader().map(reader -> new ReadSource(reader, false)));
+  }
+
+  /**
+   * Reads until the response is full or the end of the partition is reached. Returns empty if the
+   * replica is unavailable.
+   */
+  private Optional<ServiceResult<FetchResult>> read(ReadSource source, long offset) {
+    ReadLimits limits = request.limits();
+    RecordCollector collector =
+        new RecordCollector(limits.maxEvents(), limits.maxBytes(), limits.memory());
+    untilOffset.ifPresent(collector::stopBefore);
+    List<RecordRun> runs = new ArrayList<>();
+    long position = offset;
+    long endOffset = offset;
+    boolean hasMore = true;
+    while (hasMore) {
+      switch (readOnce(source, position, collector)) {
+        case ReadAttempt.Records(RecordRead.Records records) -> {
+          runs.addAll(records.runs());
+          endOffset = records.endOffset();
+          hasMore =
+              records.nextOffset() > position
+                  && records.nextOffset() < endOffset
+                  && !collector.isFull();
+          position = records.nextOffset();
+        }
+        case ReadAttempt.Failed(Optional<ServiceResult<FetchResult>> outcome) -> {
+          if (position == offset) {
+            return outcome;
+          }
+          hasMore = false; // return the records read so far first
+        }
+      }
+    }
+    nextOffset = OptionalLong.of(position);
+    return Optional.of(
+        ServiceResult.ok(
+            toResult(new RecordRead.Records(runs, position, endOffset), offset, source)));
+  }
+
+  /** The result of one read. */
+  private sealed interface ReadAttempt {
+    /** A successful read, which may contain no records. */
+    record Records(RecordRead.Records records) implements ReadAttempt {}
+
+    /**
+     * A failed read.
+     *
+     * @param outcome the error to return, or empty if the replica is temporarily unavailable
+     */
+    record Failed(Optional<ServiceResult<FetchResult>> outcome) implements ReadAttempt {}
+  }
+
+  private ReadAttempt readOnce(ReadSource source, long offset, RecordCollector collector) {
+    try {
+      return switch (batchReader.read(
+          source.reader(), topic.id(), request.partition(), offset, collector)) {
+        case RecordRead.Records _ when collector.isMemoryExhausted() ->
+            new ReadAttempt.Failed(
+                Optional.of(ServiceResult.rejected(RecordCollector.memoryExhaustedError())));
+        case RecordRead.Records records -> new ReadAttempt.Records(records);
+        case RecordRead.OutOfRange range ->
+            offset < range.startOffset()
+                ? new ReadAttempt.Failed(
+                    Optional.of(
+                        ServiceResult.rejected(offsetOutOfRange(offset, range.startOffset()))))
+                : new ReadAttempt.Records(
+                    new RecordRead.Records(List.of(), offset, range.endOffset()));
+        case RecordRead.NoSuchPartition() -> new ReadAttempt.Failed(Optional.empty());
+      };
+    } catch (CorruptBatchException e) {
+      return new ReadAttempt.Failed(
+          Optional.of(
+              ServiceResult.rejected(
+                  ErrorCode.DAMAGED_RECORD, "corrupt record: " + e.getMessage())));
+    } catch (IOException e) {
+      return new ReadAttempt.Failed(Optional.empty());
+    }
+  }
+
+  private FetchResult toResult(RecordRead.Records records, long offset, ReadSource source) {
+    return new FetchResult(
+        topic.name(),
+        topic.id(),
+        request.partition(),
+        records.runs(),
+        offset,
+        records.nextOffset(),
+        records.endOffset(),
+        source.isLeader());
+  }
+
+  private static boolean isEmpty(ServiceResult<FetchResult> outcome) {
+    return switch (outcome) {
+      case ServiceResult.Ok<FetchResult>(FetchResult result) -> result.runs().isEmpty();
+      case ServiceResult.Rejected<FetchResult> _ -> false;
+    };
+  }
+
+  /** Returns whether an empty read skipped over an offset gap, such as one left by compaction. */
+  private static boolean hasAdvanced(ServiceResult<FetchResult> outcome) {
+    return outcome instanceof ServiceResult.Ok<FetchResult>(FetchResult result)
+        && result.nextOffset() > result.startOffset();
+  }
+
+  private ServiceError offsetOutOfRange(long offset, long startOffset) {
+    return ServiceError.of(
+            ErrorCode.OFFSET_OUT_OF_RANGE,
+            "partition %d of topic %s starts at offset %d; offset %d has been deleted"
+                .formatted(request.partition(), topic.name(), startOffset, offset))
+        .with(new ErrorDetail.StartOffset(startOffset));
+  }
+
+  /** Blocks for the retry backoff, or until the next wakeup. */
+  public void backOff() throws InterruptedException {
+    waiter.await(RETRY_BACKOFF_NANOS);
+  }
+
+  /** Stops the current read, and all later reads, from waiting for records. */
+  public void cancel() {
+    cancelled = true;
+    waiter.wake();
+  }
+
+  @Override
+  public void close() {
+    waiter.close();
+  }
+}

@@ -1,0 +1,198 @@
+package io.ottla.service.monitoring;
+
+import io.ottla.cluster.directory.layout.ClusterLayout;
+import io.ottla.cluster.directory.space.DiskSpaceMonitor;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.runtime.Broker;
+import io.ottla.cluster.runtime.Cluster;
+import io.ottla.cluster.runtime.ClusterDataGroup;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.platform.metrics.Histogram;
+import io.ottla.replication.QuietMetrics;
+import io.ottla.replication.RaftBroker;
+import io.ottla.replication.api.ReplicaStatus;
+import io.ottla.service.consumer.GroupLags;
+import io.ottla.service.monitoring.ClusterStats.BrokerStats;
+import io.ottla.service.monitoring.ClusterStats.GroupStats;
+import io.ottla.service.monitoring.ClusterStats.Lag;
+import io.ottla.service.monitoring.ClusterStats.ReplicaStats;
+import io.ottla.service.monitoring.ClusterStats.TopicStats;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.DataGroupStateMachine;
+import io.ottla.state.partition.PartitionReplica;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.UUID;
+
+/** Collects the statistics of all clusters in a deployment. Thread-safe and non-blocking. */
+public final class DeploymentStatsCollector {
+  private static final int METADATA_GROUP = 0;
+
+  private final Deployment deployment;
+  private final TimeLagSampler timeLagSampler;
+
+  public DeploymentStatsCollector(Deployment deployment, TimeLagSampler timeLagSampler) {
+    this.timeLagSampler = timeLagSampler;
+    this.deployment = deployment;
+  }
+
+  /** Returns the histogram of journal fsync latency across all Raft groups, in nanoseconds. */
+  public Histogram journalFsyncTimes() {
+    return QuietMetrics.journalFsyncTimes();
+  }
+
+  /**
+   * Returns the histogram of fsync latency for all other files, in nanoseconds, or empty if the
+   * disk implementation does not measure it.
+   */
+  public Optional<Histogram> fileFsyncTimes() {
+    return deployment.disk().fsyncLatency();
+  }
+
+  /** Returns the nodes of the deployment, or empty for a single-node deployment. */
+  public Optional<Nodes> nodes() {
+    return deployment.nodes();
+  }
+
+  /** Returns the statistics of all online clusters. */
+  public List<ClusterStats> clusters() {
+    return deployment.onlineClusters().stream().map(this::clusterStats).toList();
+  }
+
+  private ClusterStats clusterStats(Cluster cluster) {
+    List<GroupStats> groups = new ArrayList<>();
+    List<ReplicaStats> replicas = new ArrayList<>();
+    groups.add(new GroupStats(METADATA_GROUP, cluster.hasMetadataLeader(), Optional.empty()));
+    replicas.addAll(
+        replicaStats(
+            METADATA_GROUP,
+            cluster.locator().localBrokers().stream()
+                .filter(
+                    broker ->
+                        !cluster.identity().usesCells() || ClusterLayout.cellOf(broker.id()) == 0)
+                .toList()));
+    for (ClusterDataGroup group : cluster.dataGroups()) {
+      boolean hasLeader = group.leader().isPresent();
+      groups.add(
+          new GroupStats(group.number(), hasLeader, Optional.of(group.accumulator().histograms())));
+      replicas.addAll(
+          replicaStats(
+              group.number(),
+              group.replicaCount().stream()
+                  .filter(cluster.locator().localBrokers()::contains)
+                  .toList()));
+    }
+    return new ClusterStats(
+        cluster.name(),
+        groups,
+        replicas,
+        cluster.locator().localBrokers().stream()
+            .map(broker -> brokerStats(cluster, broker))
+            .toList(),
+        topicStats(cluster),
+        lags(cluster),
+        cluster.maintenance().stats());
+  }
+
+  private static List<ReplicaStats> replicaStats(int group, List<Broker> brokers) {
+    List<ReplicaStatus> statuses = new ArrayList<>();
+    long maxCommitIndex = -1;
+    for (Broker broker : brokers) {
+      ReplicaStatus status =
+          broker.raft().map(raft -> raft.status(group)).orElse(ReplicaStatus.ABSENT);
+      statuses.add(status);
+      maxCommitIndex = Math.max(maxCommitIndex, status.commitIndex());
+    }
+    List<ReplicaStats> replicas = new ArrayList<>();
+    for (int i = 0; i < statuses.size(); i++) {
+      Broker broker = brokers.get(i);
+      ReplicaStatus status = statuses.get(i);
+      replicas.add(
+          new ReplicaStats(
+              group,
+              broker.id(),
+              status.running(),
+              status.leaderReady(),
+              status.term(),
+              status.commitIndex(),
+              status.appliedIndex(),
+              Math.max(0, maxCommitIndex - status.appliedIndex()),
+              !status.stalled().isEmpty(),
+              broker.raft().map(raft -> raft.checkpointAge(group)).orElse(Duration.ZERO)));
+    }
+    return replicas;
+  }
+
+  private static BrokerStats brokerStats(Cluster cluster, Broker broker) {
+    DiskSpaceMonitor spaceMonitor = cluster.space();
+    return new BrokerStats(
+        broker.id(),
+        broker.state(),
+        dataDirectory(cluster, broker),
+        Optional.of(spaceMonitor.reading(broker.id()))
+            .filter(DiskSpaceMonitor.MeasuredSpace::isKnown),
+        broker.raft().map(RaftBroker::rebuildsStarted).orElse(0L),
+        broker.raft().map(RaftBroker::rebuildsInProgress).orElse(0));
+  }
+
+  private static Path dataDirectory(Cluster cluster, Broker broker) {
+    Path logDirectory = Path.of(cluster.identity().logDirectory());
+    Path directory = broker.directory();
+    for (int i = 0; i <= logDirectory.getNameCount(); i++) {
+      directory = Optional.ofNullable(directory.getParent()).orElse(directory);
+    }
+    return directory;
+  }
+
+  /**
+   * Returns the lag of each locally coordinated group, sorted by group and topic. Omits standalone
+   * consumers, and topics that have an unavailable partition.
+   */
+  private List<Lag> lags(Cluster cluster) {
+    GroupLags groupLags = new GroupLags(cluster);
+    List<Lag> lags = new ArrayList<>();
+    for (Group group : NamedGroups.listLocal(cluster)) {
+      groupLags
+          .lagByTopic(group)
+          .forEach(
+              (topic, events) ->
+                  events.ifPresent(count -> lags.add(lag(cluster, group, topic, count))));
+    }
+    return lags;
+  }
+
+  private Lag lag(Cluster cluster, Group group, String topic, long events) {
+    OptionalLong ageMs =
+        events == 0 ? OptionalLong.of(0) : timeLagSampler.lagMs(cluster, group.name(), topic);
+    return new Lag(group.name(), topic, events, ageMs, group.idleMs(cluster.clock().wallMs()));
+  }
+
+  private static List<TopicStats> topicStats(Cluster cluster) {
+    Map<UUID, Long> diskBytes = new HashMap<>();
+    for (Broker broker : cluster.locator().localBrokers()) {
+      for (DataGroupStateMachine stateMachine : broker.stateMachines()) {
+        for (PartitionReplica partition : stateMachine.partitions()) {
+          diskBytes.merge(partition.topicId(), partition.sizeBytes(), Long::sum);
+        }
+      }
+    }
+    return cluster.view().topics().stream()
+        .sorted(Comparator.comparingLong(Topic::createdAtMs).thenComparing(Topic::name))
+        .map(
+            topic ->
+                new TopicStats(
+                    topic.id(),
+                    topic.name(),
+                    topic.partitions(),
+                    diskBytes.getOrDefault(topic.id(), 0L)))
+        .toList();
+  }
+}

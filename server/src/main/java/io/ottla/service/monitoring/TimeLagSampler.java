@@ -1,0 +1,108 @@
+package io.ottla.service.monitoring;
+
+import io.ottla.cluster.api.AuthorizationContext;
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.platform.concurrent.Loop;
+import io.ottla.platform.result.ServiceResult;
+import io.ottla.service.consumer.offset.DescribeOffsets;
+import io.ottla.service.consumer.offset.OffsetsResult;
+import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
+import io.ottla.service.coordinator.CoordinatorRuntime.GroupPositions;
+import io.ottla.state.group.model.Group;
+import io.ottla.state.group.model.TopicPartition;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Samples the time lag of each named consumer group per topic, which is the age of its oldest
+ * uncommitted event. This runs in the background because it reads files, which a metrics scrape
+ * must not do.
+ *
+ * <h2>Threads</h2>
+ *
+ * A dedicated thread samples every ten seconds, or sooner if a requested value is missing. To limit
+ * its load, it also sleeps twenty times as long as each pass took, up to a minute. Any thread may
+ * read the results without blocking.
+ */
+public final class TimeLagSampler implements AutoCloseable {
+  private static final Duration INTERVAL = Duration.ofSeconds(10);
+  private static final int SLEEP_TO_WORK_RATIO = 20;
+  private static final Duration MAX_SLEEP = Duration.ofMinutes(1);
+
+  private final TopicDirectory directory;
+  private final Semaphore refreshRequests = new Semaphore(0);
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private volatile Map<LagKey, Long> lagsMs = Map.of();
+
+  private record LagKey(UUID cluster, String group, String topic) {}
+
+  private TimeLagSampler(TopicDirectory directory) {
+    this.directory = directory;
+  }
+
+  /** Starts a sampler, which runs until it is closed. */
+  public static TimeLagSampler start(TopicDirectory directory) {
+    TimeLagSampler sampler = new TimeLagSampler(directory);
+    Loop.create(Thread.ofPlatform().daemon(), "lag-times", sampler::runOnce).start();
+    return sampler;
+  }
+
+  /**
+   * Returns the last sampled time lag. If there is none, returns empty and requests an early
+   * refresh.
+   */
+  OptionalLong lagMs(ServingCluster cluster, String group, String topic) {
+    Long lagMs = lagsMs.get(new LagKey(cluster.id(), group, topic));
+    if (lagMs == null) {
+      refreshRequests.release();
+      return OptionalLong.empty();
+    }
+    return OptionalLong.of(lagMs);
+  }
+
+  private boolean runOnce() throws InterruptedException {
+    var _ = refreshRequests.tryAcquire(INTERVAL.toNanos(), TimeUnit.NANOSECONDS);
+    refreshRequests.drainPermits();
+    long startNanos = System.nanoTime();
+    Map<LagKey, Long> samples = new HashMap<>();
+    for (ServingCluster cluster : directory.clusters()) {
+      for (Group group : NamedGroups.listLocal(cluster)) {
+        if (closed.getCount() == 0) {
+          return false;
+        }
+        measure(cluster, group, samples);
+      }
+    }
+    lagsMs = samples;
+    long sleepNanos = SLEEP_TO_WORK_RATIO * (System.nanoTime() - startNanos);
+    return !closed.await(Math.min(sleepNanos, MAX_SLEEP.toNanos()), TimeUnit.NANOSECONDS);
+  }
+
+  private static void measure(ServingCluster cluster, Group group, Map<LagKey, Long> samples) {
+    Map<TopicPartition, OptionalLong> partitions = new HashMap<>();
+    DescribeOffsets.partitionsOf(group)
+        .forEach(partition -> partitions.put(partition, OptionalLong.empty()));
+    if (DescribeOffsets.progress(
+            cluster, new GroupPositions(group, partitions), AuthorizationContext.UNLIMITED)
+        instanceof ServiceResult.Ok<OffsetsResult>(OffsetsResult progress)) {
+      for (PartitionProgress partition : progress.partitions()) {
+        LagKey key = new LagKey(cluster.id(), group.name(), partition.topic());
+        partition.lagMs().ifPresent(lagMs -> samples.merge(key, lagMs, Math::max));
+      }
+    }
+  }
+
+  /** Signals the sampling thread to stop, without waiting for it. */
+  @Override
+  public void close() {
+    closed.countDown();
+    refreshRequests.release();
+  }
+}

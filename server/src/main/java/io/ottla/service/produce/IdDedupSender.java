@@ -1,0 +1,228 @@
+package io.ottla.service.produce;
+
+import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
+import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Committed;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult.Failed;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.producer.IdDedupToken;
+import io.ottla.state.producer.IdDedupToken.Fingerprint;
+import io.ottla.state.producer.IdWindow;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends events, deduplicating those that have ids. If an append contains any id that the partition
+ * already has, nothing is appended and the result lists the duplicates. The remaining events are
+ * then resent. The new events of a partition are therefore appended atomically and in order.
+ *
+ * <p>Single-use, and confined to the request thread.
+ */
+final class IdDedupSender {
+  private final TopicRef topicRef;
+  private final ProduceMetrics metrics;
+  private final long nowMs;
+  private final AppendErrors errors;
+  private final EventChecksum checksum = new EventChecksum();
+  private final MessageDigest sha256 = sha256();
+
+  /** All events in input order. */
+  private final List<PendingEvent> events = new ArrayList<>();
+
+  private final SortedMap<Integer, PartitionEvents> partitions = new TreeMap<>();
+  private long minDedupWindowMs = Long.MAX_VALUE;
+
+  /** An event to send, and its result once known. */
+  private static final class PendingEvent {
+    final Event event;
+    final Fingerprint fingerprint;
+    final PartitionEvents partition;
+
+    /**
+     * An earlier event in this request with the same id, which is sent instead; null if there is
+     * none.
+     */
+    @Nullable PendingEvent original;
+
+    @Nullable Committed result;
+
+    PendingEvent(Event event, Fingerprint fingerprint, PartitionEvents partition) {
+      this.event = event;
+      this.fingerprint = fingerprint;
+      this.partition = partition;
+    }
+  }
+
+  /** The events of one partition. */
+  private static final class PartitionEvents {
+    final int number;
+    final Map<Long, PendingEvent> byIdHash = new HashMap<>();
+    final List<PendingEvent> unsent = new ArrayList<>();
+    @Nullable Failed failure;
+
+    PartitionEvents(int number) {
+      this.number = number;
+    }
+
+    boolean needsSend() {
+      return failure == null && !unsent.isEmpty();
+    }
+  }
+
+  /**
+   * Creates a sender with no events.
+   *
+   * @param nowMs the timestamp for events that have none
+   */
+  IdDedupSender(TopicRef topicRef, ProduceMetrics metrics, long nowMs) {
+    this.topicRef = topicRef;
+    this.metrics = metrics;
+    this.nowMs = nowMs;
+    this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
+  }
+
+  /** Adds the next event. */
+  void add(Event event, int partitionNumber) {
+    PartitionEvents partition = partitions.computeIfAbsent(partitionNumber, PartitionEvents::new);
+    PendingEvent pending = new PendingEvent(event, fingerprint(event), partition);
+    events.add(pending);
+    if (event.id() != null) {
+      pending.original = partition.byIdHash.putIfAbsent(pending.fingerprint.idHash(), pending);
+    }
+    if (pending.original == null) {
+      partition.unsent.add(pending);
+    } else {
+      failIfIdReused(pending, pending.original.fingerprint.checksum());
+    }
+  }
+
+  private Fingerprint fingerprint(Event event) {
+    long timestampMs = event.timestampMs() == Event.NO_TIMESTAMP ? nowMs : event.timestampMs();
+    if (event.id() == null) {
+      return new Fingerprint(Fingerprint.NO_ID, 0, timestampMs);
+    }
+    byte[] id = event.id().getBytes(StandardCharsets.UTF_8);
+    long hash = ByteBuffer.wrap(sha256.digest(id)).getLong();
+    return new Fingerprint(
+        hash == Fingerprint.NO_ID ? ~hash : hash, checksum.checksumWithId(id, event), timestampMs);
+  }
+
+  private void failIfIdReused(PendingEvent pending, long originalChecksum) {
+    PartitionEvents partition = pending.partition;
+    if (pending.fingerprint.checksum() != originalChecksum && partition.failure == null) {
+      String id = Objects.requireNonNull(pending.event.id());
+      partition.failure = new Failed(partition.number, errors.idReused(id, partition.number));
+    }
+  }
+
+  /**
+   * Sends the events and blocks for their results. Failures are reported per event, even if all
+   * events fail.
+   */
+  ProduceResult send(long deadlineNanos) {
+    // This terminates because each iteration resolves at least one event per partition.
+    for (List<PartitionEvents> toSend = partitionsToSend();
+        !toSend.isEmpty();
+        toSend = partitionsToSend()) {
+      List<PartitionAppend> appends =
+          toSend.stream().map(partition -> toAppend(partition, deadlineNanos)).toList();
+      handleOutcomes(
+          toSend,
+          new AppendSender(topicRef.cluster(), topicRef.topic(), appends, deadlineNanos, metrics)
+              .send());
+    }
+    return new ProduceResult(
+        topicRef.topic().name(),
+        events.stream().map(IdDedupSender::resultOf).toList(),
+        minDedupWindowMs == Long.MAX_VALUE
+            ? OptionalLong.empty()
+            : OptionalLong.of(minDedupWindowMs));
+  }
+
+  private List<PartitionEvents> partitionsToSend() {
+    return partitions.values().stream().filter(PartitionEvents::needsSend).toList();
+  }
+
+  private PartitionAppend toAppend(PartitionEvents partition, long deadlineNanos) {
+    List<Fingerprint> fingerprints =
+        partition.unsent.stream().map(pending -> pending.fingerprint).toList();
+    return new PartitionAppend(
+        topicRef.topic().id(),
+        partition.number,
+        EventRules.compression(topicRef.topic()),
+        partition.unsent.stream().map(pending -> pending.event).toList(),
+        nowMs,
+        new PartitionAppend.Condition.Deduplicated(
+            new IdDedupToken(topicRef.cluster().maxDedupIds(), fingerprints)),
+        deadlineNanos);
+  }
+
+  private void handleOutcomes(List<PartitionEvents> sent, List<@Nullable CommandResult> outcomes) {
+    for (int k = 0; k < sent.size(); k++) {
+      PartitionEvents partition = sent.get(k);
+      switch (outcomes.get(k)) {
+        case null -> {} // not sent; gets the error of the rejected append below
+        case CommandResult.IdsChecked dedupResult -> handleDedupResult(partition, dedupResult);
+        case CommandResult failed -> {
+          ServiceError error = errors.toError(failed, partition.number);
+          for (PartitionEvents affected : outcomes.contains(null) ? sent : List.of(partition)) {
+            affected.failure = new Failed(affected.number, error);
+          }
+        }
+      }
+    }
+  }
+
+  private void handleDedupResult(PartitionEvents partition, CommandResult.IdsChecked dedupResult) {
+    minDedupWindowMs = Math.min(minDedupWindowMs, dedupResult.windowMs());
+    CommandResult.Appended batch = dedupResult.appended();
+    for (int i = 0; i < partition.unsent.size(); i++) {
+      PendingEvent pending = partition.unsent.get(i);
+      if (batch != null) {
+        long timestampMs = batch.effectiveTimestamp(pending.fingerprint.timestampMs());
+        pending.result = new Committed(partition.number, batch.baseOffset() + i, timestampMs);
+      } else if (dedupResult.duplicates().containsKey(i)) {
+        IdWindow.IdEntry original = dedupResult.duplicates().get(i);
+        failIfIdReused(pending, original.checksum());
+        pending.result =
+            new Committed(partition.number, original.offset(), original.timestampMs(), true);
+      }
+    }
+    partition.unsent.removeIf(pending -> pending.result != null);
+  }
+
+  private static EventResult resultOf(PendingEvent pending) {
+    if (pending.partition.failure != null) {
+      return pending.partition.failure;
+    }
+    if (pending.original == null) {
+      return Objects.requireNonNull(pending.result);
+    }
+    Committed original = Objects.requireNonNull(pending.original.result);
+    return new Committed(original.partition(), original.offset(), original.timestampMs(), true);
+  }
+
+  private static MessageDigest sha256() {
+    try {
+      return MessageDigest.getInstance("SHA-256");
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException(e); // every JVM must provide SHA-256
+    }
+  }
+}

@@ -1,0 +1,110 @@
+package io.ottla.service.produce;
+
+import io.ottla.cluster.api.ServingCluster;
+import io.ottla.cluster.api.TopicDirectory;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.platform.result.ErrorCode;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.state.metadata.ClusterView;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.producer.SequenceDedupToken;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Checks that a producer is registered and that there is memory for its deduplication state.
+ * Stateless.
+ */
+final class ProducerValidator {
+  private static final int RETRY_AFTER_SECONDS = 5;
+
+  private ProducerValidator() {}
+
+  /**
+   * Returns an error if a producer is given but is unknown or has expired. The error indicates
+   * whether an earlier attempt may have appended the events.
+   */
+  static Optional<ServiceError> validate(
+      TopicDirectory directory, ServingCluster cluster, Optional<ProducerSequence> producer) {
+    return producer.isEmpty()
+        ? Optional.empty()
+        : validate(directory, cluster, producer.get().producerId());
+  }
+
+  private static Optional<ServiceError> validate(
+      TopicDirectory directory, ServingCluster cluster, long producerId) {
+    ClusterView view = cluster.view();
+    if (view.producer(producerId).isPresent()) {
+      return Optional.empty();
+    }
+    boolean isForeignId =
+        directory
+            .clusterForClientId(producerId)
+            .filter(other -> other.id().equals(cluster.id()))
+            .isEmpty();
+    if (isForeignId) {
+      return Optional.of(unknownProducer(cluster, producerId));
+    }
+    if (!cluster.awaitCurrentView()) {
+      return Optional.of(
+          ServiceError.of(ErrorCode.NOT_READY, "cluster " + cluster.name() + " is not ready")
+              .retrySoon()
+              .notAppended());
+    }
+    // Check again after the read barrier, since the first view may have been stale.
+    ClusterView currentView = cluster.view();
+    if (currentView.producer(producerId).isPresent()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        currentView.hasRegisteredProducer(producerId)
+            ? ServiceError.of(
+                    ErrorCode.PRODUCER_EXPIRED,
+                    "producer " + producerId + " has expired because it was idle for too long")
+                .possiblyAppended()
+            : unknownProducer(cluster, producerId));
+  }
+
+  /**
+   * Returns an error if the producer is new to a partition and there is no memory for its state. In
+   * that case, none of the appends may be sent.
+   */
+  static Optional<ServiceError> checkCapacity(
+      ServingCluster cluster, Topic topic, List<PartitionAppend> appends) {
+    for (int k = 0; k < appends.size(); k++) {
+      if (appends.get(k).dedupToken().orElse(null) instanceof SequenceDedupToken dedupToken
+          && !hasCapacity(cluster, topic, appends.get(k).partition(), dedupToken)) {
+        return Optional.of(
+            ServiceError.of(
+                    ErrorCode.TOO_MANY_PRODUCERS,
+                    ("the memory limit for producer state has been reached: cannot add a producer"
+                            + " to partition %d of topic %s")
+                        .formatted(appends.get(k).partition(), topic.name()))
+                .retryAfterSeconds(RETRY_AFTER_SECONDS)
+                .notAppended());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static boolean hasCapacity(
+      ServingCluster cluster, Topic topic, int partition, SequenceDedupToken dedupToken) {
+    return cluster
+        .dataGroup(topic, partition)
+        .localLeader()
+        .map(leader -> leader.hasCapacityFor(topic.id(), partition, dedupToken.producer()))
+        .orElse(true);
+  }
+
+  private static ServiceError unknownProducer(ServingCluster cluster, long producerId) {
+    return ServiceError.of(
+            ErrorCode.UNKNOWN_PRODUCER,
+            "producer "
+                + producerId
+                + " does not exist in cluster "
+                + cluster.name()
+                + "; register a producer first")
+        .inField("producer_id")
+        .notAppended();
+  }
+}

@@ -1,0 +1,237 @@
+package io.ottla.service.produce;
+
+import io.ottla.cluster.api.TopicDirectory.TopicRef;
+import io.ottla.cluster.append.Event;
+import io.ottla.cluster.append.PartitionAppend;
+import io.ottla.cluster.append.PartitionAppend.Condition;
+import io.ottla.platform.result.ServiceError;
+import io.ottla.service.produce.ProduceEvents.ProduceMetrics;
+import io.ottla.service.produce.ProduceEvents.ProduceResult;
+import io.ottla.service.produce.ProduceEvents.ProduceResult.EventResult;
+import io.ottla.service.produce.ProduceEvents.StreamRequest;
+import io.ottla.service.produce.ProduceStream.CommittedRange;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.partition.CommandResult;
+import io.ottla.state.partition.CommandResult.Appended;
+import io.ottla.state.partition.CommandResult.SequenceExists;
+import io.ottla.state.partition.CommandResult.Unknown;
+import io.ottla.state.producer.SequenceDedupToken;
+import io.ottla.state.producer.SequenceDedupToken.ProducerKey;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A {@link ProduceStream} that appends to one topic.
+ *
+ * <p>With a producer sequence, a retried upload is deduplicated line by line. The result of the
+ * first chunk sent to a partition reports how much of the sequence it already contains. Lines up to
+ * that point are verified against the stored checksum and skipped, and the remaining lines are
+ * appended.
+ */
+final class TopicProduceStream implements ProduceStream {
+  private final TopicRef topicRef;
+  private final StreamRequest request;
+  private final Partitioner partitioner;
+  private final InstantSource clock;
+  private final ProduceMetrics metrics;
+  private final AppendErrors errors;
+
+  /**
+   * Upload state, indexed by partition. An element is null until the partition gets its first
+   * event.
+   */
+  private final @Nullable StreamedPartition[] partitions;
+
+  private long duplicateCount;
+  private OptionalLong idWindowMs = OptionalLong.empty();
+
+  TopicProduceStream(
+      TopicRef topicRef,
+      StreamRequest request,
+      Partitioner partitioner,
+      InstantSource clock,
+      ProduceMetrics metrics) {
+    this.topicRef = topicRef;
+    this.request = request;
+    this.partitioner = partitioner;
+    this.clock = clock;
+    this.metrics = metrics;
+    this.errors = new AppendErrors(topicRef.cluster(), topicRef.topic());
+    this.partitions = new StreamedPartition[topicRef.topic().partitions()];
+  }
+
+  @Override
+  public @Nullable ServiceError validate(Event event) {
+    return EventRules.validateEvent(topicRef.topic(), event, request.producer());
+  }
+
+  @Override
+  public Optional<ServiceError> append(List<NumberedEvent> events) {
+    long deadlineNanos = System.nanoTime() + request.timeout().toNanos();
+    if (NumberedEvent.countWithIds(events) > 0) {
+      return appendWithIds(events, deadlineNanos);
+    }
+    assignToPartitions(events);
+    while (true) {
+      List<StreamedPartition> pendingPartitions = new ArrayList<>();
+      List<PartitionAppend> appends = new ArrayList<>();
+      for (StreamedPartition partition : partitions) {
+        if (partition != null && !partition.skipDuplicates()) {
+          return Optional.of(failSequenceReused(partition));
+        }
+        if (partition != null && partition.hasPending()) {
+          pendingPartitions.add(partition);
+          appends.add(toAppend(partition, deadlineNanos));
+        }
+      }
+      if (pendingPartitions.isEmpty()) {
+        return Optional.empty();
+      }
+      Optional<ServiceError> capacityError =
+          ProducerValidator.checkCapacity(topicRef.cluster(), topicRef.topic(), appends);
+      if (capacityError.isPresent()) {
+        return capacityError;
+      }
+      List<@Nullable CommandResult> outcomes =
+          new AppendSender(topicRef.cluster(), topicRef.topic(), appends, deadlineNanos, metrics)
+              .send();
+      Optional<ServiceError> error = handleOutcomes(pendingPartitions, outcomes);
+      if (error.isPresent()) {
+        return error;
+      }
+    }
+  }
+
+  private Optional<ServiceError> appendWithIds(List<NumberedEvent> events, long deadlineNanos) {
+    IdDedupSender sender = new IdDedupSender(topicRef, metrics, clock.millis());
+    events.forEach(event -> sender.add(event.event(), partitionOf(event)));
+    ProduceResult result = sender.send(deadlineNanos);
+    for (EventResult event : result.events()) {
+      if (event instanceof EventResult.Committed committed) {
+        partitionState(committed.partition()).recordCommitted(committed.offset());
+        duplicateCount += committed.repeated() ? 1 : 0;
+      }
+    }
+    idWindowMs = LongStream.concat(idWindowMs.stream(), result.idWindowMs().stream()).min();
+    return result.error();
+  }
+
+  /**
+   * Rejects a body that differs from the one sent earlier with the same sequence. Unverified events
+   * of the earlier upload are removed from the reported progress.
+   */
+  private ServiceError failSequenceReused(StreamedPartition mismatched) {
+    for (StreamedPartition partition : partitions) {
+      if (partition != null && (partition == mismatched || !partition.isCaughtUp())) {
+        partition.discardUnverifiedRange();
+      }
+    }
+    return errors.sequenceReused(mismatched.number());
+  }
+
+  private void assignToPartitions(List<NumberedEvent> events) {
+    for (int i = 0; i < events.size(); i++) {
+      partitionState(partitionOf(events.get(i))).add(events.get(i));
+    }
+  }
+
+  private int partitionOf(NumberedEvent event) {
+    return partitioner.partition(topicRef.topic(), event.event(), request.producer(), event.line());
+  }
+
+  private StreamedPartition partitionState(int number) {
+    StreamedPartition partition = partitions[number];
+    if (partition == null) {
+      partition = new StreamedPartition(number);
+      partitions[number] = partition;
+    }
+    return partition;
+  }
+
+  private PartitionAppend toAppend(StreamedPartition partition, long deadlineNanos) {
+    Topic topic = topicRef.topic();
+    long nowMs = clock.millis();
+    Condition condition =
+        request.producer().isEmpty()
+            ? new Condition.None()
+            : new Condition.Deduplicated(dedupToken(request.producer().get(), partition, nowMs));
+    return new PartitionAppend(
+        topic.id(),
+        partition.number(),
+        EventRules.compression(topic),
+        partition.pendingEvents(),
+        nowMs,
+        condition,
+        deadlineNanos);
+  }
+
+  private static SequenceDedupToken dedupToken(
+      ProducerSequence producer, StreamedPartition partition, long nowMs) {
+    return new SequenceDedupToken(
+        ProducerKey.ofHttp(producer.producerId()),
+        producer.sequence(),
+        partition.mark(),
+        partition.computeEndMark(),
+        nowMs);
+  }
+
+  /**
+   * Records the outcome of each append, and returns an error if any failed. An unknown outcome
+   * takes precedence over a definite rejection.
+   */
+  private Optional<ServiceError> handleOutcomes(
+      List<StreamedPartition> sent, List<@Nullable CommandResult> outcomes) {
+    ServiceError error = null;
+    boolean mayHaveAppended = false;
+    for (int k = 0; k < outcomes.size(); k++) {
+      StreamedPartition partition = sent.get(k);
+      CommandResult outcome = outcomes.get(k);
+      boolean canContinue =
+          switch (outcome) {
+            case Appended(long baseOffset, _) -> {
+              partition.onAppended(baseOffset);
+              yield true;
+            }
+            case SequenceExists known -> partition.adoptProgress(known.progress());
+            case null -> true; // not sent, because another append was rejected
+            default -> false;
+          };
+      if (!canContinue && !mayHaveAppended) {
+        mayHaveAppended = outcome instanceof Unknown;
+        error =
+            error == null || mayHaveAppended ? errors.toError(outcome, partition.number()) : error;
+      }
+    }
+    return Optional.ofNullable(error);
+  }
+
+  @Override
+  public Optional<ServiceError> finish() {
+    for (StreamedPartition partition : partitions) {
+      if (partition != null && !partition.isCaughtUp()) {
+        return Optional.of(failSequenceReused(partition));
+      }
+    }
+    return Optional.empty();
+  }
+
+  @Override
+  public Progress progress() {
+    SortedMap<Integer, CommittedRange> ranges = new TreeMap<>();
+    long count = 0;
+    for (StreamedPartition partition : partitions) {
+      if (partition != null && partition.committedRange().count() > 0) {
+        ranges.put(partition.number(), partition.committedRange());
+        count += partition.committedRange().count();
+      }
+    }
+    return new Progress(count, ranges, duplicateCount, idWindowMs);
+  }
+}

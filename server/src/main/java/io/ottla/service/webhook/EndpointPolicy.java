@@ -1,0 +1,93 @@
+package io.ottla.service.webhook;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.List;
+
+/**
+ * Restricts the addresses that webhooks may connect to, to prevent server-side request forgery
+ * (SSRF). Immutable.
+ *
+ * @param allowsLoopback whether loopback endpoints are allowed, which is the case if the server
+ *     itself listens only on loopback
+ * @param allowedHosts hosts that may resolve to any address and do not require TLS
+ */
+public record EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts, Resolver resolver) {
+  /**
+   * The networks in the IANA special-purpose address registries, plus Azure's platform address.
+   * IPv6 addresses outside 2000::/3 are not public.
+   */
+  private static final String NON_PUBLIC_NETWORKS =
+      """
+      0.0.0.0/8 10.0.0.0/8 100.64.0.0/10 127.0.0.0/8 168.63.129.16/32 169.254.0.0/16 172.16.0.0/12
+      192.0.0.0/24 192.0.2.0/24 192.88.99.0/24 192.168.0.0/16 198.18.0.0/15 198.51.100.0/24
+      203.0.113.0/24 224.0.0.0/3 ::/3 4000::/2 8000::/1 2001::/23 2001:db8::/32 2002::/16 3fff::/20
+      """;
+
+  private static final int MAX_URL_CHARS = 2000;
+
+  /** Resolves a host name to its addresses. */
+  public interface Resolver {
+    InetAddress[] resolve(String host) throws IOException;
+  }
+
+  public EndpointPolicy(boolean allowsLoopback, List<String> allowedHosts) {
+    this(allowsLoopback, allowedHosts, InetAddress::getAllByName);
+  }
+
+  /**
+   * Validates an endpoint URL and returns the addresses to connect to. Blocks on DNS. Callers must
+   * not resolve the host again, because the result could differ (DNS rebinding).
+   *
+   * @throws IOException if the URL is malformed, cannot be resolved or is not allowed
+   */
+  public List<InetAddress> resolveAndValidate(String endpointUrl) throws IOException {
+    URI url = parse(endpointUrl);
+    List<InetAddress> addresses = List.of(resolver.resolve(url.getHost()));
+    if (allowedHosts.stream().anyMatch(url.getHost()::equalsIgnoreCase)
+        || (allowsLoopback && addresses.stream().allMatch(InetAddress::isLoopbackAddress))
+        || (url.getScheme().equals("https")
+            && addresses.stream().allMatch(EndpointPolicy::isPublic))) {
+      return addresses;
+    }
+    throw new IOException(
+        "an endpoint must use https and have a public address, unless its host is listed in the"
+            + " webhook_hosts setting");
+  }
+
+  private static URI parse(String endpointUrl) throws IOException {
+    String message =
+        "an endpoint must be an ASCII URL such as https://HOST/PATH, without user info or a"
+            + " fragment";
+    try {
+      URI url = new URI(endpointUrl);
+      if (endpointUrl.length() > MAX_URL_CHARS
+          || !endpointUrl.matches("https?://[!-~&&[^#]]+")
+          || url.getHost() == null
+          || url.getRawUserInfo() != null
+          || url.getPort() > 65_535) {
+        throw new IOException(message);
+      }
+      return url;
+    } catch (URISyntaxException e) {
+      throw new IOException(message, e);
+    }
+  }
+
+  private static boolean isPublic(InetAddress address) {
+    byte[] bytes = address.getAddress();
+    for (String network : NON_PUBLIC_NETWORKS.strip().split("\\s", -1)) {
+      String[] parts = network.split("/", 2);
+      byte[] base = InetAddress.ofLiteral(parts[0]).getAddress();
+      int hostBits = 8 * base.length - Integer.parseInt(parts[1]);
+      if (base.length == bytes.length
+          && new BigInteger(1, base).xor(new BigInteger(1, bytes)).bitLength() <= hostBits) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

@@ -1,0 +1,62 @@
+package io.ottla.service.fetch;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.storage.segment.ReadTarget;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+class ReadBufferPoolTest {
+  private static final int MAX_BUFFERS = 8;
+  private final ReadBufferPool pool = new ReadBufferPool(MAX_BUFFERS, 64);
+
+  @Test
+  void reusesOnlyBytesThatWereNotRetained() throws Exception {
+    try (ReadBufferPool.BufferLease lease = pool.lease()) {
+      assertThat(lease.grow(100, 0)).isTrue();
+      ByteBuffer retained = lease.allocate(100).put(0, (byte) 1);
+      lease.retain();
+      ByteBuffer overwritten = lease.allocate(50).put(0, (byte) 2);
+
+      lease.allocate(50).put(0, (byte) 3);
+
+      assertThat(retained.get(0)).isEqualTo((byte) 1);
+      assertThat(overwritten.get(0)).isEqualTo((byte) 3);
+      assertThat(retained.capacity()).isEqualTo(100);
+      assertThat(retained.isDirect()).isTrue();
+    }
+  }
+
+  @Test
+  void exhaustedLeaseReportsRequiredBytes() {
+    assertThatThrownBy(() -> pool.lease().allocate(77))
+        .isInstanceOfSatisfying(
+            ReadTarget.TargetFullException.class,
+            exception -> assertThat(exception.requiredBytes()).isEqualTo(77));
+  }
+
+  @Test
+  void leasesNeverExceedPoolCapacity() throws Exception {
+    ReadBufferPool.BufferLease large = pool.lease();
+    ReadBufferPool.BufferLease small = pool.lease();
+
+    assertThat(large.grow(4 << 20, 0)).isTrue();
+    assertThat(large.allocate(4 << 20).capacity()).isEqualTo(4 << 20);
+    assertThat(pool.freeBuffers()).isEqualTo(MAX_BUFFERS - 4);
+    for (int i = 0; i < 4; i++) {
+      assertThat(small.grow(1, 0)).isTrue();
+    }
+    assertThat(small.grow(1, 1_000_000)).isFalse();
+
+    large.close();
+    large.close();
+    assertThat(pool.freeBuffers()).isEqualTo(4);
+    assertThat(small.grow(1, 0)).isTrue();
+    assertThat(small.growFromReserve(4 << 20)).isTrue();
+    assertThat(small.growFromReserve(1)).isFalse();
+    small.close();
+    assertThat(pool.freeChunks()).isEqualTo(64);
+    assertThat(pool.freeBuffers()).isEqualTo(MAX_BUFFERS);
+  }
+}
