@@ -1,12 +1,11 @@
 /**
- * Translates HTTP requests into calls of use cases, and their results into answers. The listener is
- * {@link io.ottla.http.server.HttpServer}. For each request, {@link
- * io.ottla.http.server.Dispatcher} finds the handler in a table of routes. Each kind of request has
- * one small handler class, in the packages below this one. Used by {@code server} only. Runs on
- * Helidon's virtual threads, one per connection, which is one per request.
+ * Translates HTTP requests into service calls, and their results into responses. {@link
+ * io.ottla.http.server.HttpServer} is the listener, and {@link io.ottla.http.server.Dispatcher}
+ * looks up each request's handler in the route table. The handlers are in the subpackages. Used
+ * only by {@code server}. Each request runs on Helidon's virtual thread for its connection.
  *
- * <p>Most bodies are JSON. Their {@code Content-Type} may say so, be absent, or be what {@code curl
- * -d} sends by default.
+ * <p>Request bodies are usually JSON. Their {@code Content-Type} may be JSON, absent, or the
+ * default of {@code curl -d}.
  */
 @NullMarked
 package io.ottla.http;

@@ -47,7 +47,7 @@ final class KafkaAuditBridge {
         server.counts().apis().entrySet().stream()
             .map(
                 api ->
-                    new KafkaStats.ApiNumbers(
+                    new KafkaStats.ApiStats(
                         api.getKey(),
                         api.getValue().nanos(),
                         api.getValue().errors().entrySet().stream()

@@ -67,7 +67,7 @@ final class KafkaServerSetup implements AutoCloseable {
         deployment,
         () -> {
           KafkaServer server = KafkaServer.start(config, useCases, createsTopics);
-          http.showKafka(() -> KafkaAuditBridge.numbers(server));
+          http.registerKafkaStats(() -> KafkaAuditBridge.numbers(server));
           return server;
         });
   }
@@ -81,10 +81,10 @@ final class KafkaServerSetup implements AutoCloseable {
     return new KafkaServer.Config(
         host,
         http.url(),
-        protection.security().entrance(),
+        protection.security().authenticators(),
         protection.security().tls(),
         connections,
-        http.requests(),
+        http.requestPool(),
         KafkaServer.KafkaTimeouts.USUAL,
         noted -> http.audit(KafkaAuditBridge.entry(noted)));
   }

@@ -46,7 +46,7 @@ final class NodeJoin {
       directories.add(directory.toRealPath());
     }
     Optional<PeerTls> identity = identity(configuration);
-    identity.ifPresent(tls -> http.showPeerCertificate(tls::expiresAt));
+    identity.ifPresent(tls -> http.registerPeerCertificate(tls::expiresAt));
     try {
       return Optional.of(
           Nodes.open(
@@ -67,7 +67,7 @@ final class NodeJoin {
                       configuration.find(Settings.ZONE).orElse(""),
                       configuration.get(Settings.NODE_LOST_AFTER))),
               stopping,
-              http::waitsFor));
+              http::setStartupStatus));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("interrupted while it joined the other nodes", e);

@@ -8,50 +8,50 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonParser;
 
 /**
- * Reads lines that {@code GET /events} has written, to publish their events again. An event's
- * former topic and offset are ignored, and so are lines without an event. {@link Placing} decides
- * whether its former partition counts. A line that says why a stream ended is refused, as events
- * are missing behind it. One owner at a time.
+ * Parses the output lines of {@code GET /events}, to republish their events. The original topic and
+ * offset are ignored, as are lines without an event. {@link Partitioning} determines whether the
+ * original partition is kept. An error line is rejected, because it means that the dump is
+ * incomplete. Not thread-safe.
  */
 public final class DumpLine implements LineParser {
   private static final KnownFields FIELDS =
       EventParser.FIELDS.and(Set.of("topic", "offset", "cursor", "skipped"));
 
   private final LineJson json = new LineJson();
-  private final Placing placing;
+  private final Partitioning partitioning;
   private final @Nullable Integer partition;
 
-  /** True if the current line gives a reader's position and holds no event. */
-  private boolean place;
+  /** True if the current line contains a read position instead of an event. */
+  private boolean isPositionLine;
 
-  /** The ways to choose the partition of an event. */
-  public enum Placing {
-    /** The partition that the event's key leads to. */
+  /** How the partition of a republished event is chosen. */
+  public enum Partitioning {
+    /** Derive the partition from the event's key. */
     BY_KEY,
-    /** The partition that the event came from. */
-    SAME,
-    /** One partition for all events. */
+    /** Keep the partition that the event was read from. */
+    ORIGINAL,
+    /** Use one given partition for all events. */
     FIXED
   }
 
   /**
-   * Creates a parser that places events in this way.
+   * Creates a parser.
    *
-   * @param partition the partition for all events, if there is one
+   * @param partition the partition for {@link Partitioning#FIXED}; otherwise null
    */
-  public DumpLine(Placing placing, @Nullable Integer partition) {
-    this.placing = placing;
+  public DumpLine(Partitioning partitioning, @Nullable Integer partition) {
+    this.partitioning = partitioning;
     this.partition = partition;
   }
 
   @Override
   public @Nullable Event parse(byte[] bytes, int from, int to) throws InvalidJsonException {
-    place = false;
-    Event event = EventLine.parseObject(json, FIELDS, this::take, bytes, from, to);
-    return place
+    isPositionLine = false;
+    Event event = EventLine.parseObject(json, FIELDS, this::readMetadataField, bytes, from, to);
+    return isPositionLine
         ? null
-        : switch (placing) {
-          case SAME -> event;
+        : switch (partitioning) {
+          case ORIGINAL -> event;
           case BY_KEY, FIXED ->
               new Event(
                   partition,
@@ -64,13 +64,13 @@ public final class DumpLine implements LineParser {
         };
   }
 
-  private boolean take(String name, JsonParser parser) throws InvalidJsonException {
+  private boolean readMetadataField(String name, JsonParser parser) throws InvalidJsonException {
     switch (name) {
       case "topic", "offset" -> {}
-      case "cursor", "skipped" -> place = true;
+      case "cursor", "skipped" -> isPositionLine = true;
       case "error" ->
           throw InvalidJsonException.field(
-              "error", "What was dumped ended with an error here: events are missing.");
+              "error", "The dump ended with an error at this point, so events are missing.");
       default -> {
         return false;
       }

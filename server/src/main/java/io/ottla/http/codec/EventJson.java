@@ -22,12 +22,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes records and the outcomes of appends as the contract's JSON.
+ * Writes records and produce results in the JSON format of the HTTP API.
  *
- * <p>A stored value that is exactly one JSON value is written as it is, byte for byte. Any other
- * value is written as {@code value_base64}, or on request as {@code value_text}. So is the stored
- * text {@code null}, as {@code "value":null} says that there is no value. Values are copied into
- * the answer first and checked there, so that they are read once.
+ * <p>A stored value that is exactly one JSON value is written verbatim. Any other value is written
+ * as {@code value_base64} or, on request, as {@code value_text}. That includes the stored text
+ * {@code null}, because {@code "value":null} means that there is no value. Values are copied into
+ * the response buffer and validated there, so that the source is read only once.
  */
 public final class EventJson {
   private static final byte[] TIMESTAMP = ",\"timestamp\":".getBytes(StandardCharsets.US_ASCII);
@@ -36,14 +36,14 @@ public final class EventJson {
 
   /** Writes a record as an event. */
   public static void writeEvent(JsonBuffer out, String topic, int partition, StoredRecord event) {
-    writeEvent(out, startOf(topic, partition), event, false);
+    writeEvent(out, eventPrefix(topic, partition), event, false);
   }
 
   /**
-   * Returns the bytes with which every event of a partition begins. See {@link
+   * Returns the JSON prefix that is common to all events of a partition, for use with {@link
    * #writeEvent(JsonBuffer, byte[], StoredRecord, boolean)}.
    */
-  public static byte[] startOf(String topic, int partition) {
+  public static byte[] eventPrefix(String topic, int partition) {
     JsonBuffer out = new JsonBuffer(64);
     out.raw("{\"topic\":").string(topic);
     out.raw(",\"partition\":").number(partition);
@@ -53,32 +53,33 @@ public final class EventJson {
   /**
    * Writes a record as an event.
    *
-   * @param start the bytes that {@link #startOf} returned
-   * @param text whether a value that is UTF-8, but not JSON, is written as {@code value_text}
+   * @param prefix the bytes that {@link #eventPrefix} returned
+   * @param allowText whether a value that is UTF-8, but not JSON, is written as {@code value_text}
    */
-  public static void writeEvent(JsonBuffer out, byte[] start, StoredRecord event, boolean text) {
-    write(out, start, event, false, text);
+  public static void writeEvent(
+      JsonBuffer out, byte[] prefix, StoredRecord event, boolean allowText) {
+    write(out, prefix, event, false, allowText);
   }
 
   /**
    * Writes a record as an event on one line. Line breaks between the value's tokens become spaces.
    */
   public static void writeEventLine(
-      JsonBuffer out, byte[] start, StoredRecord event, boolean text) {
-    write(out, start, event, true, text);
+      JsonBuffer out, byte[] prefix, StoredRecord event, boolean allowText) {
+    write(out, prefix, event, true, allowText);
   }
 
   private static void write(
-      JsonBuffer out, byte[] start, StoredRecord event, boolean oneLine, boolean text) {
-    out.raw(start, 0, start.length).number(event.offset());
+      JsonBuffer out, byte[] prefix, StoredRecord event, boolean oneLine, boolean allowText) {
+    out.raw(prefix, 0, prefix.length).number(event.offset());
     out.raw(TIMESTAMP, 0, TIMESTAMP.length).number(event.timestampMs());
     writeKey(out, event.key());
-    writeValue(out, event.value(), oneLine, text);
+    writeValue(out, event.value(), oneLine, allowText);
     writeHeaders(out, event.headers());
     out.raw('}');
   }
 
-  /** Writes the answer to one event. */
+  /** Writes the response to a request that produced a single event. */
   public static void writeCommitted(
       JsonBuffer out, String topic, EventResult.Committed event, OptionalLong idWindowMs) {
     out.raw("{\"topic\":").string(topic);
@@ -96,7 +97,7 @@ public final class EventJson {
     }
   }
 
-  /** Writes the answer to a batch, with one entry per event, in input order. */
+  /** Writes the response to a batch, with one entry per event in request order. */
   public static void writeBatchResult(JsonBuffer out, ProduceResult result) {
     out.raw("{\"topic\":").string(result.topic());
     out.raw(result.allCommitted() ? ",\"committed\":true" : ",\"committed\":false");
@@ -114,22 +115,22 @@ public final class EventJson {
                 .raw(",\"offset\":")
                 .number(event.offset())
                 .raw(event.repeated() ? ",\"repeated\":true}" : "}");
-        case EventResult.Failed(int _, ServiceError refusal) -> writeFailed(out, refusal);
+        case EventResult.Failed(int _, ServiceError error) -> writeFailed(out, error);
       }
     }
     out.raw("]}");
   }
 
-  static void writeFailed(JsonBuffer out, ServiceError refusal) {
-    boolean certainlyNot = refusal.appended().equals(Optional.of(Appended.NO));
-    out.raw("{\"error\":{\"code\":\"").raw(Problem.nameOf(refusal.code()));
-    out.raw(refusal.code().retriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
-    for (ErrorDetail fact : refusal.attributes()) {
-      if (fact instanceof ErrorDetail.Id(String id)) {
+  static void writeFailed(JsonBuffer out, ServiceError error) {
+    boolean isNotAppended = error.appended().equals(Optional.of(Appended.NO));
+    out.raw("{\"error\":{\"code\":\"").raw(Problem.nameOf(error.code()));
+    out.raw(error.code().retriable() ? "\",\"retriable\":true" : "\",\"retriable\":false");
+    for (ErrorDetail detail : error.attributes()) {
+      if (detail instanceof ErrorDetail.Id(String id)) {
         out.raw(",\"id\":").string(id);
       }
     }
-    out.raw(certainlyNot ? ",\"appended\":false}}" : ",\"appended\":\"unknown\"}}");
+    out.raw(isNotAppended ? ",\"appended\":false}}" : ",\"appended\":\"unknown\"}}");
   }
 
   private static void writeKey(JsonBuffer out, @Nullable ByteBuffer key) {
@@ -137,60 +138,59 @@ public final class EventJson {
       out.raw(",\"key\":null");
       return;
     }
-    int before = out.lengthBytes();
+    int mark = out.lengthBytes();
     out.raw(",\"key\":");
-    if (!writeIfText(out, key)) {
-      out.truncateTo(before);
+    if (!writeIfUtf8(out, key)) {
+      out.truncateTo(mark);
       out.raw(",\"key_base64\":").base64(key);
     }
   }
 
   private static void writeValue(
-      JsonBuffer out, @Nullable ByteBuffer value, boolean oneLine, boolean text) {
+      JsonBuffer out, @Nullable ByteBuffer value, boolean oneLine, boolean allowText) {
     if (value == null) {
       out.raw(",\"value\":null");
       return;
     }
-    int before = out.lengthBytes();
+    int mark = out.lengthBytes();
     out.raw(",\"value\":");
     int from = out.lengthBytes();
     out.raw(value);
-    switch (Json.oneValue(out.array(), from, out.lengthBytes())) {
-      case NOT_JSON, BROKEN_NAME -> {
-        out.truncateTo(before);
-        writeOther(out, value, text);
+    switch (Json.scanEmbeddable(out.array(), from, out.lengthBytes())) {
+      case NOT_JSON, UNPAIRED_SURROGATE -> {
+        out.truncateTo(mark);
+        writeNonJsonValue(out, value, allowText);
       }
       case ONE_LINE -> {}
-      case LINES -> {
+      case MULTI_LINE -> {
         if (oneLine) {
-          // JSON strings have no line breaks: those that are there lie between tokens.
-          out.spacesForLineBreaks(from);
+          // JSON strings cannot contain raw line breaks, so all of these are between tokens.
+          out.replaceLineBreaks(from);
         }
       }
     }
   }
 
-  /** Writes a value that is not JSON. */
-  private static void writeOther(JsonBuffer out, ByteBuffer value, boolean text) {
-    int before = out.lengthBytes();
-    if (text && writeIfText(out.raw(",\"value_text\":"), value)) {
+  private static void writeNonJsonValue(JsonBuffer out, ByteBuffer value, boolean allowText) {
+    int mark = out.lengthBytes();
+    if (allowText && writeIfUtf8(out.raw(",\"value_text\":"), value)) {
       return;
     }
-    out.truncateTo(before);
+    out.truncateTo(mark);
     out.raw(",\"value_base64\":").base64(value);
   }
 
-  private static boolean writeIfText(JsonBuffer out, ByteBuffer bytes) {
+  private static boolean writeIfUtf8(JsonBuffer out, ByteBuffer bytes) {
     byte[] copy = new byte[bytes.remaining()];
     bytes.get(bytes.position(), copy);
-    boolean text = Utf8.isValid(copy, 0, copy.length);
-    if (text) {
+    boolean isUtf8 = Utf8.isValid(copy, 0, copy.length);
+    if (isUtf8) {
       out.string(copy, 0, copy.length);
     }
-    return text;
+    return isUtf8;
   }
 
-  /** Writes headers as an object if it can hold all of them unchanged, else as a list. */
+  /** Writes headers as a JSON object if that is lossless, and otherwise as a list. */
   private static void writeHeaders(JsonBuffer out, List<Header> headers) {
     if (headers.isEmpty()) {
       out.raw(",\"headers\":{}");

@@ -20,8 +20,8 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * Reads an event's fields from a parser that stands on their names. Used for one event after
- * another; one owner at a time.
+ * Builds an event field by field from a streaming JSON parser. Can be reused for consecutive
+ * events. Not thread-safe.
  */
 final class EventParser {
   private static final int MAX_HEADERS_PER_BODY = 100_000;
@@ -54,14 +54,16 @@ final class EventParser {
                   "timestamp",
                   "partition",
                   "delay_ms"))
-          .elsewhere("topic", "belongs beside the events: a request publishes to one topic");
+          .withFieldHint(
+              "topic",
+              "must be set on the request, not on an event: a request publishes to one topic");
 
-  private final KnownFields known;
+  private final KnownFields knownFields;
   private final JsonParser parser;
   private final byte[] body;
   private final int fromBytes;
   private final int toBytes;
-  private int seen;
+  private int seenFields;
   private @Nullable String firstField;
   private @Nullable Integer partition;
   private @Nullable ByteBuffer key;
@@ -70,24 +72,24 @@ final class EventParser {
   private long timestampMs = Event.NO_TIMESTAMP;
   private @Nullable String id;
   private long delayMs;
-  private int headersOfBody;
+  private int totalHeaders;
 
   /**
-   * Creates a parser of the events in {@code body[fromBytes, toBytes)}.
+   * Creates a parser for the events in {@code body[fromBytes, toBytes)}.
    *
-   * @param known {@link #FIELDS}, perhaps with hints about other names
+   * @param knownFields {@link #FIELDS}, optionally with hints for error messages
    */
-  EventParser(KnownFields known, JsonParser parser, byte[] body, int fromBytes, int toBytes) {
-    this.known = known;
+  EventParser(KnownFields knownFields, JsonParser parser, byte[] body, int fromBytes, int toBytes) {
+    this.knownFields = knownFields;
     this.parser = parser;
     this.body = body;
     this.fromBytes = fromBytes;
     this.toBytes = toBytes;
   }
 
-  /** Forgets the fields of the last event. */
-  void begin() {
-    seen = 0;
+  /** Clears the fields of the previous event. */
+  void reset() {
+    seenFields = 0;
     firstField = null;
     id = null;
     delayMs = 0;
@@ -98,8 +100,8 @@ final class EventParser {
     timestampMs = Event.NO_TIMESTAMP;
   }
 
-  /** Returns the event whose fields were read. */
-  Event end() {
+  /** Returns an event with the fields read so far. */
+  Event build() {
     Event event = new Event(partition, key, value, headers, timestampMs, null, delayMs);
     return id == null ? event : event.withId(id);
   }
@@ -109,49 +111,52 @@ final class EventParser {
     return firstField;
   }
 
-  /** Reads the field of that name. The parser then stands on the last token of its value. */
-  void field(String name) throws InvalidJsonException {
+  /**
+   * Reads the field whose name is the current token. Leaves the parser at the last token of its
+   * value.
+   */
+  void readField(String name) throws InvalidJsonException {
     switch (name) {
       case "id" -> readId(name);
       case "delay_ms" -> readDelay(name);
       case "key" -> {
-        see(KEY, KEY_BASE64, name);
+        markSeen(KEY, KEY_BASE64, name);
         key = readKey(name);
       }
       case "key_base64" -> {
-        see(KEY_BASE64, KEY, name);
+        markSeen(KEY_BASE64, KEY, name);
         key = readBase64(name);
       }
       case "value" -> {
-        see(VALUE, VALUE_BASE64 | VALUE_TEXT, name);
+        markSeen(VALUE, VALUE_BASE64 | VALUE_TEXT, name);
         value = readValue();
       }
       case "value_base64" -> {
-        see(VALUE_BASE64, VALUE | VALUE_TEXT, name);
+        markSeen(VALUE_BASE64, VALUE | VALUE_TEXT, name);
         value = readBase64(name);
       }
       case "value_text" -> {
-        see(VALUE_TEXT, VALUE | VALUE_BASE64, name);
+        markSeen(VALUE_TEXT, VALUE | VALUE_BASE64, name);
         value = readText(name);
       }
       case "headers" -> {
-        see(HEADERS, HEADER_LIST, name);
+        markSeen(HEADERS, HEADER_LIST, name);
         readHeaders(name);
       }
       case "header_list" -> {
-        see(HEADER_LIST, HEADERS, name);
+        markSeen(HEADER_LIST, HEADERS, name);
         readHeaderList(name);
       }
       case "timestamp" -> {
-        see(TIMESTAMP, 0, name);
+        markSeen(TIMESTAMP, 0, name);
         if (parser.nextToken() != JsonToken.VALUE_NULL) {
-          timestampMs = integer(parser, name, 0, Long.MAX_VALUE);
+          timestampMs = readInteger(parser, name, 0, Long.MAX_VALUE);
         }
       }
       case "partition" -> {
-        see(PARTITION, 0, name);
+        markSeen(PARTITION, 0, name);
         if (parser.nextToken() != JsonToken.VALUE_NULL) {
-          partition = (int) integer(parser, name, 0, Fields.MAX_PARTITION);
+          partition = (int) readInteger(parser, name, 0, Fields.MAX_PARTITION);
         }
       }
       case "producer_id", "sequence" ->
@@ -159,32 +164,32 @@ final class EventParser {
               name,
               "\""
                   + name
-                  + "\" belongs beside the events: there is one sequence per request, not per"
-                  + " event.");
-      default -> throw known.unknown("", name);
+                  + "\" must be set on the request, not on an event: there is one sequence per"
+                  + " request.");
+      default -> throw knownFields.unknownField("", name);
     }
   }
 
   private void readDelay(String name) throws InvalidJsonException {
-    see(DELAY, 0, name);
+    markSeen(DELAY, 0, name);
     if (parser.nextToken() != JsonToken.VALUE_NULL) {
-      delayMs = integer(parser, name, 0, Event.MAX_DELAY_MS);
+      delayMs = readInteger(parser, name, 0, Event.MAX_DELAY_MS);
     }
   }
 
   private void readId(String name) throws InvalidJsonException {
-    see(ID, 0, name);
+    markSeen(ID, 0, name);
     ByteBuffer bytes = readText(name);
     if (bytes != null && (!bytes.hasRemaining() || bytes.remaining() > Event.MAX_ID_BYTES)) {
       throw InvalidJsonException.field(
           name,
-          "\"id\" must have 1 to %d bytes, not %d."
+          "\"id\" must be 1 to %d bytes long, not %d."
               .formatted(Event.MAX_ID_BYTES, bytes.remaining()));
     }
     id = bytes == null ? null : parser.getString();
   }
 
-  /** Reads a text whose bytes are the value, without quotes. */
+  /** Reads a JSON string and returns its content as UTF-8, or null for a JSON {@code null}. */
   private @Nullable ByteBuffer readText(String name) throws InvalidJsonException {
     JsonToken token = parser.nextToken();
     if (token != JsonToken.VALUE_NULL && token != JsonToken.VALUE_STRING) {
@@ -193,18 +198,19 @@ final class EventParser {
     return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(utf8(name));
   }
 
-  private void see(int field, int other, String name) throws InvalidJsonException {
-    if ((seen & field) != 0) {
-      throw InvalidJsonException.twice(name);
+  private void markSeen(int fieldBit, int conflictingBits, String name)
+      throws InvalidJsonException {
+    if ((seenFields & fieldBit) != 0) {
+      throw InvalidJsonException.duplicateField(name);
     }
-    if ((seen & other) != 0) {
+    if ((seenFields & conflictingBits) != 0) {
       throw InvalidJsonException.field(
-          name, "\"" + name + "\" is given although its other form is, too.");
+          name, "\"" + name + "\" cannot be combined with another encoding of the same field.");
     }
     if (firstField == null) {
       firstField = name;
     }
-    seen |= field;
+    seenFields |= fieldBit;
   }
 
   private @Nullable ByteBuffer readKey(String name) throws InvalidJsonException {
@@ -214,7 +220,7 @@ final class EventParser {
     }
     if (token != JsonToken.VALUE_STRING) {
       throw InvalidJsonException.field(
-          name, "\"key\" must be a string; other keys go into \"key_base64\".");
+          name, "\"key\" must be a string. Use \"key_base64\" for other keys.");
     }
     int from = tokenStartBytes() + 1;
     int to = from;
@@ -227,19 +233,19 @@ final class EventParser {
     return ByteBuffer.wrap(utf8(name));
   }
 
-  /** Returns the UTF-8 bytes of the string that the parser stands on. */
+  /** Returns the UTF-8 bytes of the current string token. */
   private byte[] utf8(String name) throws InvalidJsonException {
-    return Utf8.bytes(parser.getString(), name);
+    return Utf8.encode(parser.getString(), name);
   }
 
   private @Nullable ByteBuffer readBase64(String name) throws InvalidJsonException {
     JsonToken token = parser.nextToken();
-    return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(base64(token, name));
+    return token == JsonToken.VALUE_NULL ? null : ByteBuffer.wrap(decodeBase64(token, name));
   }
 
-  private byte[] base64(JsonToken token, String name) throws InvalidJsonException {
+  private byte[] decodeBase64(JsonToken token, String name) throws InvalidJsonException {
     if (token != JsonToken.VALUE_STRING) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" must be a string of base64.");
+      throw InvalidJsonException.field(name, "\"" + name + "\" must be a base64 string.");
     }
     try {
       return Base64.getDecoder().decode(parser.getString());
@@ -248,7 +254,10 @@ final class EventParser {
     }
   }
 
-  /** Returns the bytes from the value's first token to its last byte; null for {@code null}. */
+  /**
+   * Returns the raw bytes of the next JSON value as a slice of the body, or null for a JSON {@code
+   * null}.
+   */
   private @Nullable ByteBuffer readValue() {
     JsonToken token = parser.nextToken();
     int from = tokenStartBytes();
@@ -259,7 +268,7 @@ final class EventParser {
       case START_OBJECT, START_ARRAY -> parser.skipChildren();
       case VALUE_STRING -> parser.finishToken();
       default -> {
-        // A number or a literal: the parser has read it to its end.
+        // A number or a boolean, which the parser has already consumed.
       }
     }
     int to = fromBytes + (int) parser.currentLocation().getByteOffset();
@@ -272,23 +281,23 @@ final class EventParser {
       return;
     }
     if (token != JsonToken.START_OBJECT) {
-      throw InvalidJsonException.field(name, "\"headers\" must be an object of strings.");
+      throw InvalidJsonException.field(name, "\"headers\" must be an object with string values.");
     }
-    List<Header> read = new ArrayList<>();
+    List<Header> parsed = new ArrayList<>();
     Set<String> names = new HashSet<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-      String header = Json.name(parser, body, tokenStartBytes());
-      if (!names.add(header)) {
+      String headerName = Json.originalName(parser, body, tokenStartBytes());
+      if (!names.add(headerName)) {
         throw InvalidJsonException.field(
-            name, "A header is given twice; repeated ones go into \"header_list\".");
+            name, "Duplicate header name. Use \"header_list\" for repeated headers.");
       }
       if (parser.nextToken() != JsonToken.VALUE_STRING) {
         throw InvalidJsonException.field(
-            name, "Every header must be a string; binary ones go into \"header_list\".");
+            name, "Every header value must be a string. Use \"header_list\" for binary headers.");
       }
-      add(read, new Header(checkedName(header, name), utf8(name)), name);
+      addHeader(parsed, new Header(validateHeaderName(headerName, name), utf8(name)), name);
     }
-    headers = read;
+    headers = parsed;
   }
 
   private void readHeaderList(String name) throws InvalidJsonException {
@@ -299,18 +308,18 @@ final class EventParser {
     if (token != JsonToken.START_ARRAY) {
       throw InvalidJsonException.field(name, "\"header_list\" must be a list of objects.");
     }
-    List<Header> read = new ArrayList<>();
+    List<Header> parsed = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       if (parser.currentToken() != JsonToken.START_OBJECT) {
         throw InvalidJsonException.field(name, "\"header_list\" must be a list of objects.");
       }
-      add(read, readHeader(name), name);
+      addHeader(parsed, readHeader(name), name);
     }
-    headers = read;
+    headers = parsed;
   }
 
   private Header readHeader(String name) throws InvalidJsonException {
-    String header = null;
+    String headerName = null;
     byte[] content = null;
     boolean hasContent = false;
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
@@ -318,15 +327,16 @@ final class EventParser {
       JsonToken token = parser.nextToken();
       switch (field) {
         case "name" -> {
-          if (token != JsonToken.VALUE_STRING || header != null) {
-            throw InvalidJsonException.field(name, "A header has one \"name\", a string.");
+          if (token != JsonToken.VALUE_STRING || headerName != null) {
+            throw InvalidJsonException.field(
+                name, "A header must have exactly one \"name\", which must be a string.");
           }
-          header = checkedName(parser.getString(), name);
+          headerName = validateHeaderName(parser.getString(), name);
         }
         case "value", "value_base64" -> {
           if (hasContent) {
             throw InvalidJsonException.field(
-                name, "A header has one \"value\" or \"value_base64\".");
+                name, "A header must have exactly one \"value\" or \"value_base64\".");
           }
           hasContent = true;
           content = headerContent(token, field, name);
@@ -339,11 +349,11 @@ final class EventParser {
                     + "\" in a header of \"header_list\".");
       }
     }
-    if (header == null || !hasContent) {
+    if (headerName == null || !hasContent) {
       throw InvalidJsonException.field(
           name, "A header needs a \"name\" and a \"value\" or \"value_base64\".");
     }
-    return new Header(header, content);
+    return new Header(headerName, content);
   }
 
   private byte @Nullable [] headerContent(JsonToken token, String field, String name)
@@ -352,7 +362,7 @@ final class EventParser {
       return null;
     }
     if (field.equals("value_base64")) {
-      return base64(token, name);
+      return decodeBase64(token, name);
     }
     if (token != JsonToken.VALUE_STRING) {
       throw InvalidJsonException.field(name, "A header's \"value\" must be a string.");
@@ -360,38 +370,40 @@ final class EventParser {
     return utf8(name);
   }
 
-  private static String checkedName(String header, String field) throws InvalidJsonException {
-    if (!StandardCharsets.UTF_8.newEncoder().canEncode(header)) {
-      throw InvalidJsonException.field(field, "A header's name holds half a surrogate pair.");
+  private static String validateHeaderName(String headerName, String field)
+      throws InvalidJsonException {
+    if (!StandardCharsets.UTF_8.newEncoder().canEncode(headerName)) {
+      throw InvalidJsonException.field(field, "A header name contains an unpaired surrogate.");
     }
-    return header;
+    return headerName;
   }
 
-  private void add(List<Header> read, Header header, String name) throws InvalidJsonException {
-    if (++headersOfBody > MAX_HEADERS_PER_BODY) {
+  private void addHeader(List<Header> parsed, Header header, String name)
+      throws InvalidJsonException {
+    if (++totalHeaders > MAX_HEADERS_PER_BODY) {
       throw InvalidJsonException.field(
-          name, "More than " + MAX_HEADERS_PER_BODY + " headers in one body.");
+          name, "A request body may contain at most " + MAX_HEADERS_PER_BODY + " headers.");
     }
-    read.add(header);
+    parsed.add(header);
   }
 
-  /** Returns the whole number that the parser stands on. */
-  static long integer(JsonParser parser, String name, long lowest, long highest)
+  /** Returns the current token as an integer from {@code min} to {@code max}, inclusive. */
+  static long readInteger(JsonParser parser, String name, long min, long max)
       throws InvalidJsonException {
     if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT) {
-      throw InvalidJsonException.field(name, "\"" + name + "\" must be a whole number.");
+      throw InvalidJsonException.field(name, "\"" + name + "\" must be an integer.");
     }
     if (parser.getStringLength() <= MAX_DIGITS) {
       long number = parser.getLongValue();
-      if (number >= lowest && number <= highest) {
+      if (number >= min && number <= max) {
         return number;
       }
     }
     throw InvalidJsonException.field(
         name,
-        highest == Long.MAX_VALUE
+        max == Long.MAX_VALUE
             ? "\"" + name + "\" is out of range."
-            : "\"" + name + "\" must be from " + lowest + " to " + highest + ".");
+            : "\"" + name + "\" must be from " + min + " to " + max + ".");
   }
 
   private int tokenStartBytes() {

@@ -21,23 +21,22 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a request, from its query and its JSON body. Each field must be known, given once,
- * and of the type and range that is asked for. A JSON {@code null} is the same as leaving the field
- * out. The values in a query are text, and are read as the type that is asked for. Immutable.
+ * The fields of a request, merged from its query string and its JSON body. Each field must be known
+ * and occur only once. The accessors throw {@link InvalidJsonException} if a value has the wrong
+ * type or is out of range. A JSON {@code null} is treated as absent. Query parameters are converted
+ * to the requested type. Immutable.
  */
 public final class Fields {
   /**
-   * The highest partition number that can be read. It is above the numbers of every topic, whose
-   * own refusal names the partitions that the topic has.
+   * The highest partition number accepted when parsing. It exceeds that of any topic, so that the
+   * topic's own check can report the actual range.
    */
   static final int MAX_PARTITION = 1_000_000;
 
   private static final int MAX_WAIT_MS = 60_000;
 
-  /**
-   * The longest wait. It is shorter than 60 seconds, after which proxies end an unanswered request.
-   */
-  private static final int LONGEST_WAIT_MS = 55_000;
+  /** Caps the requested wait below 60 seconds, a common request timeout of proxies. */
+  private static final int MAX_EFFECTIVE_WAIT_MS = 55_000;
 
   private static final int MAX_DIGITS = 18;
   private static final int MAX_NUMBER_CHARS = 40;
@@ -46,10 +45,10 @@ public final class Fields {
   private final Map<String, @Nullable Object> values;
   private final String path;
 
-  /** The names of the fields that were given as null. They are not among the values. */
-  private final Set<String> nulls = new HashSet<>();
+  /** Names of the fields that are explicitly null. They are not in {@code values}. */
+  private final Set<String> nullFields = new HashSet<>();
 
-  /** A text from a query, which may stand for any type. */
+  /** An untyped query parameter value. */
   private record QueryText(String text) {}
 
   private Fields(Map<String, @Nullable Object> values, String path) {
@@ -58,12 +57,13 @@ public final class Fields {
   }
 
   /**
-   * Reads the fields of a query and of the body {@code body[0, lengthBytes)}, which may be empty.
+   * Parses the query parameters and {@code body[0, lengthBytes)}, which may be empty.
    *
-   * @param known the names that may occur
+   * @param knownFields the allowed field names
+   * @throws InvalidJsonException if the body is malformed, or a field is unknown or duplicated
    */
   public static Fields read(
-      Map<String, String> query, byte[] body, int lengthBytes, KnownFields known)
+      Map<String, String> query, byte[] body, int lengthBytes, KnownFields knownFields)
       throws InvalidJsonException {
     Map<String, @Nullable Object> values = new LinkedHashMap<>();
     for (Map.Entry<String, String> parameter : query.entrySet()) {
@@ -71,43 +71,46 @@ public final class Fields {
     }
     if (lengthBytes > 0) {
       for (Map.Entry<String, @Nullable Object> member :
-          JsonTree.readObject(body, lengthBytes, known).entrySet()) {
+          JsonTree.readObject(body, lengthBytes, knownFields).entrySet()) {
         if (values.containsKey(member.getKey())) {
-          throw ProduceBody.both(member.getKey());
+          throw ProduceBody.duplicateField(member.getKey());
         }
         values.put(member.getKey(), member.getValue());
       }
     }
-    return new Fields(values, "").checked(known);
+    return new Fields(values, "").validate(knownFields);
   }
 
-  private Fields checked(KnownFields known) throws InvalidJsonException {
+  private Fields validate(KnownFields knownFields) throws InvalidJsonException {
     for (String name : values.keySet()) {
-      if (!known.has(name)) {
-        throw known.unknown(path, name);
+      if (!knownFields.contains(name)) {
+        throw knownFields.unknownField(path, name);
       }
     }
     values.forEach(
         (name, value) -> {
           if (value == null) {
-            nulls.add(name);
+            nullFields.add(name);
           }
         });
-    values.keySet().removeAll(nulls);
+    values.keySet().removeAll(nullFields);
     return this;
   }
 
-  /** Returns whether the field was given as {@code null}, for the few that give it a meaning. */
+  /**
+   * Returns whether the field is explicitly {@code null}, for the few fields where that differs
+   * from absent.
+   */
   public boolean isNull(String name) {
-    return nulls.contains(name);
+    return nullFields.contains(name);
   }
 
-  /** Returns whether the field was given. */
+  /** Returns whether the field is present and not null. */
   public boolean has(String name) {
     return values.containsKey(name);
   }
 
-  /** Returns the text of a field that must be given. */
+  /** Returns a required string field. */
   public String requiredText(String name) throws InvalidJsonException {
     Optional<String> text = text(name);
     if (text.isEmpty()) {
@@ -116,7 +119,7 @@ public final class Fields {
     return text.get();
   }
 
-  /** Returns the text of a field, if it was given. */
+  /** Returns a string field, or empty if it is absent. */
   public Optional<String> text(String name) throws InvalidJsonException {
     return switch (values.get(name)) {
       case null -> Optional.empty();
@@ -126,56 +129,59 @@ public final class Fields {
     };
   }
 
-  /** Returns a whole number from {@code lowest} to {@code highest}, if it was given. */
-  public OptionalInt integer(String name, int lowest, int highest) throws InvalidJsonException {
-    OptionalLong number = longInteger(name, lowest, highest);
+  /**
+   * Returns an integer field from {@code min} to {@code max} inclusive, or empty if it is absent.
+   */
+  public OptionalInt integer(String name, int min, int max) throws InvalidJsonException {
+    OptionalLong number = longInteger(name, min, max);
     return number.isEmpty()
         ? OptionalInt.empty()
         : OptionalInt.of(Math.toIntExact(number.getAsLong()));
   }
 
-  /** Returns a whole number from {@code lowest} to {@code highest}, if it was given. */
-  public OptionalLong longInteger(String name, long lowest, long highest)
-      throws InvalidJsonException {
+  /**
+   * Returns an integer field from {@code min} to {@code max} inclusive, or empty if it is absent.
+   */
+  public OptionalLong longInteger(String name, long min, long max) throws InvalidJsonException {
     String digits =
         switch (values.get(name)) {
           case null -> null;
-          case JsonTree.Numeral(String text, boolean whole) when whole -> text;
-          case QueryText(String text) when isWhole(text) -> text;
-          default -> throw invalid(name, "must be a whole number");
+          case JsonTree.NumberLiteral(String text, boolean isInteger) when isInteger -> text;
+          case QueryText(String text) when isInteger(text) -> text;
+          default -> throw invalid(name, "must be an integer");
         };
     if (digits == null) {
       return OptionalLong.empty();
     }
     long number = digits.length() > MAX_DIGITS ? Long.MIN_VALUE : Long.parseLong(digits);
-    if (number < lowest || number > highest || digits.length() > MAX_DIGITS) {
+    if (number < min || number > max || digits.length() > MAX_DIGITS) {
       throw invalid(
           name,
-          highest == Long.MAX_VALUE
-              ? "must be a whole number of at least " + lowest
-              : "must be from " + lowest + " to " + highest);
+          max == Long.MAX_VALUE
+              ? "must be an integer of at least " + min
+              : "must be from " + min + " to " + max);
     }
     return OptionalLong.of(number);
   }
 
-  /** Returns the number in the field {@code partition}, if it was given. */
+  /** Returns the {@code partition} field, or empty if it is absent. */
   public OptionalInt partition() throws InvalidJsonException {
     return integer("partition", 0, MAX_PARTITION);
   }
 
-  /** Returns the wait that the field {@code wait_ms} asks for; zero if it was not given. */
+  /** Returns the {@code wait_ms} field, capped at 55 seconds, or zero if it is absent. */
   public Duration maxWait() throws InvalidJsonException {
     return Duration.ofMillis(
-        Math.min(integer("wait_ms", 0, MAX_WAIT_MS).orElse(0), LONGEST_WAIT_MS));
+        Math.min(integer("wait_ms", 0, MAX_WAIT_MS).orElse(0), MAX_EFFECTIVE_WAIT_MS));
   }
 
-  /** Returns a finite number, with or without a fraction, if it was given. */
+  /** Returns a finite numeric field, or empty if it is absent. */
   public OptionalDouble number(String name) throws InvalidJsonException {
     String text =
         switch (values.get(name)) {
           case null -> null;
-          case JsonTree.Numeral(String written, boolean whole) -> written;
-          case QueryText(String written) when NUMBER.matcher(written).matches() -> written;
+          case JsonTree.NumberLiteral(String literal, boolean isInteger) -> literal;
+          case QueryText(String literal) when NUMBER.matcher(literal).matches() -> literal;
           default -> throw invalid(name, "must be a number");
         };
     if (text == null) {
@@ -188,7 +194,7 @@ public final class Fields {
     return OptionalDouble.of(number);
   }
 
-  /** Returns true or false, if it was given. */
+  /** Returns a boolean field, or empty if it is absent. */
   public Optional<Boolean> bool(String name) throws InvalidJsonException {
     return switch (values.get(name)) {
       case null -> Optional.empty();
@@ -200,50 +206,50 @@ public final class Fields {
   }
 
   /**
-   * Returns the place to start from: earliest, latest, milliseconds since the epoch, or an ISO
-   * time.
+   * Returns a start position, or empty if it is absent. Accepts {@code earliest}, {@code latest},
+   * milliseconds since the epoch, or an ISO 8601 date or time.
    */
   public Optional<StartFrom> startFrom(String name) throws InvalidJsonException {
     return switch (values.get(name)) {
       case null -> Optional.empty();
-      case JsonTree.Numeral(String text, boolean whole) when whole ->
-          Optional.of(startAt(name, text));
-      case String text -> Optional.of(startAt(name, text));
-      case QueryText(String text) -> Optional.of(startAt(name, text));
-      default -> throw notAStart(name);
+      case JsonTree.NumberLiteral(String text, boolean isInteger) when isInteger ->
+          Optional.of(parseStart(name, text));
+      case String text -> Optional.of(parseStart(name, text));
+      case QueryText(String text) -> Optional.of(parseStart(name, text));
+      default -> throw invalidStart(name);
     };
   }
 
-  private StartFrom startAt(String name, String text) throws InvalidJsonException {
+  private StartFrom parseStart(String name, String text) throws InvalidJsonException {
     if (text.equals("earliest")) {
       return new StartFrom.Earliest();
     }
     if (text.equals("latest")) {
       return new StartFrom.Latest();
     }
-    if (isWhole(text) && text.length() <= MAX_DIGITS && text.charAt(0) != '-') {
+    if (isInteger(text) && text.length() <= MAX_DIGITS && text.charAt(0) != '-') {
       return new StartFrom.At(Long.parseLong(text));
     }
-    Optional<Instant> at = IsoTime.parse(text);
-    if (at.isEmpty()) {
-      throw notAStart(name);
+    Optional<Instant> instant = IsoTime.parse(text);
+    if (instant.isEmpty()) {
+      throw invalidStart(name);
     }
-    return new StartFrom.At(at.get().toEpochMilli());
+    return new StartFrom.At(instant.get().toEpochMilli());
   }
 
-  private InvalidJsonException notAStart(String name) {
+  private InvalidJsonException invalidStart(String name) {
     return invalid(
         name,
-        "must be earliest, latest, milliseconds since 1970, a date such as 2026-01-31, or a time"
-            + " with a zone such as 2026-01-31T12:00:00Z");
+        "must be earliest, latest, milliseconds since the epoch, a date such as 2026-01-31, or a"
+            + " time with a zone such as 2026-01-31T12:00:00Z");
   }
 
-  /** Returns a list of strings, for which a single string may stand; empty if it was not given. */
+  /** Returns a field that is either a string or a list of strings; empty if it is absent. */
   public List<String> oneOrMoreTexts(String name) throws InvalidJsonException {
     return values.get(name) instanceof List ? texts(name) : text(name).stream().toList();
   }
 
-  /** Returns a list of strings; empty if the field was not given. */
+  /** Returns a list of strings; empty if the field is absent. */
   public List<String> texts(String name) throws InvalidJsonException {
     Object value = values.get(name);
     if (value == null) {
@@ -262,12 +268,15 @@ public final class Fields {
     return texts;
   }
 
-  /** Returns a list of objects, each with its own fields; empty if the field was not given. */
-  public List<Fields> objects(String name, Set<String> known) throws InvalidJsonException {
-    return objects(name, KnownFields.of(known));
+  /**
+   * Returns a list of objects, each validated against {@code knownFields}; empty if the field is
+   * absent.
+   */
+  public List<Fields> objects(String name, Set<String> knownFields) throws InvalidJsonException {
+    return objects(name, KnownFields.of(knownFields));
   }
 
-  List<Fields> objects(String name, KnownFields all) throws InvalidJsonException {
+  List<Fields> objects(String name, KnownFields knownFields) throws InvalidJsonException {
     Object value = values.get(name);
     if (value == null) {
       return List.of();
@@ -284,7 +293,7 @@ public final class Fields {
       Map<String, @Nullable Object> copy = new LinkedHashMap<>();
       members.forEach((key, member) -> copy.put((String) key, member));
       String elementPath = path + name + "[" + objects.size() + "].";
-      objects.add(new Fields(copy, elementPath).checked(all));
+      objects.add(new Fields(copy, elementPath).validate(knownFields));
     }
     return objects;
   }
@@ -294,12 +303,16 @@ public final class Fields {
     return InvalidJsonException.field(path + name, "\"" + path + name + "\" is required.");
   }
 
-  /** Returns the exception for an invalid value. The rule reads like {@code must be …}. */
+  /**
+   * Returns the exception for an invalid value.
+   *
+   * @param rule the message after the field name, such as {@code must be a string}
+   */
   public InvalidJsonException invalid(String name, String rule) {
     return InvalidJsonException.field(path + name, "\"" + path + name + "\" " + rule + ".");
   }
 
-  private static boolean isWhole(String text) {
+  private static boolean isInteger(String text) {
     int from = text.startsWith("-") ? 1 : 0;
     if (from == text.length()) {
       return false;

@@ -3,7 +3,7 @@ package io.ottla.http.codec;
 import io.ottla.cluster.append.Event;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
-import io.ottla.http.json.JsonScan;
+import io.ottla.http.json.JsonScanner;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
@@ -13,67 +13,68 @@ import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Reads a JSON body whose elements are events: an array, or a single value that is one event. */
+/** Parses a JSON body that is either an array of events or a single event. */
 public final class JsonItems {
   private JsonItems() {}
 
-  /** Returns whether {@code body[0, lengthBytes)} begins like an array. */
+  /** Returns whether {@code body[0, lengthBytes)} starts with a JSON array. */
   public static boolean isArray(byte[] body, int lengthBytes) {
-    int from = LineParser.begin(body, 0, lengthBytes, true);
+    int from = LineParser.trimStart(body, 0, lengthBytes, true);
     return from < lengthBytes && body[from] == '[';
   }
 
   /**
-   * Reads the events of a body, numbered by their index. They keep pointing into the body.
+   * Parses the events of a body, numbered by array index. The events reference the body's bytes
+   * without copying them.
    *
-   * @param parser makes an event of each element
-   * @param check returns the reason for which the topic refuses an event; null if it takes the
-   *     event
-   * @throws InvalidJsonException with {@code index} if the error is in one element
+   * @param parser converts an element to an event
+   * @param validator returns an error if the topic rejects an event, or null if it accepts it
+   * @throws InvalidJsonException if the body is invalid; includes {@code index} if one element
+   *     caused the error
    */
   public static List<NumberedEvent> read(
       byte[] body,
       int lengthBytes,
       LineParser parser,
-      Function<Event, @Nullable ServiceError> check)
+      Function<Event, @Nullable ServiceError> validator)
       throws InvalidJsonException {
-    int from = LineParser.begin(body, 0, lengthBytes, true);
-    int to = LineParser.end(body, from, lengthBytes);
+    int from = LineParser.trimStart(body, 0, lengthBytes, true);
+    int to = LineParser.trimEnd(body, from, lengthBytes);
     if (from == to) {
-      throw InvalidJsonException.body("The body must be a JSON array, and is empty.");
+      throw InvalidJsonException.body("The body must be a JSON array, but is empty.");
     }
     if (!Utf8.isValid(body, from, to)) {
       throw InvalidJsonException.body("The body is not valid UTF-8.");
     }
     List<NumberedEvent> events = new ArrayList<>();
     if (body[from] != '[') {
-      add(events, 0, parser, check, body, from, to);
+      addEvent(events, 0, parser, validator, body, from, to);
       return events;
     }
-    JsonScan scan = new JsonScan(body, to, Json.MAX_DEPTH);
-    int at = Json.afterSpace(body, from + 1, to);
-    boolean more = at < to && body[at] != ']';
-    for (int index = 0; more; index++) {
-      int end = scan.end(at, Json.MAX_DEPTH - 1);
-      int next = end < 0 ? to : Json.afterSpace(body, end, to);
+    JsonScanner scan = new JsonScanner(body, to, Json.MAX_DEPTH);
+    int position = Json.skipWhitespace(body, from + 1, to);
+    boolean hasNext = position < to && body[position] != ']';
+    for (int index = 0; hasNext; index++) {
+      int end = scan.findValueEnd(position, Json.MAX_DEPTH - 1);
+      int next = end < 0 ? to : Json.skipWhitespace(body, end, to);
       if (next >= to || (body[next] != ',' && body[next] != ']')) {
-        throw ValueLine.notJson("body", body, from, to);
+        throw ValueLine.invalidJson("body", body, from, to);
       }
-      add(events, index, parser, check, body, at, end);
-      more = body[next] == ',';
-      at = more ? Json.afterSpace(body, next + 1, to) : next;
+      addEvent(events, index, parser, validator, body, position, end);
+      hasNext = body[next] == ',';
+      position = hasNext ? Json.skipWhitespace(body, next + 1, to) : next;
     }
-    if (at != to - 1) {
-      throw ValueLine.notJson("body", body, from, to);
+    if (position != to - 1) {
+      throw ValueLine.invalidJson("body", body, from, to);
     }
     return events;
   }
 
-  private static void add(
+  private static void addEvent(
       List<NumberedEvent> events,
       int index,
       LineParser parser,
-      Function<Event, @Nullable ServiceError> check,
+      Function<Event, @Nullable ServiceError> validator,
       byte[] body,
       int from,
       int to)
@@ -82,19 +83,21 @@ public final class JsonItems {
       throw new InvalidJsonException(
           ServiceError.of(
               ErrorCode.BATCH_TOO_LARGE,
-              "More than " + ProduceBody.MAX_EVENTS + " events in one body; lines may be more."));
+              "A JSON body may contain at most "
+                  + ProduceBody.MAX_EVENTS
+                  + " events. Use NDJSON to send more."));
     }
     try {
       Event event = parser.parse(body, from, to);
-      ServiceError refusal = event == null ? null : check.apply(event);
-      if (refusal != null) {
-        throw new InvalidJsonException(refusal);
+      ServiceError error = event == null ? null : validator.apply(event);
+      if (error != null) {
+        throw new InvalidJsonException(error);
       }
       if (event != null) {
         events.add(new NumberedEvent(index, event));
       }
     } catch (InvalidJsonException e) {
-      throw new InvalidJsonException(e.refusal().atIndex(index));
+      throw new InvalidJsonException(e.error().atIndex(index));
     }
   }
 }

@@ -5,24 +5,26 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.json.JsonFactory;
 
 /**
- * Makes parsers of the many short texts of one request. The parsers of one factory share a table of
- * the names that they have met. This table makes them faster, but only grows. So there is a new
- * factory now and then, and a long text has its own factory. One owner at a time.
+ * Creates JSON parsers for the many short lines of one request. Parsers from one factory use a
+ * common symbol table of field names, which speeds them up but never shrinks. To bound its size,
+ * the factory is replaced periodically, and a long line gets its own. Not thread-safe.
  */
 final class LineJson {
   private static final int BYTES_PER_FACTORY = 64 * 1024;
 
-  private JsonFactory factory = Json.factory();
+  private JsonFactory factory = Json.newFactory();
   private long parsedBytes;
 
-  /** Returns a parser of {@code bytes[from, to)}. Its byte offsets count from {@code from}. */
+  /**
+   * Returns a parser for {@code bytes[from, to)}. Its byte offsets are relative to {@code from}.
+   */
   JsonParser parser(byte[] bytes, int from, int to) {
     if (to - from > BYTES_PER_FACTORY) {
       return Json.parser(bytes, from, to);
     }
     parsedBytes += to - from;
     if (parsedBytes > BYTES_PER_FACTORY) {
-      factory = Json.factory();
+      factory = Json.newFactory();
       parsedBytes = (long) to - from;
     }
     return Json.parser(factory, bytes, from, to);

@@ -6,39 +6,43 @@ import io.ottla.http.json.Json;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Makes an event of each line or element of an upload. Used by one thread at a time. */
+/**
+ * Converts a line or array element of an upload to an event. Implementations need not be
+ * thread-safe.
+ */
 @FunctionalInterface
 public interface LineParser {
   /**
-   * Returns the event in {@code bytes[from, to)}, which keeps pointing into them. Returns null if
-   * the line is valid but holds no event.
+   * Parses the event in {@code bytes[from, to)}. The event references the array without copying it.
    *
-   * @param from the position of the line's first byte that is not space
-   * @param to the position behind the last such byte
+   * @param from the position of the first non-whitespace byte
+   * @param to the position after the last non-whitespace byte
+   * @return the event, or null if the line is valid but contains none
    */
   @Nullable Event parse(byte[] bytes, int from, int to) throws InvalidJsonException;
 
   /**
-   * Returns the position of the first byte of {@code bytes[from, to)} that is not space; {@code to}
+   * Returns the position of the first non-whitespace byte in {@code bytes[from, to)}, or {@code to}
    * if the line is blank.
    *
-   * @param first whether it is a body's first line, which may begin with a byte order mark
+   * @param isFirstLine whether this is the first line of a body, which may start with a byte order
+   *     mark
    */
-  static int begin(byte[] bytes, int from, int to, boolean first) {
-    int marked = first ? from + Json.afterByteOrderMark(bytes, from, to) : from;
-    return Json.afterSpace(bytes, marked, to);
+  static int trimStart(byte[] bytes, int from, int to, boolean isFirstLine) {
+    int afterBom = isFirstLine ? from + Json.byteOrderMarkLength(bytes, from, to) : from;
+    return Json.skipWhitespace(bytes, afterBom, to);
   }
 
-  /** Returns the position behind the last byte of {@code bytes[from, to)} that is not space. */
-  static int end(byte[] bytes, int from, int to) {
-    return Json.beforeSpace(bytes, from, to);
+  /** Returns the position after the last non-whitespace byte in {@code bytes[from, to)}. */
+  static int trimEnd(byte[] bytes, int from, int to) {
+    return Json.skipTrailingWhitespace(bytes, from, to);
   }
 
-  /** Returns a parser that changes each event of this one. */
-  default LineParser then(UnaryOperator<Event> change) {
+  /** Returns a parser that applies {@code transform} to each parsed event. */
+  default LineParser andThen(UnaryOperator<Event> transform) {
     return (bytes, from, to) -> {
       Event event = parse(bytes, from, to);
-      return event == null ? null : change.apply(event);
+      return event == null ? null : transform.apply(event);
     };
   }
 }

@@ -12,25 +12,25 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Writes the outcome of many events, by partition. */
+/** Writes a produce result as JSON, aggregated by partition. */
 public final class PartitionsJson {
   private PartitionsJson() {}
 
-  /** Writes the outcome of events that are all committed. */
+  /** Writes the result of a request whose events were all committed. */
   public static void write(JsonBuffer out, String topic, Progress progress) {
-    begin(out, topic, true, progress);
-    String comma = "";
+    writeSummary(out, topic, true, progress);
+    String separator = "";
     for (Map.Entry<Integer, CommittedRange> partition : progress.partitions().entrySet()) {
-      out.raw(comma).raw('"').number(partition.getKey()).raw("\":");
+      out.raw(separator).raw('"').number(partition.getKey()).raw("\":");
       write(out, partition.getValue());
-      comma = ",";
+      separator = ",";
     }
     out.raw("}}");
   }
 
   /**
-   * Writes the outcome of events of which some may have failed. The events of one partition are
-   * committed together, or not at all.
+   * Writes a result that may include failures. The events of one partition are committed
+   * atomically.
    */
   public static void write(JsonBuffer out, ProduceResult result) {
     SortedMap<Integer, CommittedRange> committed = new TreeMap<>();
@@ -45,30 +45,32 @@ public final class PartitionsJson {
           committed.put(
               partition, committed.getOrDefault(partition, CommittedRange.EMPTY).including(offset));
         }
-        case Failed(int partition, ServiceError refusal) -> failed.put(partition, refusal);
+        case Failed(int partition, ServiceError error) -> failed.put(partition, error);
       }
     }
-    begin(
+    writeSummary(
         out,
         result.topic(),
         failed.isEmpty(),
         new Progress(count, committed, repeated, result.idWindowMs()));
-    SortedMap<Integer, Object> all = new TreeMap<>(committed);
-    all.putAll(failed);
-    String comma = "";
-    for (Map.Entry<Integer, Object> partition : all.entrySet()) {
-      out.raw(comma).raw('"').number(partition.getKey()).raw("\":");
+    SortedMap<Integer, Object> results = new TreeMap<>(committed);
+    results.putAll(failed);
+    String separator = "";
+    for (Map.Entry<Integer, Object> partition : results.entrySet()) {
+      out.raw(separator).raw('"').number(partition.getKey()).raw("\":");
       switch (partition.getValue()) {
-        case ServiceError refusal -> EventJson.writeFailed(out, refusal);
-        case CommittedRange extent -> write(out, extent);
-        case Object other -> throw new IllegalStateException("neither of both: " + other);
+        case ServiceError error -> EventJson.writeFailed(out, error);
+        case CommittedRange range -> write(out, range);
+        case Object other ->
+            throw new IllegalStateException("unexpected partition result: " + other);
       }
-      comma = ",";
+      separator = ",";
     }
     out.raw("}}");
   }
 
-  private static void begin(JsonBuffer out, String topic, boolean committed, Progress progress) {
+  private static void writeSummary(
+      JsonBuffer out, String topic, boolean committed, Progress progress) {
     out.raw("{\"topic\":").string(topic);
     out.raw(committed ? ",\"committed\":true" : ",\"committed\":false");
     out.raw(",\"count\":").number(progress.count());
@@ -79,9 +81,9 @@ public final class PartitionsJson {
     out.raw(",\"partitions\":{");
   }
 
-  private static void write(JsonBuffer out, CommittedRange extent) {
-    out.raw("{\"first\":").number(extent.first());
-    out.raw(",\"last\":").number(extent.last());
-    out.raw(",\"count\":").number(extent.count()).raw('}');
+  private static void write(JsonBuffer out, CommittedRange range) {
+    out.raw("{\"first\":").number(range.first());
+    out.raw(",\"last\":").number(range.last());
+    out.raw(",\"count\":").number(range.count()).raw('}');
   }
 }

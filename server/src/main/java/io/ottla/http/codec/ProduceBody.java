@@ -17,16 +17,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the JSON body of {@code POST /events}, which holds one event or a batch. Most bodies are
- * read by a scan of their bytes, and the others by a parser. JSON values are not copied: each is a
- * slice of the body, from its first token to its last byte. Everything is checked before the first
- * event is handed on.
+ * Parses the JSON body of {@code POST /events}, which contains one event or a batch.
+ *
+ * <p>{@link ProduceScanner} is the fast path for typical bodies, and {@link ProduceParser} handles
+ * the rest. Event values are not copied: each is a slice of the body, without surrounding
+ * whitespace. The entire body is validated before any event is returned.
  */
 public final class ProduceBody {
-  /** The largest number of events in one body. */
+  /** The maximum number of events in one body. */
   public static final int MAX_EVENTS = 100_000;
 
-  /** The same if events have ids, which take more memory. */
+  /** The maximum number of events in one body if they have ids, which need extra memory. */
   private static final int MAX_EVENTS_WITH_IDS = 20_000;
 
   static final int MAX_TIMEOUT_MS = 60_000;
@@ -36,152 +37,163 @@ public final class ProduceBody {
   private static final String RESULTS = "results";
 
   /**
-   * The fields that are given beside the body. Each is refused if the body has it too.
+   * Parameters from the query string and headers. It is an error if the body also sets one of them.
    *
-   * @param results whether to answer by event or by partition
+   * @param results {@code events} or {@code partitions}, the granularity of the response
    */
-  public record Beside(
+  public record RequestParams(
       Optional<String> topic,
       Optional<String> cluster,
       OptionalInt timeoutMs,
-      ProducerNumbers numbers,
+      ProducerParams producerParams,
       Optional<String> results) {
-    /** No fields beside the body. */
-    public static final Beside NOTHING =
-        new Beside(
+    /** No parameters outside the body. */
+    public static final RequestParams NONE =
+        new RequestParams(
             Optional.empty(),
             Optional.empty(),
             OptionalInt.empty(),
-            ProducerNumbers.NONE,
+            ProducerParams.NONE,
             Optional.empty());
   }
 
-  /** The things that an answer reports on. */
-  public enum Results {
-    /** The one event of the body. */
+  /** The granularity at which the response reports results. */
+  public enum ResultFormat {
+    /** The result of the body's only event. */
     SINGLE,
-    /** Each event. */
+    /** One result per event. */
     EVENTS,
-    /** The events of each partition. */
+    /** One result per partition. */
     PARTITIONS
   }
 
-  /** The request of a body, and the form of its answer. */
-  public record Parsed(ProduceRequest request, Results results) {
-    /** Returns this request after a change of each event, in input order. */
-    public Parsed with(UnaryOperator<Event> change) {
+  /** A parsed produce request and the format of its response. */
+  public record Parsed(ProduceRequest request, ResultFormat resultFormat) {
+    /** Returns a copy with {@code mapper} applied to each event, in input order. */
+    public Parsed mapEvents(UnaryOperator<Event> mapper) {
       List<Event> events = new ArrayList<>(request.events());
-      events.replaceAll(change);
+      events.replaceAll(mapper);
       return new Parsed(
           new ProduceRequest(
               request.cluster(), request.topic(), events, request.timeout(), request.producer()),
-          results);
+          resultFormat);
     }
   }
 
   private final byte[] body;
   private final int fromBytes;
   private final int toBytes;
-  private final Beside beside;
+  private final RequestParams params;
 
-  private ProduceBody(byte[] body, int lengthBytes, Beside beside) {
+  private ProduceBody(byte[] body, int lengthBytes, RequestParams params) {
     this.body = body;
-    this.fromBytes = Json.afterByteOrderMark(body, lengthBytes);
+    this.fromBytes = Json.byteOrderMarkLength(body, lengthBytes);
     this.toBytes = lengthBytes;
-    this.beside = beside;
+    this.params = params;
   }
 
-  /** Reads {@code body[0, lengthBytes)}; the events keep pointing into it. */
-  public static Parsed read(byte[] body, int lengthBytes, Beside beside)
+  /**
+   * Parses {@code body[0, lengthBytes)}. The returned events reference the array, so it must not be
+   * modified while they are in use.
+   *
+   * @throws InvalidJsonException if the body is invalid or conflicts with {@code params}
+   */
+  public static Parsed read(byte[] body, int lengthBytes, RequestParams params)
       throws InvalidJsonException {
-    return new ProduceBody(body, lengthBytes, beside).read();
+    return new ProduceBody(body, lengthBytes, params).read();
   }
 
-  /** Returns the memory that ids add to a body of so many events. Refuses too many events. */
-  public static long heapBytesOfIds(long events) throws InvalidJsonException {
-    if (events > MAX_EVENTS_WITH_IDS) {
+  /**
+   * Returns the additional heap memory, in bytes, for the ids of the given number of events.
+   *
+   * @throws InvalidJsonException if the number exceeds the limit for events with ids
+   */
+  public static long idHeapBytes(long eventCount) throws InvalidJsonException {
+    if (eventCount > MAX_EVENTS_WITH_IDS) {
       throw new InvalidJsonException(
           ServiceError.of(
               ErrorCode.BATCH_TOO_LARGE,
-              "More than "
+              "A JSON body may contain at most "
                   + MAX_EVENTS_WITH_IDS
-                  + " events in one body with ids; lines may be more."));
+                  + " events with ids. Use application/x-ndjson to send more."));
     }
-    return events * Event.ID_HEAP_BYTES;
+    return eventCount * Event.ID_HEAP_BYTES;
   }
 
   private Parsed read() throws InvalidJsonException {
     if (!Utf8.isValid(body, fromBytes, toBytes)) {
       throw InvalidJsonException.body("The body is not valid UTF-8.");
     }
-    ProduceFields plain = ProduceScan.read(body, fromBytes, toBytes);
-    return finish(plain != null ? plain : ProduceParser.read(body, fromBytes, toBytes));
+    ProduceFields scanned = ProduceScanner.read(body, fromBytes, toBytes);
+    return buildRequest(scanned != null ? scanned : ProduceParser.read(body, fromBytes, toBytes));
   }
 
   private static int checkTimeout(int timeoutMs) throws InvalidJsonException {
     if (timeoutMs < 1 || timeoutMs > MAX_TIMEOUT_MS) {
       throw InvalidJsonException.field(
-          "timeout_ms", "\"timeout_ms\" must be from 1 to " + MAX_TIMEOUT_MS + ".");
+          "timeout_ms", "\"timeout_ms\" must be between 1 and " + MAX_TIMEOUT_MS + ".");
     }
     return timeoutMs;
   }
 
-  private Parsed finish(ProduceFields fields) throws InvalidJsonException {
-    String topic = merge("topic", fields.topic, beside.topic());
-    String results = merge(RESULTS, fields.results, beside.results());
-    String cluster = merge("cluster", fields.cluster, beside.cluster());
+  private Parsed buildRequest(ProduceFields fields) throws InvalidJsonException {
+    String topic = merge("topic", fields.topic, params.topic());
+    String results = merge(RESULTS, fields.results, params.results());
+    String cluster = merge("cluster", fields.cluster, params.cluster());
     Duration timeout = timeout(fields);
     if (topic == null) {
       throw InvalidJsonException.field("topic", "\"topic\" is required.");
     }
-    List<Event> listed = fields.events;
-    if (listed != null) {
-      if (fields.firstOfSingle != null) {
+    List<Event> events = fields.events;
+    if (events != null) {
+      if (fields.firstTopLevelEventField != null) {
         throw InvalidJsonException.field(
-            fields.firstOfSingle,
-            "Beside \"events\" only fields of the whole request may stand; \""
-                + fields.firstOfSingle
-                + "\" belongs into each event.");
+            fields.firstTopLevelEventField,
+            "\""
+                + fields.firstTopLevelEventField
+                + "\" is not allowed at the top level together with \"events\". Set it on each"
+                + " event.");
       }
-      if (listed.isEmpty()) {
-        throw InvalidJsonException.field(EVENTS, "\"events\" must hold at least one event.");
+      if (events.isEmpty()) {
+        throw InvalidJsonException.field(EVENTS, "\"events\" must contain at least one event.");
       }
     }
-    ProducerNumbers inBody = new ProducerNumbers(said(fields.producerId), said(fields.sequence));
+    ProducerParams bodyParams =
+        new ProducerParams(toOptional(fields.producerId), toOptional(fields.sequence));
     ProduceRequest request =
         new ProduceRequest(
             Optional.ofNullable(cluster),
             topic,
-            listed != null ? listed : List.of(fields.single),
+            events != null ? events : List.of(fields.singleEvent),
             timeout,
-            inBody.and(beside.numbers()).toSequence());
-    return new Parsed(request, results(listed != null, results));
+            bodyParams.merge(params.producerParams()).toSequence());
+    return new Parsed(request, parseResultFormat(events != null, results));
   }
 
   private Duration timeout(ProduceFields fields) throws InvalidJsonException {
-    boolean inBody = fields.timeoutMs != ProduceFields.NOT_SAID;
-    if (inBody && beside.timeoutMs().isPresent()) {
-      throw both("timeout_ms");
+    boolean inBody = fields.timeoutMs != ProduceFields.UNSET;
+    if (inBody && params.timeoutMs().isPresent()) {
+      throw duplicateField("timeout_ms");
     }
-    if (beside.timeoutMs().isPresent()) {
-      return Duration.ofMillis(checkTimeout(beside.timeoutMs().getAsInt()));
+    if (params.timeoutMs().isPresent()) {
+      return Duration.ofMillis(checkTimeout(params.timeoutMs().getAsInt()));
     }
     return inBody ? Duration.ofMillis(fields.timeoutMs) : DEFAULT_TIMEOUT;
   }
 
-  private static OptionalLong said(long number) {
-    return number == ProduceFields.NOT_SAID ? OptionalLong.empty() : OptionalLong.of(number);
+  private static OptionalLong toOptional(long number) {
+    return number == ProduceFields.UNSET ? OptionalLong.empty() : OptionalLong.of(number);
   }
 
-  private static Results results(boolean batch, @Nullable String results)
+  private static ResultFormat parseResultFormat(boolean isBatch, @Nullable String results)
       throws InvalidJsonException {
-    if (!batch && results != null) {
-      throw InvalidJsonException.field(RESULTS, "\"results\" belongs to a batch of events.");
+    if (!isBatch && results != null) {
+      throw InvalidJsonException.field(RESULTS, "\"results\" requires a batch in \"events\".");
     }
     return switch (results) {
-      case null -> batch ? Results.EVENTS : Results.SINGLE;
-      case "events" -> Results.EVENTS;
-      case "partitions" -> Results.PARTITIONS;
+      case null -> isBatch ? ResultFormat.EVENTS : ResultFormat.SINGLE;
+      case "events" -> ResultFormat.EVENTS;
+      case "partitions" -> ResultFormat.PARTITIONS;
       default ->
           throw InvalidJsonException.field(
               RESULTS, "\"results\" must be \"events\" or \"partitions\".");
@@ -189,40 +201,41 @@ public final class ProduceBody {
   }
 
   private static @Nullable String merge(
-      String name, @Nullable String inBody, Optional<String> beside) throws InvalidJsonException {
-    if (inBody != null && beside.isPresent()) {
-      throw both(name);
+      String name, @Nullable String bodyValue, Optional<String> queryValue)
+      throws InvalidJsonException {
+    if (bodyValue != null && queryValue.isPresent()) {
+      throw duplicateField(name);
     }
-    return inBody != null ? inBody : beside.orElse(null);
+    return bodyValue != null ? bodyValue : queryValue.orElse(null);
   }
 
-  static InvalidJsonException both(String name) {
+  static InvalidJsonException duplicateField(String name) {
     return InvalidJsonException.field(
         name, "\"" + name + "\" is given both in the query and in the body.");
   }
 
   /**
-   * The fields of the JSON body of {@code POST /events}, as the body gives them. One owner at a
-   * time.
+   * The fields of a {@code POST /events} body, before query parameters and defaults are applied.
+   * Not thread-safe.
    */
   static final class ProduceFields {
-    /** The value of a number that was not given. */
-    static final long NOT_SAID = -1;
+    /** The value of a numeric field that is absent. */
+    static final long UNSET = -1;
 
     @Nullable String topic;
     @Nullable String cluster;
     @Nullable String results;
-    long producerId = NOT_SAID;
-    long sequence = NOT_SAID;
-    long timeoutMs = NOT_SAID;
+    long producerId = UNSET;
+    long sequence = UNSET;
+    long timeoutMs = UNSET;
 
-    /** The list of events; null if the body has no such list. */
+    /** The {@code events} array, or null if the body has none. */
     @Nullable List<Event> events;
 
-    /** The event that is made of the fields outside of a list; null only if there is a list. */
-    @Nullable Event single;
+    /** The event built from the top-level fields. May be null only if {@link #events} is set. */
+    @Nullable Event singleEvent;
 
-    /** The name of the first event field outside of a list. */
-    @Nullable String firstOfSingle;
+    /** The name of the first event field at the top level, or null if there is none. */
+    @Nullable String firstTopLevelEventField;
   }
 }

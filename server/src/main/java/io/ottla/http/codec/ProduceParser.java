@@ -15,16 +15,17 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * Reads every valid JSON body of {@code POST /events}, and says what is wrong with any other.
- * Streams over the body's own bytes: a value is a slice of them, from its first token to its last
- * byte. One owner, used once.
+ * The general parser for JSON bodies of {@code POST /events}. Accepts every valid body and reports
+ * a specific error for an invalid one. Event values are slices of the body, without surrounding
+ * whitespace. Each instance parses one body. Not thread-safe.
  */
 final class ProduceParser {
   private static final String EVENTS = "events";
   private static final int NO_INDEX = -1;
 
   /**
-   * The fields of the body. They include the fields of an event, for a body that is a single event.
+   * The allowed top-level fields. Includes the event fields, because the body may be a single
+   * event.
    */
   private static final KnownFields FIELDS =
       EventParser.FIELDS.and(
@@ -35,11 +36,11 @@ final class ProduceParser {
   private final int toBytes;
   private final ProduceFields fields = new ProduceFields();
 
-  /** The names of the body's fields so far. Each may be given once, whatever its value. */
-  private final Set<String> names = new HashSet<>();
+  /** The top-level field names read so far. Duplicates are rejected regardless of their value. */
+  private final Set<String> seenNames = new HashSet<>();
 
-  /** The index of the event that is being read. */
-  private int index = NO_INDEX;
+  /** The index of the event being parsed, or {@link #NO_INDEX} outside the {@code events} array. */
+  private int eventIndex = NO_INDEX;
 
   private ProduceParser(byte[] body, int fromBytes, int toBytes) {
     this.body = body;
@@ -47,56 +48,58 @@ final class ProduceParser {
     this.toBytes = toBytes;
   }
 
-  /** Reads {@code body[fromBytes, toBytes)}, which are valid UTF-8. */
+  /** Parses {@code body[fromBytes, toBytes)}, which must be valid UTF-8. */
   static ProduceFields read(byte[] body, int fromBytes, int toBytes) throws InvalidJsonException {
     ProduceParser parser = new ProduceParser(body, fromBytes, toBytes);
     try {
       return parser.read();
     } catch (JacksonException | IllegalStateException e) {
-      throw parser.atIndex(new InvalidJsonException(Json.refusal(e)));
+      throw parser.withEventIndex(new InvalidJsonException(Json.parseError(e)));
     } catch (InvalidJsonException e) {
-      throw parser.atIndex(e);
+      throw parser.withEventIndex(e);
     }
   }
 
   private ProduceFields read() throws InvalidJsonException {
     try (JsonParser parser = Json.parser(body, fromBytes, toBytes)) {
-      EventParser single = new EventParser(FIELDS, parser, body, fromBytes, toBytes);
-      readDocument(parser, single);
-      fields.firstOfSingle = single.firstField();
-      fields.single = single.end();
+      EventParser topLevelEvent = new EventParser(FIELDS, parser, body, fromBytes, toBytes);
+      readDocument(parser, topLevelEvent);
+      fields.firstTopLevelEventField = topLevelEvent.firstField();
+      fields.singleEvent = topLevelEvent.build();
       return fields;
     }
   }
 
-  private void readDocument(JsonParser parser, EventParser single) throws InvalidJsonException {
-    JsonToken first = parser.nextToken();
-    if (first == null) {
+  private void readDocument(JsonParser parser, EventParser topLevelEvent)
+      throws InvalidJsonException {
+    JsonToken firstToken = parser.nextToken();
+    if (firstToken == null) {
       throw InvalidJsonException.field("topic", "A JSON object with \"topic\" is required.");
     }
-    if (first != JsonToken.START_OBJECT) {
+    if (firstToken != JsonToken.START_OBJECT) {
       throw InvalidJsonException.body("The body must be a JSON object.");
     }
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
-      if (!names.add(name)) {
-        throw InvalidJsonException.twice(name);
+      if (!seenNames.add(name)) {
+        throw InvalidJsonException.duplicateField(name);
       }
       switch (name) {
-        case "topic" -> fields.topic = text(parser, name);
-        case "cluster" -> fields.cluster = text(parser, name);
-        case "results" -> fields.results = text(parser, name);
-        case "producer_id" -> fields.producerId = number(parser, name, 1, Long.MAX_VALUE);
-        case "sequence" -> fields.sequence = number(parser, name, 0, Long.MAX_VALUE);
-        case "timeout_ms" -> fields.timeoutMs = number(parser, name, 1, ProduceBody.MAX_TIMEOUT_MS);
+        case "topic" -> fields.topic = readString(parser, name);
+        case "cluster" -> fields.cluster = readString(parser, name);
+        case "results" -> fields.results = readString(parser, name);
+        case "producer_id" -> fields.producerId = readLong(parser, name, 1, Long.MAX_VALUE);
+        case "sequence" -> fields.sequence = readLong(parser, name, 0, Long.MAX_VALUE);
+        case "timeout_ms" ->
+            fields.timeoutMs = readLong(parser, name, 1, ProduceBody.MAX_TIMEOUT_MS);
         case EVENTS -> readEvents(parser);
-        default -> single.field(name);
+        default -> topLevelEvent.readField(name);
       }
     }
     if (parser.nextToken() != null) {
       throw InvalidJsonException.body(
-          "Nothing may follow the JSON object; several, one per line, need Content-Type:"
-              + " application/x-ndjson.");
+          "Unexpected content after the JSON object. To send one object per line, use"
+              + " Content-Type: application/x-ndjson.");
     }
   }
 
@@ -105,37 +108,40 @@ final class ProduceParser {
       throw InvalidJsonException.field(EVENTS, "\"events\" must be a list of objects.");
     }
     fields.events = new ArrayList<>();
-    EventParser event = new EventParser(EventParser.FIELDS, parser, body, fromBytes, toBytes);
-    for (index = 0; parser.nextToken() != JsonToken.END_ARRAY; index++) {
-      if (index == ProduceBody.MAX_EVENTS) {
-        index = NO_INDEX;
+    EventParser eventParser = new EventParser(EventParser.FIELDS, parser, body, fromBytes, toBytes);
+    for (eventIndex = 0; parser.nextToken() != JsonToken.END_ARRAY; eventIndex++) {
+      if (eventIndex == ProduceBody.MAX_EVENTS) {
+        eventIndex = NO_INDEX;
         throw new InvalidJsonException(
             ServiceError.of(
                     ErrorCode.BATCH_TOO_LARGE,
-                    "More than " + ProduceBody.MAX_EVENTS + " events in one body.")
+                    "A JSON body may contain at most " + ProduceBody.MAX_EVENTS + " events.")
                 .inField(EVENTS));
       }
       if (parser.currentToken() != JsonToken.START_OBJECT) {
         throw InvalidJsonException.field(EVENTS, "Every event must be a JSON object.");
       }
-      event.begin();
+      eventParser.reset();
       while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
-        event.field(parser.currentName());
+        eventParser.readField(parser.currentName());
       }
-      fields.events.add(event.end());
+      fields.events.add(eventParser.build());
     }
-    index = NO_INDEX;
+    eventIndex = NO_INDEX;
   }
 
-  /** Reads a whole number. A {@code null} is the same as leaving the field out. */
-  private static long number(JsonParser parser, String name, long lowest, long highest)
+  /**
+   * Reads an integer within the inclusive bounds. JSON {@code null} is treated as an absent field.
+   */
+  private static long readLong(JsonParser parser, String name, long min, long max)
       throws InvalidJsonException {
     return parser.nextToken() == JsonToken.VALUE_NULL
-        ? ProduceFields.NOT_SAID
-        : EventParser.integer(parser, name, lowest, highest);
+        ? ProduceFields.UNSET
+        : EventParser.readInteger(parser, name, min, max);
   }
 
-  private static @Nullable String text(JsonParser parser, String name) throws InvalidJsonException {
+  private static @Nullable String readString(JsonParser parser, String name)
+      throws InvalidJsonException {
     JsonToken token = parser.nextToken();
     if (token != JsonToken.VALUE_NULL && token != JsonToken.VALUE_STRING) {
       throw InvalidJsonException.field(name, "\"" + name + "\" must be a string.");
@@ -143,7 +149,7 @@ final class ProduceParser {
     return token == JsonToken.VALUE_NULL ? null : parser.getString();
   }
 
-  private InvalidJsonException atIndex(InvalidJsonException e) {
-    return index == NO_INDEX ? e : new InvalidJsonException(e.refusal().atIndex(index));
+  private InvalidJsonException withEventIndex(InvalidJsonException e) {
+    return eventIndex == NO_INDEX ? e : new InvalidJsonException(e.error().atIndex(eventIndex));
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.http.codec;
 import io.ottla.http.json.InvalidJsonException;
 import java.util.Optional;
 
-/** The field {@code view}, with which a client asks for a list of summaries. Stateless. */
+/** Parses the {@code view} parameter, which selects summaries instead of full descriptions. */
 public final class SummaryView {
   /** The name of the field. */
   public static final String FIELD = "view";
@@ -12,11 +12,15 @@ public final class SummaryView {
 
   private SummaryView() {}
 
-  /** Returns whether summaries are asked for. */
-  public static boolean isAsked(Fields fields) throws InvalidJsonException {
+  /**
+   * Returns whether the request has {@code view=summary}.
+   *
+   * @throws InvalidJsonException if {@code view} has any other value
+   */
+  public static boolean isRequested(Fields fields) throws InvalidJsonException {
     Optional<String> view = fields.text(FIELD);
     if (view.isPresent() && !view.get().equals(SUMMARY)) {
-      throw fields.invalid(FIELD, "must be " + SUMMARY + ", or left out");
+      throw fields.invalid(FIELD, "must be " + SUMMARY + " or omitted");
     }
     return view.isPresent();
   }

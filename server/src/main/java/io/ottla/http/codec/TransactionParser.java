@@ -10,25 +10,27 @@ import java.util.Set;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 
-/** Reads the events of {@code POST /transaction}, each of which names its topic. Stateless. */
+/** Parses the events of {@code POST /transaction}, each of which specifies its own topic. */
 public final class TransactionParser {
   private static final String EVENTS = "events";
-  private static final KnownFields KNOWN = EventParser.FIELDS.and(Set.of("topic"));
+  private static final KnownFields EVENT_FIELDS = EventParser.FIELDS.and(Set.of("topic"));
 
   private TransactionParser() {}
 
   /**
-   * Returns the events, whose values are slices of the body. {@code fields} were read from it, so
-   * it is valid JSON.
+   * Parses the {@code events} array. The event values are slices of {@code body}.
+   *
+   * @param fields the fields already parsed from {@code body}, which is therefore valid JSON
+   * @return the events, or an empty list if there are none
    */
-  public static List<TopicEvent> events(Fields fields, byte[] body, int lengthBytes)
+  public static List<TopicEvent> parseEvents(Fields fields, byte[] body, int lengthBytes)
       throws InvalidJsonException {
-    List<Fields> listed = fields.objects(EVENTS, KNOWN);
+    List<Fields> eventObjects = fields.objects(EVENTS, EVENT_FIELDS);
     List<TopicEvent> events = new ArrayList<>();
-    if (listed.isEmpty()) {
+    if (eventObjects.isEmpty()) {
       return events;
     }
-    int from = Json.afterByteOrderMark(body, lengthBytes);
+    int from = Json.byteOrderMarkLength(body, lengthBytes);
     try (JsonParser parser = Json.parser(body, from, lengthBytes)) {
       parser.nextToken();
       while (!EVENTS.equals(parser.nextName())) {
@@ -36,25 +38,25 @@ public final class TransactionParser {
         parser.skipChildren();
       }
       parser.nextToken();
-      EventParser event = new EventParser(KNOWN, parser, body, from, lengthBytes);
-      for (Fields one : listed) {
-        String topic = one.requiredText("topic");
+      EventParser eventParser = new EventParser(EVENT_FIELDS, parser, body, from, lengthBytes);
+      for (Fields eventObject : eventObjects) {
+        String topic = eventObject.requiredText("topic");
         parser.nextToken();
-        event.begin();
+        eventParser.reset();
         for (String name = parser.nextName(); name != null; name = parser.nextName()) {
           if (name.equals("topic")) {
             parser.nextToken();
           } else {
-            event.field(name);
+            eventParser.readField(name);
           }
         }
-        events.add(new TopicEvent(topic, event.end()));
+        events.add(new TopicEvent(topic, eventParser.build()));
       }
       return events;
     } catch (JacksonException e) {
-      throw new InvalidJsonException(Json.refusal(e).atIndex(events.size()));
+      throw new InvalidJsonException(Json.parseError(e).atIndex(events.size()));
     } catch (InvalidJsonException e) {
-      throw new InvalidJsonException(e.refusal().atIndex(events.size()));
+      throw new InvalidJsonException(e.error().atIndex(events.size()));
     }
   }
 }

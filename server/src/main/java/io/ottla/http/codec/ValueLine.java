@@ -4,8 +4,8 @@ import io.ottla.cluster.append.Event;
 import io.ottla.http.json.Ascii;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.Json;
-import io.ottla.http.json.JsonScan;
-import io.ottla.http.json.JsonScan.Finding;
+import io.ottla.http.json.JsonScanner;
+import io.ottla.http.json.JsonScanner.ScanResult;
 import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.Utf8;
 import java.nio.ByteBuffer;
@@ -15,66 +15,69 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 
 /**
- * Reads lines that are values, whose key may stand within them. A {@code null} is a tombstone.
- * Immutable.
+ * Parses each line as an event value, and optionally extracts the key from it. JSON {@code null} is
+ * a tombstone. Immutable.
  */
 public final class ValueLine implements LineParser {
-  private final @Nullable KeyPointer key;
-  private final boolean mayHaveNone;
+  private final @Nullable KeyPointer keyPointer;
+  private final boolean keyOptional;
   private final @Nullable Integer partition;
 
   /**
-   * Creates a parser of lines for one partition, or for the partitions of their keys.
+   * Creates a parser that rejects values in which the key pointer finds no key.
    *
-   * @param key the place of the key in a value; null if there are no keys
-   * @param partition the partition; null if it is chosen by key, or round-robin
+   * @param keyPointer the location of the key within a value, or null for events without keys
+   * @param partition the target partition, or null to partition by key or round-robin
    */
-  public ValueLine(@Nullable KeyPointer key, @Nullable Integer partition) {
-    this(key, false, partition);
+  public ValueLine(@Nullable KeyPointer keyPointer, @Nullable Integer partition) {
+    this(keyPointer, false, partition);
   }
 
   /**
-   * Creates a parser of lines that may lack a key.
+   * Creates a parser with configurable handling of missing keys.
    *
-   * @param mayHaveNone whether a value without a string or a number at that place is an event
-   *     without a key; else it is refused
+   * @param keyOptional if true, a value with no string or number at the pointer becomes an event
+   *     without a key; if false, it is rejected
    */
-  public ValueLine(@Nullable KeyPointer key, boolean mayHaveNone, @Nullable Integer partition) {
-    this.key = key;
-    this.mayHaveNone = mayHaveNone;
+  public ValueLine(
+      @Nullable KeyPointer keyPointer, boolean keyOptional, @Nullable Integer partition) {
+    this.keyPointer = keyPointer;
+    this.keyOptional = keyOptional;
     this.partition = partition;
   }
 
   @Override
   public Event parse(byte[] bytes, int from, int to) throws InvalidJsonException {
-    if (JsonScan.scan(bytes, from, to) == Finding.NOT_JSON) {
-      throw notJson("line", bytes, from, to);
+    if (JsonScanner.scan(bytes, from, to) == ScanResult.NOT_JSON) {
+      throw invalidJson("line", bytes, from, to);
     }
-    ByteBuffer keyBytes = key == null ? null : key.textIn(bytes, from, to, mayHaveNone);
-    // Only null begins with an "n".
+    ByteBuffer keyBytes =
+        keyPointer == null ? null : keyPointer.extractKey(bytes, from, to, keyOptional);
+    // The only JSON value that starts with 'n' is null.
     ByteBuffer value = bytes[from] == 'n' ? null : Ascii.slice(bytes, from, to);
     return new Event(partition, keyBytes, value, List.of(), Event.NO_TIMESTAMP);
   }
 
   /**
-   * Returns the exception for bytes that are not a JSON value.
+   * Returns an exception that explains why the bytes are not a single JSON value.
    *
-   * @param what the name of these bytes in the message
+   * @param subject what the message calls the input, such as {@code "line"}
    */
-  static InvalidJsonException notJson(String what, byte[] bytes, int from, int to) {
+  static InvalidJsonException invalidJson(String subject, byte[] bytes, int from, int to) {
     if (!Utf8.isValid(bytes, from, to)) {
-      return InvalidJsonException.body("The " + what + " is not valid UTF-8.");
+      return InvalidJsonException.body("The " + subject + " is not valid UTF-8.");
     }
     try (JsonParser parser = Json.parser(bytes, from, to)) {
       parser.nextToken();
       parser.skipChildren();
       parser.finishToken();
       if (parser.nextToken() != null) {
-        return InvalidJsonException.body("Nothing may follow the " + what + "'s JSON value.");
+        return InvalidJsonException.body(
+            "The " + subject + " has unexpected content after its JSON value.");
       }
     } catch (JacksonException | IllegalStateException e) {
-      return new InvalidJsonException(Json.refusal(what, e));
+      return new InvalidJsonException(Json.parseError(subject, e));
     }
-    return InvalidJsonException.body("The " + what + " is not valid JSON.");
+    return InvalidJsonException.body("The " + subject + " is not valid JSON.");
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The forms in which events and their fields are sent: bodies of {@code POST /events}, lines of
- * uploads, and events in answers. The routes call these classes on the threads of their requests.
+ * Parsers and writers for events and request fields: {@code POST /events} bodies, upload lines, and
+ * events in responses. Handlers call these classes on the request thread.
  */
 @NullMarked
 package io.ottla.http.codec;

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** A broker in the description of its cluster. */
+/** JSON representation of a broker within a cluster description. */
 record BrokerJson(
     int id,
     String host,

@@ -9,7 +9,7 @@ import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
 import java.util.List;
 import java.util.Optional;
 
-/** The result of a comparison of replicas. */
+/** JSON response of a replica consistency check. */
 record CheckJson(
     String cluster,
     boolean equal,
@@ -17,7 +17,7 @@ record CheckJson(
     @JsonInclude(Include.NON_ABSENT) Optional<String> cursor,
     List<PartitionCheckJson> partitions) {
 
-  /** The result for the replicas of one partition. */
+  /** The check result for one partition. */
   private record PartitionCheckJson(
       String topic,
       int partition,
@@ -29,7 +29,7 @@ record CheckJson(
       long comparedBytes,
       boolean equal,
       List<Integer> differing,
-      List<Damaged> damaged) {
+      List<DamagedRangeJson> damaged) {
 
     static PartitionCheckJson of(PartitionCheck check) {
       return new PartitionCheckJson(
@@ -43,12 +43,12 @@ record CheckJson(
           check.bytes(),
           check.equal(),
           check.differing(),
-          check.damaged().stream().map(Damaged::of).toList());
+          check.damaged().stream().map(DamagedRangeJson::of).toList());
     }
   }
 
-  /** A range of a replica's bytes that is not a whole batch. */
-  private record Damaged(
+  /** A byte range in a replica's file that does not contain an intact batch. */
+  private record DamagedRangeJson(
       int broker,
       String file,
       long positionBytes,
@@ -56,8 +56,8 @@ record CheckJson(
       long startOffset,
       long nextOffset) {
 
-    static Damaged of(Damage damage) {
-      return new Damaged(
+    static DamagedRangeJson of(Damage damage) {
+      return new DamagedRangeJson(
           damage.broker(),
           damage.file().toString().replace('\\', '/'),
           damage.positionBytes(),

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** A cluster with its brokers. The description of a single cluster has its topics, too. */
+/**
+ * JSON representation of a cluster and its brokers. Topics are included only when a single cluster
+ * is described.
+ */
 record ClusterJson(
     String durability,
     UUID clusterId,
@@ -28,13 +31,13 @@ record ClusterJson(
     List<BrokerJson> brokers,
     Optional<String> kafka,
     Instant createdAt,
-    @JsonInclude(Include.NON_ABSENT) Optional<List<SetAsideJson>> quarantined,
+    @JsonInclude(Include.NON_ABSENT) Optional<List<QuarantinedJson>> quarantined,
     @JsonInclude(Include.NON_ABSENT) Optional<List<TopicOutlineJson>> topics) {
 
-  /** A directory that was set aside from a broker's place. */
-  private record SetAsideJson(String path, Instant since, long sizeBytes, String reason) {
-    static SetAsideJson of(QuarantinedDirectory directory) {
-      return new SetAsideJson(
+  /** A quarantined broker directory. */
+  private record QuarantinedJson(String path, Instant since, long sizeBytes, String reason) {
+    static QuarantinedJson of(QuarantinedDirectory directory) {
+      return new QuarantinedJson(
           directory.path().toString(),
           directory.since(),
           directory.sizeBytes(),
@@ -66,7 +69,9 @@ record ClusterJson(
         cluster.brokers().stream().map(BrokerJson::of).toList(),
         cluster.kafkaBootstrap(),
         Instant.ofEpochMilli(cluster.createdAtMs()),
-        cluster.quarantined().map(all -> all.stream().map(SetAsideJson::of).toList()),
-        cluster.topics().map(all -> all.stream().map(TopicOutlineJson::of).toList()));
+        cluster
+            .quarantined()
+            .map(directories -> directories.stream().map(QuarantinedJson::of).toList()),
+        cluster.topics().map(topics -> topics.stream().map(TopicOutlineJson::of).toList()));
   }
 }

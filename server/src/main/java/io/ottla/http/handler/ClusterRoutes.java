@@ -32,36 +32,37 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
-/** The routes of clusters and their brokers. Thread-safe. */
+/** Routes that manage clusters and their brokers. Thread-safe. */
 public final class ClusterRoutes {
   private static final KnownFields CREATE_FIELDS =
       KnownFields.of(Set.of("name", "num_brokers", "log_directory", "partitions", "kafka_port"))
           .and(TopicFields.RETENTION);
-  private static final int DEFAULT_CHECK_MS = 10_000;
-  private static final int MAX_CHECK_MS = 50_000;
+  private static final int DEFAULT_CHECK_TIMEOUT_MS = 10_000;
+  private static final int MAX_CHECK_TIMEOUT_MS = 50_000;
 
-  private final Services use;
+  private final Services services;
 
-  public ClusterRoutes(Services use) {
-    this.use = use;
+  public ClusterRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/cluster", this::create).needs(OPERATE),
-        Route.listing("/cluster", this::list).needs(DESCRIBE),
-        Route.listing("/cluster/{name}", this::describe).needs(DESCRIBE),
-        Route.listing("/cluster/{name}/check", this::check).needs(OPERATE),
-        Route.of("PATCH", "/cluster/{name}", this::alter).needs(OPERATE),
-        Route.of("DELETE", "/cluster/{name}", this::delete).needs(OPERATE),
-        Route.of("POST", "/cluster/{name}/brokers/{id}/stop", this::stopBroker).needs(OPERATE),
-        Route.of("POST", "/cluster/{name}/brokers/{id}/start", this::startBroker).needs(OPERATE));
+        Route.of("POST", "/cluster", this::create).requires(OPERATE),
+        Route.listing("/cluster", this::list).requires(DESCRIBE),
+        Route.listing("/cluster/{name}", this::describe).requires(DESCRIBE),
+        Route.listing("/cluster/{name}/check", this::check).requires(OPERATE),
+        Route.of("PATCH", "/cluster/{name}", this::alter).requires(OPERATE),
+        Route.of("DELETE", "/cluster/{name}", this::delete).requires(OPERATE),
+        Route.of("POST", "/cluster/{name}/brokers/{id}/stop", this::stopBroker).requires(OPERATE),
+        Route.of("POST", "/cluster/{name}/brokers/{id}/start", this::startBroker)
+            .requires(OPERATE));
   }
 
-  /** {@code POST /cluster}: makes a cluster. */
+  /** {@code POST /cluster}: creates a cluster. */
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(CREATE_FIELDS);
-    var wanted =
+    var newCluster =
         new Clusters.NewCluster(
             fields.requiredText("name"),
             fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS),
@@ -69,21 +70,22 @@ public final class ClusterRoutes {
             TopicFields.partitions(fields),
             TopicFields.retentionHours(fields),
             kafkaPort(fields));
-    return Reply.json(201, ClusterJson.of(orProblem(use.clusters().create(wanted))));
+    return Reply.json(201, ClusterJson.of(orProblem(services.clusters().create(newCluster))));
   }
 
-  record ListedClusters(
-      List<ClusterJson> clusters, @JsonInclude(Include.NON_EMPTY) List<Unserved> offline) {}
+  record ClusterListJson(
+      List<ClusterJson> clusters,
+      @JsonInclude(Include.NON_EMPTY) List<OfflineClusterJson> offline) {}
 
-  /** A cluster that is on disk, but is not served. */
-  record Unserved(
+  /** A cluster that exists on disk but is offline. */
+  record OfflineClusterJson(
       String logDirectory,
       @JsonInclude(Include.NON_ABSENT) Optional<String> name,
       String state,
       String reason) {
 
-    static Unserved of(OfflineCluster cluster) {
-      return new Unserved(
+    static OfflineClusterJson of(OfflineCluster cluster) {
+      return new OfflineClusterJson(
           cluster.logDirectory(),
           cluster.name(),
           cluster.state().name().toLowerCase(Locale.ROOT),
@@ -91,21 +93,21 @@ public final class ClusterRoutes {
     }
   }
 
-  /** {@code GET /cluster}: all clusters, and those on disk that are not served, if any. */
+  /** {@code GET /cluster}: lists all clusters, including offline ones. */
   private Reply list(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    var clusters = use.describeClusters(request.rights());
+    var clusters = services.describeClusters(request.permissions());
     return Reply.json(
         200,
-        new ListedClusters(
+        new ClusterListJson(
             clusters.describeAll().stream().map(ClusterJson::of).toList(),
-            clusters.offlineClusters().stream().map(Unserved::of).toList()));
+            clusters.offlineClusters().stream().map(OfflineClusterJson::of).toList()));
   }
 
-  /** {@code GET /cluster/{name}}: a cluster with its topics, or without them. */
+  /** {@code GET /cluster/{name}}: describes a cluster. The summary view omits its topics. */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    boolean isSummary = SummaryView.isAsked(request.fields(Set.of(SummaryView.FIELD)));
-    var clusters = use.describeClusters(request.rights());
+    boolean isSummary = SummaryView.isRequested(request.fields(Set.of(SummaryView.FIELD)));
+    var clusters = services.describeClusters(request.permissions());
     String name = request.pathParameter(0);
     ClusterDescription cluster =
         orProblem(isSummary ? clusters.summarize(name) : clusters.describe(name));
@@ -113,61 +115,65 @@ public final class ClusterRoutes {
   }
 
   /**
-   * {@code GET /cluster/{name}/check}: tells whether the replicas of a cluster hold the same data.
+   * {@code GET /cluster/{name}/check}: checks that the replicas of a cluster contain the same data.
    */
   private Reply check(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("topic", "cursor", "timeout_ms"));
-    Optional<String> text = fields.text("cursor");
-    Optional<CheckCursor> cursor = text.flatMap(CheckCursor::parse);
-    if (text.isPresent() && cursor.isEmpty()) {
-      throw fields.invalid("cursor", "must be the cursor of an answer before");
+    Optional<String> cursorText = fields.text("cursor");
+    Optional<CheckCursor> cursor = cursorText.flatMap(CheckCursor::parse);
+    if (cursorText.isPresent() && cursor.isEmpty()) {
+      throw fields.invalid("cursor", "must be a cursor from a previous response");
     }
-    int timeoutMs = fields.integer("timeout_ms", 1, MAX_CHECK_MS).orElse(DEFAULT_CHECK_MS);
-    ClusterCheck found =
+    int timeoutMs =
+        fields.integer("timeout_ms", 1, MAX_CHECK_TIMEOUT_MS).orElse(DEFAULT_CHECK_TIMEOUT_MS);
+    ClusterCheck result =
         orProblem(
-            use.checkCluster()
+            services
+                .checkCluster()
                 .check(
                     new CheckCluster.CheckRequest(
                         request.pathParameter(0),
                         fields.text("topic"),
                         cursor,
                         Duration.ofMillis(timeoutMs))));
-    return Reply.json(200, CheckJson.of(found));
+    return Reply.json(200, CheckJson.of(result));
   }
 
-  /** {@code PATCH /cluster/{name}}: changes the ports for Kafka's clients, or adds brokers. */
+  /** {@code PATCH /cluster/{name}}: changes the Kafka ports or adds brokers. */
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("kafka_port", "num_brokers"));
     OptionalInt kafkaPort = kafkaPort(fields);
-    OptionalInt brokers = fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS);
-    if (brokers.isPresent() && kafkaPort.isPresent()) {
-      throw fields.invalid("num_brokers", "must be the only change of its request");
+    OptionalInt numBrokers = fields.integer("num_brokers", 1, ClusterIdentity.MAX_BROKERS);
+    if (numBrokers.isPresent() && kafkaPort.isPresent()) {
+      throw fields.invalid("num_brokers", "cannot be combined with \"kafka_port\"");
     }
     String name = request.pathParameter(0);
     return Reply.json(
         200,
         ClusterJson.of(
             orProblem(
-                brokers.isPresent()
-                    ? use.clusters().split(name, brokers.getAsInt())
-                    : use.clusters().alter(name, kafkaPort))));
+                numBrokers.isPresent()
+                    ? services.clusters().split(name, numBrokers.getAsInt())
+                    : services.clusters().alter(name, kafkaPort))));
   }
 
-  /** Returns the choice of ports, for which {@code null} stands for none. */
+  /** Reads {@code kafka_port}. An explicit JSON {@code null} disables the Kafka ports. */
   private static OptionalInt kafkaPort(Fields fields) throws InvalidJsonException {
     return fields.isNull("kafka_port")
         ? OptionalInt.of(KafkaPorts.NONE)
         : fields.integer("kafka_port", 0, KafkaPorts.MAX_PORT);
   }
 
-  /** {@code DELETE /cluster/{name}}: removes a cluster and its directory. */
+  /** {@code DELETE /cluster/{name}}: deletes a cluster and its directory. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
-    orProblem(use.clusters().delete(request.pathParameter(0)));
+    orProblem(services.clusters().delete(request.pathParameter(0)));
     return Reply.noContent();
   }
 
-  /** {@code POST /cluster/{name}/brokers/{id}/stop}: stops a broker, cleanly or as in a crash. */
+  /**
+   * {@code POST /cluster/{name}/brokers/{id}/stop}: stops a broker cleanly or simulates a crash.
+   */
   private Reply stopBroker(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("mode"));
     StopMode mode =
@@ -177,14 +183,16 @@ public final class ClusterRoutes {
           default -> throw fields.invalid("mode", "must be clean or crash");
         };
     int id = brokerId(request);
-    return changed(orProblem(use.clusters().stopBroker(request.pathParameter(0), id, mode)));
+    return brokerStateReply(
+        orProblem(services.clusters().stopBroker(request.pathParameter(0), id, mode)));
   }
 
-  /** {@code POST /cluster/{name}/brokers/{id}/start}: starts a broker that was stopped. */
+  /** {@code POST /cluster/{name}/brokers/{id}/start}: starts a stopped broker. */
   private Reply startBroker(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     int id = brokerId(request);
-    return changed(orProblem(use.clusters().startBroker(request.pathParameter(0), id)));
+    return brokerStateReply(
+        orProblem(services.clusters().startBroker(request.pathParameter(0), id)));
   }
 
   private static int brokerId(Request request) throws InvalidJsonException {
@@ -192,12 +200,14 @@ public final class ClusterRoutes {
         request
             .pathNumber(1, 9)
             .orElseThrow(
-                () -> InvalidJsonException.field("id", "A broker's \"id\" is a number from 1."));
+                () ->
+                    InvalidJsonException.field(
+                        "id", "The broker \"id\" must be a positive integer."));
   }
 
-  private record ChangedBroker(int id, String state) {}
+  private record BrokerStateJson(int id, String state) {}
 
-  static Reply changed(BrokerDescription broker) {
-    return Reply.json(200, new ChangedBroker(broker.id(), BrokerJson.state(broker)));
+  static Reply brokerStateReply(BrokerDescription broker) {
+    return Reply.json(200, new BrokerStateJson(broker.id(), BrokerJson.state(broker)));
   }
 }

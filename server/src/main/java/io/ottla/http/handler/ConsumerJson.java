@@ -10,10 +10,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * A consumer with its subscription and its partitions.
+ * JSON representation of a consumer, its subscription and its assigned partitions.
  *
  * @param topics empty if the consumer has no subscription
- * @param from the start position: a word, or a time in milliseconds
+ * @param from the start position: {@code "earliest"}, {@code "latest"} or epoch milliseconds
  */
 record ConsumerJson(
     long consumerId,
@@ -37,7 +37,7 @@ record ConsumerJson(
         membership.group(),
         consumer.cluster(),
         settings.map(ConsumerSettings::topics).orElse(List.of()),
-        settings.map(known -> from(known.from())),
+        settings.map(value -> startPosition(value.from())),
         settings.map(ConsumerSettings::sessionTimeoutMs),
         settings.map(ConsumerSettings::autoCommit),
         consumer.active(),
@@ -47,7 +47,7 @@ record ConsumerJson(
         Instant.ofEpochMilli(consumer.createdAtMs()));
   }
 
-  private static Object from(StartFrom from) {
+  private static Object startPosition(StartFrom from) {
     return switch (from) {
       case StartFrom.Earliest() -> "earliest";
       case StartFrom.Latest() -> "latest";

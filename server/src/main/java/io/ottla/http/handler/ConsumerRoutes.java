@@ -24,34 +24,34 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The routes of consumers. Thread-safe. */
+/** Routes that manage consumers. Thread-safe. */
 public final class ConsumerRoutes {
   private static final Set<String> CREATE_FIELDS =
       Set.of(
           "topics", "cluster", "group", "client_id", "from", "session_timeout_ms", "auto_commit");
   private static final long DEFAULT_SESSION_TIMEOUT_MS =
       PollEvents.DEFAULT_SESSION_TIMEOUT.toMillis();
-  private static final int DEFAULT_CONSUMERS = 100;
+  private static final int DEFAULT_MAX_CONSUMERS = 100;
   private static final int MAX_CONSUMERS = 10_000;
-  private static final Set<String> KNOWN_OF_OFFSET = Set.of("topic", "partition", "offset");
+  private static final Set<String> OFFSET_FIELDS = Set.of("topic", "partition", "offset");
 
-  private final Services use;
+  private final Services services;
 
-  public ConsumerRoutes(Services use) {
-    this.use = use;
+  public ConsumerRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/consumer", this::create).ofNode().needs(CONSUME),
-        Route.listing("/consumer", this::list).needs(DESCRIBE),
-        Route.listing("/consumer/{id}", this::describe).ofNode().needs(DESCRIBE),
-        Route.of("DELETE", "/consumer/{id}", this::delete).ofNode().needs(CONSUME),
-        Route.of("POST", "/consumer/{id}/heartbeat", this::heartbeat).ofNode().needs(CONSUME),
-        Route.of("POST", "/consumer/{id}/seek", this::seek).ofNode().needs(CONSUME));
+        Route.of("POST", "/consumer", this::create).onAnyNode().requires(CONSUME),
+        Route.listing("/consumer", this::list).requires(DESCRIBE),
+        Route.listing("/consumer/{id}", this::describe).onAnyNode().requires(DESCRIBE),
+        Route.of("DELETE", "/consumer/{id}", this::delete).onAnyNode().requires(CONSUME),
+        Route.of("POST", "/consumer/{id}/heartbeat", this::heartbeat).onAnyNode().requires(CONSUME),
+        Route.of("POST", "/consumer/{id}/seek", this::seek).onAnyNode().requires(CONSUME));
   }
 
-  /** {@code POST /consumer}: makes a consumer of one or several topics. */
+  /** {@code POST /consumer}: creates a consumer subscribed to one or more topics. */
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(CREATE_FIELDS);
     List<String> topics = fields.texts("topics");
@@ -69,21 +69,22 @@ public final class ConsumerRoutes {
                     Consumers.MAX_SESSION_TIMEOUT_MS)
                 .orElse(DEFAULT_SESSION_TIMEOUT_MS),
             fields.bool("auto_commit").orElse(true));
-    var wanted =
+    var newConsumer =
         new Consumers.NewConsumer(
             fields.text("cluster"), fields.text("group"), settings, request.memberClient(fields));
-    return Reply.json(201, orProblem(use.consumers(request.rights()).create(wanted)));
+    return Reply.json(
+        201, orProblem(services.consumers(request.permissions()).create(newConsumer)));
   }
 
-  record ListedConsumers(List<ListedConsumer> consumers) {}
+  record ConsumerListJson(List<ConsumerSummaryJson> consumers) {}
 
   /**
-   * A consumer in the list.
+   * An entry in the consumer list.
    *
-   * @param clientId null if the consumer gave no name
-   * @param address null if it is not known
+   * @param clientId empty if the consumer did not set a client id
+   * @param address empty if unknown
    */
-  record ListedConsumer(
+  record ConsumerSummaryJson(
       String memberId,
       OptionalLong consumerId,
       String group,
@@ -95,8 +96,8 @@ public final class ConsumerRoutes {
       Instant lastSeenAt,
       List<String> topics,
       int numPartitions) {
-    static ListedConsumer of(ConsumerSummary consumer) {
-      return new ListedConsumer(
+    static ConsumerSummaryJson of(ConsumerSummary consumer) {
+      return new ConsumerSummaryJson(
           consumer.memberId(),
           consumer.consumerId(),
           consumer.group(),
@@ -111,30 +112,34 @@ public final class ConsumerRoutes {
     }
   }
 
-  /** {@code GET /consumer}: the consumers that were seen last, of all groups or of one. */
+  /**
+   * {@code GET /consumer}: lists the most recently seen consumers, optionally filtered by group.
+   */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "group", "max_consumers"));
-    int most = fields.integer("max_consumers", 1, MAX_CONSUMERS).orElse(DEFAULT_CONSUMERS);
+    int maxConsumers =
+        fields.integer("max_consumers", 1, MAX_CONSUMERS).orElse(DEFAULT_MAX_CONSUMERS);
     List<ConsumerSummary> consumers =
         orProblem(
-            use.describeConsumers(request.rights())
-                .listRecent(fields.text("cluster"), fields.text("group"), most));
+            services
+                .describeConsumers(request.permissions())
+                .listRecent(fields.text("cluster"), fields.text("group"), maxConsumers));
     return Reply.json(
-        200, new ListedConsumers(consumers.stream().map(ListedConsumer::of).toList()));
+        200, new ConsumerListJson(consumers.stream().map(ConsumerSummaryJson::of).toList()));
   }
 
-  /** {@code GET /consumer/{id}}: one consumer. */
+  /** {@code GET /consumer/{id}}: describes a consumer. */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     ConsumerDescription consumer =
-        orProblem(use.describeConsumers(request.rights()).describe(consumerId(request)));
+        orProblem(services.describeConsumers(request.permissions()).describe(consumerId(request)));
     return Reply.json(200, ConsumerJson.of(consumer));
   }
 
-  /** {@code DELETE /consumer/{id}}: takes a consumer out of its group and forgets it. */
+  /** {@code DELETE /consumer/{id}}: removes a consumer from its group and deletes it. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
-    orProblem(use.consumers(request.rights()).delete(consumerId(request)));
+    orProblem(services.consumers(request.permissions()).delete(consumerId(request)));
     return Reply.noContent();
   }
 
@@ -142,7 +147,7 @@ public final class ConsumerRoutes {
   private Reply heartbeat(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     return Reply.json(
-        200, orProblem(use.consumers(request.rights()).heartbeat(consumerId(request))));
+        200, orProblem(services.consumers(request.permissions()).heartbeat(consumerId(request))));
   }
 
   /** {@code POST /consumer/{id}/seek}: moves a consumer's positions. */
@@ -151,19 +156,22 @@ public final class ConsumerRoutes {
     long consumerId = consumerId(request);
     Optional<StartFrom> to = fields.startFrom("to");
     if (to.isPresent() == fields.has("offsets")) {
-      throw InvalidJsonException.field("to", "Either \"to\" or \"offsets\" says where to.");
+      throw InvalidJsonException.field("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }
-    SeekRequest wanted =
+    SeekRequest seekRequest =
         to.isPresent()
             ? new SeekRequest.To(consumerId, to.get())
-            : new SeekRequest.Offsets(consumerId, OffsetRoutes.offsets(fields, KNOWN_OF_OFFSET));
-    return Reply.json(200, orProblem(use.seekConsumer(request.rights()).seek(wanted)));
+            : new SeekRequest.Offsets(consumerId, OffsetRoutes.parseOffsets(fields, OFFSET_FIELDS));
+    return Reply.json(
+        200, orProblem(services.seekConsumer(request.permissions()).seek(seekRequest)));
   }
 
   private static long consumerId(Request request) throws InvalidJsonException {
     return request
         .pathNumber(0, 18)
         .orElseThrow(
-            () -> InvalidJsonException.field("id", "A consumer's \"id\" is a number from 1."));
+            () ->
+                InvalidJsonException.field(
+                    "id", "The consumer \"id\" must be a positive integer."));
   }
 }

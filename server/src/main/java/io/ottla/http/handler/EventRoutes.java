@@ -12,9 +12,9 @@ import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.wire.body.BodyReader;
-import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceResult;
 import io.ottla.security.authorization.Permissions;
@@ -29,61 +29,63 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The routes that publish and read events. The rooms {@code event} and {@code upload} have a
- * handler for each form. Thread-safe.
+ * Routes that publish and read events. The handlers for each format are in the {@code event} and
+ * {@code upload} packages. Thread-safe.
  */
 public final class EventRoutes {
 
-  private final Services use;
+  private final Services services;
 
-  public EventRoutes(Services use) {
-    this.use = use;
+  public EventRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/events", publishing()).ofNode().needs(PRODUCE),
-        Route.of("GET", "/events", this::read).ofNode().needs(CONSUME).withEffects());
+        Route.of("POST", "/events", publishHandlers()).onAnyNode().requires(PRODUCE),
+        Route.of("GET", "/events", this::read).onAnyNode().requires(CONSUME).withSideEffects());
   }
 
-  private Map<Media, Handling> publishing() {
-    PostEvents.Publisher produce = (caller, events) -> use.produceEvents(caller).produce(events);
-    PostEventLines.UploadOpener open =
-        (caller, stream) -> use.produceEvents(caller).openStream(stream);
+  private Map<MediaType, BodyHandler> publishHandlers() {
+    PostEvents.Publisher publisher =
+        (permissions, events) -> services.produceEvents(permissions).produce(events);
+    PostEventLines.UploadOpener opener =
+        (permissions, stream) -> services.produceEvents(permissions).openStream(stream);
     return Map.of(
-        Media.JSON,
-        new Handling.OfWhole(
-            new PostEventItems(open, new PostEvents(produce)), BodyReader.MAX_BODY_BYTES),
-        Media.LINES,
-        new Handling.OfArriving(new PostEventLines(open)),
-        Media.BYTES,
-        new Handling.OfWhole(new PostEventBytes(produce), BodyReader.MAX_BODY_BYTES));
+        MediaType.JSON,
+        new BodyHandler.Buffered(
+            new PostEventItems(opener, new PostEvents(publisher)), BodyReader.MAX_BODY_BYTES),
+        MediaType.NDJSON,
+        new BodyHandler.Streaming(new PostEventLines(opener)),
+        MediaType.BYTES,
+        new BodyHandler.Buffered(new PostEventBytes(publisher), BodyReader.MAX_BODY_BYTES));
   }
 
   private Reply read(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    return new GetEvents(new ReadsOf(use, request.rights())).handle(request);
+    return new GetEvents(new AuthorizedReader(services, request.permissions())).handle(request);
   }
 
-  private record ReadsOf(Services use, Permissions rights) implements GetEvents.Reads {
+  private record AuthorizedReader(Services services, Permissions permissions)
+      implements GetEvents.EventReader {
     @Override
     public ServiceResult<FetchResult> fetch(FetchRequest request) {
-      return use.fetchEvents(rights).fetch(request);
+      return services.fetchEvents(permissions).fetch(request);
     }
 
     @Override
-    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller) {
-      return use.pollEvents(rights).poll(request, caller);
+    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
+      return services.pollEvents(permissions).poll(request, client);
     }
 
     @Override
     public ServiceResult<EventStream> stream(FetchRequest request) {
-      return use.streamEvents(rights).open(request);
+      return services.streamEvents(permissions).open(request);
     }
 
     @Override
     public ServiceResult<EventStream> stream(PollRequest request) {
-      return use.streamEvents(rights).open(request);
+      return services.streamEvents(permissions).open(request);
     }
   }
 }

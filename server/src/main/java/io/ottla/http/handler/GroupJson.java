@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** A consumer group with its members and its progress. */
+/** JSON representation of a consumer group, with its members, offsets and lag. */
 record GroupJson(
     String group,
     String cluster,
@@ -57,7 +57,7 @@ record GroupJson(
     }
   }
 
-  /** The progress of the group in one partition, and the consumer that owns the partition. */
+  /** The group's offsets and lag in one partition, and the consumer to which it is assigned. */
   private record ProgressJson(
       String topic,
       int partition,
@@ -68,12 +68,12 @@ record GroupJson(
       long lag,
       OptionalLong lagMs) {
 
-    static ProgressJson of(OwnedPartition owned) {
-      PartitionProgress progress = owned.progress();
+    static ProgressJson of(OwnedPartition partition) {
+      PartitionProgress progress = partition.progress();
       return new ProgressJson(
           progress.topic(),
           progress.partition(),
-          owned.owner(),
+          partition.owner(),
           progress.position(),
           progress.committed(),
           progress.endOffset(),

@@ -21,32 +21,32 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The routes of consumer groups. Thread-safe. */
+/** Routes that list, describe and delete consumer groups. Thread-safe. */
 public final class GroupRoutes {
 
-  private final Services use;
+  private final Services services;
 
-  public GroupRoutes(Services use) {
-    this.use = use;
+  public GroupRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.listing("/group", this::list).needs(DESCRIBE),
-        Route.listing("/group/{name}", this::describe).ofNode().needs(DESCRIBE),
-        Route.of("DELETE", "/group/{name}", this::delete).ofNode().needs(OPERATE));
+        Route.listing("/group", this::list).requires(DESCRIBE),
+        Route.listing("/group/{name}", this::describe).onAnyNode().requires(DESCRIBE),
+        Route.of("DELETE", "/group/{name}", this::delete).onAnyNode().requires(OPERATE));
   }
 
-  record ListedGroups(List<ListedGroup> groups) {}
+  record GroupListJson(List<GroupEntryJson> groups) {}
 
   /**
-   * A group in the list.
+   * An entry in the group list.
    *
    * @param members the number of active members
    */
-  record ListedGroup(String group, String cluster, String state, int generation, int members) {
-    static ListedGroup of(Summary group) {
-      return new ListedGroup(
+  record GroupEntryJson(String group, String cluster, String state, int generation, int members) {
+    static GroupEntryJson of(Summary group) {
+      return new GroupEntryJson(
           group.group(),
           group.cluster(),
           GroupJson.state(group),
@@ -55,13 +55,13 @@ public final class GroupRoutes {
     }
   }
 
-  /** The answer with topics and lags. */
-  record GroupSummaries(List<GroupSummaryJson> groups) {}
+  /** The response for the summary view, which adds topics and lag. */
+  record GroupSummaryListJson(List<GroupSummaryJson> groups) {}
 
   /**
-   * A group in the list of summaries.
+   * An entry in the summary view.
    *
-   * @param lag null if it is not known
+   * @param lag empty if unknown
    */
   record GroupSummaryJson(
       String group,
@@ -75,13 +75,13 @@ public final class GroupRoutes {
       List<Long> recentLags,
       long idleMs) {
     static GroupSummaryJson of(GroupSummary group) {
-      ListedGroup listed = ListedGroup.of(group.summary());
+      GroupEntryJson entry = GroupEntryJson.of(group.summary());
       return new GroupSummaryJson(
-          listed.group,
-          listed.cluster,
-          listed.state,
-          listed.generation,
-          listed.members,
+          entry.group,
+          entry.cluster,
+          entry.state,
+          entry.generation,
+          entry.members,
           group.topics(),
           group.lag(),
           group.lagMs(),
@@ -91,36 +91,43 @@ public final class GroupRoutes {
   }
 
   /**
-   * {@code GET /group}: the consumer groups of a cluster, or of all clusters. With {@code all}, it
-   * includes the groups that belong to a single, inactive consumer.
+   * {@code GET /group}: lists the consumer groups of one or all clusters. With {@code all}, the
+   * list includes groups that belong to a single inactive consumer.
    */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "all", "topic", SummaryView.FIELD));
     Optional<String> cluster = fields.text("cluster");
-    GroupFilter which = fields.bool("all").orElse(false) ? GroupFilter.ALL : GroupFilter.IN_USE;
-    if (SummaryView.isAsked(fields) || fields.has("topic")) {
+    GroupFilter filter = fields.bool("all").orElse(false) ? GroupFilter.ALL : GroupFilter.IN_USE;
+    if (SummaryView.isRequested(fields) || fields.has("topic")) {
       List<GroupSummary> groups =
           orProblem(
-              use.summarizeGroups(request.rights()).list(cluster, which, fields.text("topic")));
+              services
+                  .summarizeGroups(request.permissions())
+                  .list(cluster, filter, fields.text("topic")));
       return Reply.json(
-          200, new GroupSummaries(groups.stream().map(GroupSummaryJson::of).toList()));
+          200, new GroupSummaryListJson(groups.stream().map(GroupSummaryJson::of).toList()));
     }
-    List<Summary> groups = orProblem(use.describeGroups(request.rights()).list(cluster, which));
-    return Reply.json(200, new ListedGroups(groups.stream().map(ListedGroup::of).toList()));
+    List<Summary> groups =
+        orProblem(services.describeGroups(request.permissions()).list(cluster, filter));
+    return Reply.json(200, new GroupListJson(groups.stream().map(GroupEntryJson::of).toList()));
   }
 
-  /** {@code GET /group/{name}}: one consumer group with its members and its progress. */
+  /** {@code GET /group/{name}}: describes a consumer group, with its members, offsets and lag. */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     GroupDescription group =
-        orProblem(use.describeGroups(request.rights()).describe(cluster, request.pathParameter(0)));
+        orProblem(
+            services
+                .describeGroups(request.permissions())
+                .describe(cluster, request.pathParameter(0)));
     return Reply.json(200, GroupJson.of(group));
   }
 
-  /** {@code DELETE /group/{name}}: removes a consumer group that has no active members. */
+  /** {@code DELETE /group/{name}}: deletes a consumer group that has no active members. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
-    orProblem(use.deleteGroup(request.rights()).delete(cluster, request.pathParameter(0)));
+    orProblem(
+        services.deleteGroup(request.permissions()).delete(cluster, request.pathParameter(0)));
     return Reply.noContent();
   }
 }

@@ -14,48 +14,49 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 
-/** The routes that say whether the server lives and is ready. Thread-safe. */
+/** Liveness and readiness probes. Thread-safe. */
 public final class HealthRoutes {
   private static final String SCOPE = "scope";
 
-  private final Supplier<List<String>> whyNotReady;
-  private final Supplier<List<String>> whyNodeNotReady;
+  private final Supplier<List<String>> notReadyReasons;
+  private final Supplier<List<String>> nodeNotReadyReasons;
   private final Supplier<List<String>> warnings;
 
   public HealthRoutes(
-      Supplier<List<String>> whyNotReady,
-      Supplier<List<String>> whyNodeNotReady,
+      Supplier<List<String>> notReadyReasons,
+      Supplier<List<String>> nodeNotReadyReasons,
       Supplier<List<String>> warnings) {
-    this.whyNotReady = whyNotReady;
-    this.whyNodeNotReady = whyNodeNotReady;
+    this.notReadyReasons = notReadyReasons;
+    this.nodeNotReadyReasons = nodeNotReadyReasons;
     this.warnings = warnings;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/health/live", this::live).forAnybody().ofNode(),
-        Route.of("GET", "/health/ready", this::ready).forAnybody().ofNode());
+        Route.of("GET", "/health/live", this::live).allowAnonymous().onAnyNode(),
+        Route.of("GET", "/health/ready", this::ready).allowAnonymous().onAnyNode());
   }
 
-  /** {@code GET /health/live}: shows that the process answers. */
+  /** {@code GET /health/live}: returns 200 as long as the process responds. */
   Reply live(Request request) throws InvalidJsonException {
     request.fields(Set.of());
     return Reply.json(200, new JsonBuffer(32).raw("{\"status\":\"live\"}"));
   }
 
   /**
-   * {@code GET /health/ready}: tells whether every cluster is served and every group has a leader.
-   * With {@code scope=node}, it tells whether the node that is asked has everything and runs its
-   * brokers. If not, the answer is a 503 with the reasons. It also warns of full disks, and of a
-   * server that strangers can use.
+   * {@code GET /health/ready}: checks that every cluster is online and every Raft group has a
+   * leader. With {@code scope=node}, checks that this node is in sync and its brokers are running.
+   *
+   * <p>If the check fails, the response is a 503 with the reasons. Otherwise it includes any
+   * warnings about low disk space or an insecure configuration.
    */
   Reply ready(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of(SCOPE));
     Optional<String> scope = fields.text(SCOPE);
     if (scope.isPresent() && !scope.get().equals("node")) {
-      throw fields.invalid(SCOPE, "must be node, or left out to ask about the whole deployment");
+      throw fields.invalid(SCOPE, "must be node, or omitted to check the entire deployment");
     }
-    List<String> reasons = (scope.isPresent() ? whyNodeNotReady : whyNotReady).get();
+    List<String> reasons = (scope.isPresent() ? nodeNotReadyReasons : notReadyReasons).get();
     if (!reasons.isEmpty()) {
       throw new ProblemException(
           new Problem(
@@ -64,7 +65,7 @@ public final class HealthRoutes {
               true,
               scope.isPresent()
                   ? "This node is not ready: see reasons."
-                  : "Not everything is served: see reasons.",
+                  : "The deployment is not ready: see reasons.",
               Map.of("reasons", reasons)));
     }
     return Reply.json(200, readyJson());
@@ -72,12 +73,12 @@ public final class HealthRoutes {
 
   private JsonBuffer readyJson() {
     JsonBuffer out = new JsonBuffer(32).raw("{\"status\":\"ready\"");
-    String comma = ",\"warnings\":[";
-    List<String> all = warnings.get();
-    for (String warning : all) {
-      out.raw(comma).string(warning);
-      comma = ",";
+    String prefix = ",\"warnings\":[";
+    List<String> currentWarnings = warnings.get();
+    for (String warning : currentWarnings) {
+      out.raw(prefix).string(warning);
+      prefix = ",";
     }
-    return out.raw(all.isEmpty() ? "}" : "]}");
+    return out.raw(currentWarnings.isEmpty() ? "}" : "]}");
   }
 }

@@ -19,20 +19,20 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** The route of the last hour. Thread-safe. */
+/** The route that reports traffic and lag over the last hour. Thread-safe. */
 public final class HistoryRoutes {
 
-  private final Services use;
+  private final Services services;
 
-  public HistoryRoutes(Services use) {
-    this.use = use;
+  public HistoryRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
-    return List.of(Route.listing("/history", this::describe).needs(DESCRIBE));
+    return List.of(Route.listing("/history", this::describe).requires(DESCRIBE));
   }
 
-  /** The answer for a cluster or a topic. A number is null where nothing was measured. */
+  /** The response for a cluster or topic. Intervals without a sample are written as null. */
   record TrafficJson(
       long intervalMs,
       long until,
@@ -44,44 +44,44 @@ public final class HistoryRoutes {
       return new TrafficJson(
           ActivityHistory.INTERVAL.toMillis(),
           history.untilMs(),
-          numbers(history, TrafficSample::publishedEvents),
-          numbers(history, TrafficSample::publishedBytes),
-          numbers(history, TrafficSample::readEvents),
-          numbers(history, TrafficSample::readBytes));
+          series(history, TrafficSample::publishedEvents),
+          series(history, TrafficSample::publishedBytes),
+          series(history, TrafficSample::readEvents),
+          series(history, TrafficSample::readBytes));
     }
 
-    private static List<Optional<Long>> numbers(
-        History<TrafficSample> history, Function<TrafficSample, Long> number) {
-      return history.intervals().stream().map(flow -> flow.map(number)).toList();
+    private static List<Optional<Long>> series(
+        History<TrafficSample> history, Function<TrafficSample, Long> metric) {
+      return history.intervals().stream().map(flow -> flow.map(metric)).toList();
     }
   }
 
-  /** The answer for a group. */
+  /** The response for a consumer group. */
   record LagJson(long intervalMs, long until, List<Optional<Long>> lag) {}
 
   /**
-   * {@code GET /history}: the last hour of a cluster or a topic, or the lag of a consumer group in
-   * that hour.
+   * {@code GET /history}: returns the traffic of a cluster or topic, or the lag of a consumer
+   * group, over the last hour.
    */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    DescribeHistory histories = use.describeHistory(request.rights());
+    DescribeHistory historyService = services.describeHistory(request.permissions());
     Fields fields = request.fields(Set.of("cluster", "topic", "group"));
     Optional<String> cluster = fields.text("cluster");
     Optional<String> topic = fields.text("topic");
     Optional<String> group = fields.text("group");
     if (topic.isPresent() && group.isPresent()) {
-      throw InvalidJsonException.field("group", "\"group\" cannot stand beside \"topic\".");
+      throw InvalidJsonException.field("group", "\"group\" cannot be combined with \"topic\".");
     }
     if (group.isPresent()) {
-      History<Long> lags = orProblem(histories.groupLag(cluster, group.get()));
+      History<Long> lags = orProblem(historyService.groupLag(cluster, group.get()));
       return Reply.json(
           200, new LagJson(ActivityHistory.INTERVAL.toMillis(), lags.untilMs(), lags.intervals()));
     }
     History<TrafficSample> traffic =
         orProblem(
             topic.isPresent()
-                ? histories.topicTraffic(cluster, topic.get())
-                : histories.clusterTraffic(cluster));
+                ? historyService.topicTraffic(cluster, topic.get())
+                : historyService.clusterTraffic(cluster));
     return Reply.json(200, TrafficJson.of(traffic));
   }
 }

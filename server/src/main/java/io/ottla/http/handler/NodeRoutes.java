@@ -15,43 +15,46 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.IntFunction;
 
-/** The routes of nodes. Thread-safe. */
+/** Routes that list, replace, drain and remove nodes. Thread-safe. */
 public final class NodeRoutes {
 
-  private final Services use;
-  private final String ownUrl;
+  private final Services services;
+  private final String localUrl;
 
-  public NodeRoutes(Services use, String ownUrl) {
-    this.use = use;
-    this.ownUrl = ownUrl;
+  public NodeRoutes(Services services, String localUrl) {
+    this.services = services;
+    this.localUrl = localUrl;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/node", this::list).needs(DESCRIBE).ofNode(),
-        change("POST", "/node/{id}/replace", id -> use.administerNodes().replace(id)),
-        change("POST", "/node/{id}/drain", id -> use.administerNodes().drain(id, true)),
-        change("DELETE", "/node/{id}/drain", id -> use.administerNodes().drain(id, false)),
-        change("DELETE", "/node/{id}", id -> use.administerNodes().remove(id)));
+        Route.of("GET", "/node", this::list).requires(DESCRIBE).onAnyNode(),
+        adminRoute("POST", "/node/{id}/replace", id -> services.administerNodes().replace(id)),
+        adminRoute("POST", "/node/{id}/drain", id -> services.administerNodes().drain(id, true)),
+        adminRoute("DELETE", "/node/{id}/drain", id -> services.administerNodes().drain(id, false)),
+        adminRoute("DELETE", "/node/{id}", id -> services.administerNodes().remove(id)));
   }
 
-  /** {@code GET /node}: the nodes of the deployment, as the node that is asked sees them. */
+  /** {@code GET /node}: returns this node's view of all nodes in the deployment. */
   private Reply list(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.json(200, use.administerNodes().describeAll(ownUrl));
+    return Reply.json(200, services.administerNodes().describeAll(localUrl));
   }
 
-  /** Changes the node that the path names, and answers with all nodes. */
-  private static Route change(
-      String method, String path, IntFunction<ServiceResult<NodeList>> change) {
+  /**
+   * Returns a route that applies an operation to the node in the path and responds with the node
+   * list.
+   */
+  private static Route adminRoute(
+      String method, String path, IntFunction<ServiceResult<NodeList>> operation) {
     return Route.of(
             method,
             path,
             request -> {
               request.fields(Set.of());
               return Reply.json(
-                  200, orProblem(change.apply((int) request.pathNumber(0, 6).orElse(0))));
+                  200, orProblem(operation.apply((int) request.pathNumber(0, 6).orElse(0))));
             })
-        .needs(OPERATE);
+        .requires(OPERATE);
   }
 }

@@ -26,59 +26,65 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The routes of committed offsets. Thread-safe. */
+/** Routes that commit, reset and describe offsets. Thread-safe. */
 public final class OffsetRoutes {
   private static final Set<String> COMMIT_FIELDS =
       Set.of("consumer_id", "cursor", "offsets", "group", "topic", "to", "cluster");
-  private static final Set<String> KNOWN_OF_OFFSET =
+  private static final Set<String> OFFSET_FIELDS =
       Set.of("topic", "partition", "offset", "metadata");
-  private static final List<String> OF_RESETS = List.of("group", "topic", "to", "cluster");
-  private static final List<String> OF_GROUPS = List.of("group", "topic", "cluster");
+  private static final List<String> RESET_FIELDS = List.of("group", "topic", "to", "cluster");
+  private static final List<String> GROUP_FIELDS = List.of("group", "topic", "cluster");
 
-  private final Services use;
+  private final Services services;
 
-  public OffsetRoutes(Services use) {
-    this.use = use;
+  public OffsetRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/offset", this::commit).ofNode().needs(CONSUME),
-        Route.listing("/offset", this::describe).ofNode().needs(DESCRIBE));
+        Route.of("POST", "/offset", this::commit).onAnyNode().requires(CONSUME),
+        Route.listing("/offset", this::describe).onAnyNode().requires(DESCRIBE));
   }
 
   /**
-   * The answer.
+   * The response to a commit or reset.
    *
-   * @param consumerId absent if a group was reset
+   * @param consumerId omitted for a group reset
    */
   record CommitJson(
       @JsonInclude(Include.NON_ABSENT) OptionalLong consumerId,
       String group,
       List<Committed> committed) {}
 
-  /** {@code POST /offset}: commits offsets of a consumer, or resets a group. */
+  /** {@code POST /offset}: commits a consumer's offsets or resets a group's offsets. */
   private Reply commit(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(COMMIT_FIELDS);
     OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
-    CommitRequest wanted =
-        consumerId.isPresent() ? ofConsumer(fields, consumerId.getAsLong()) : reset(fields);
-    CommitResult result = orProblem(use.commitOffsets(request.rights()).commit(wanted));
+    CommitRequest commitRequest =
+        consumerId.isPresent()
+            ? parseConsumerCommit(fields, consumerId.getAsLong())
+            : parseReset(fields);
+    CommitResult result =
+        orProblem(services.commitOffsets(request.permissions()).commit(commitRequest));
     return Reply.json(200, new CommitJson(result.consumerId(), result.group(), result.committed()));
   }
 
-  private static CommitRequest ofConsumer(Fields fields, long consumerId)
+  private static CommitRequest parseConsumerCommit(Fields fields, long consumerId)
       throws InvalidJsonException {
-    for (String field : OF_RESETS) {
+    for (String field : RESET_FIELDS) {
       if (fields.has(field)) {
         throw InvalidJsonException.field(
-            field, "\"" + field + "\" resets a group and cannot stand beside \"consumer_id\".");
+            field,
+            "\""
+                + field
+                + "\" is for resetting a group and cannot be combined with \"consumer_id\".");
       }
     }
-    return commitOf(fields, consumerId);
+    return parseCommit(fields, consumerId);
   }
 
-  static CommitRequest.ByConsumer commitOf(Fields fields, long consumerId)
+  static CommitRequest.ByConsumer parseCommit(Fields fields, long consumerId)
       throws InvalidJsonException {
     Optional<String> cursor = fields.text("cursor");
     if (!fields.has("offsets")) {
@@ -87,74 +93,82 @@ public final class OffsetRoutes {
           : new CommitRequest.Position(consumerId);
     }
     if (cursor.isPresent()) {
-      throw InvalidJsonException.field("offsets", "\"offsets\" cannot stand beside \"cursor\".");
+      throw InvalidJsonException.field(
+          "offsets", "\"offsets\" cannot be combined with \"cursor\".");
     }
-    return new CommitRequest.Offsets(consumerId, offsets(fields, KNOWN_OF_OFFSET));
+    return new CommitRequest.Offsets(consumerId, parseOffsets(fields, OFFSET_FIELDS));
   }
 
-  private static CommitRequest reset(Fields fields) throws InvalidJsonException {
+  private static CommitRequest parseReset(Fields fields) throws InvalidJsonException {
     Optional<String> group = fields.text("group");
     if (group.isEmpty()) {
       throw InvalidJsonException.field(
           "consumer_id", "\"consumer_id\" is required, or \"group\" to reset a group.");
     }
     if (fields.has("cursor")) {
-      throw InvalidJsonException.field("cursor", "\"cursor\" belongs to a \"consumer_id\".");
+      throw InvalidJsonException.field("cursor", "\"cursor\" requires \"consumer_id\".");
     }
     Optional<StartFrom> to = fields.startFrom("to");
     List<PartitionOffset> offsets =
-        fields.has("offsets") ? offsets(fields, KNOWN_OF_OFFSET) : List.of();
+        fields.has("offsets") ? parseOffsets(fields, OFFSET_FIELDS) : List.of();
     if (to.isPresent() == !offsets.isEmpty()) {
-      throw InvalidJsonException.field("to", "Either \"to\" or \"offsets\" says where to.");
+      throw InvalidJsonException.field("to", "Exactly one of \"to\" and \"offsets\" is required.");
     }
     return new CommitRequest.Reset(
         fields.text("cluster"), group.get(), fields.requiredText("topic"), to, offsets);
   }
 
-  /** Reads the field {@code offsets}, whose objects may have the {@code known} fields. */
-  static List<PartitionOffset> offsets(Fields fields, Set<String> known)
+  /**
+   * Parses the {@code offsets} array, which must not be empty.
+   *
+   * @param allowedFields the fields that each element may have
+   */
+  static List<PartitionOffset> parseOffsets(Fields fields, Set<String> allowedFields)
       throws InvalidJsonException {
     List<PartitionOffset> offsets = new ArrayList<>();
-    for (Fields one : fields.objects("offsets", known)) {
-      if (!one.has("partition")) {
-        throw one.missing("partition");
+    for (Fields entry : fields.objects("offsets", allowedFields)) {
+      if (!entry.has("partition")) {
+        throw entry.missing("partition");
       }
-      if (!one.has("offset")) {
-        throw one.missing("offset");
+      if (!entry.has("offset")) {
+        throw entry.missing("offset");
       }
-      Optional<String> metadata = one.text("metadata");
+      Optional<String> metadata = entry.text("metadata");
       if (metadata.isPresent()
           && metadata.get().getBytes(StandardCharsets.UTF_8).length
               > PartitionOffset.MAX_METADATA_BYTES) {
-        throw one.invalid("metadata", "must be at most 4 KiB");
+        throw entry.invalid("metadata", "must be at most 4 KiB");
       }
       offsets.add(
           new PartitionOffset(
-              one.text("topic"),
-              one.partition().getAsInt(),
-              one.longInteger("offset", 0, Long.MAX_VALUE).getAsLong(),
+              entry.text("topic"),
+              entry.partition().getAsInt(),
+              entry.longInteger("offset", 0, Long.MAX_VALUE).getAsLong(),
               metadata));
     }
     if (offsets.isEmpty()) {
-      throw fields.invalid("offsets", "must hold at least one offset");
+      throw fields.invalid("offsets", "must contain at least one offset");
     }
     return offsets;
   }
 
-  /** {@code GET /offset}: the positions, commits and lag of a consumer or a group. */
+  /**
+   * {@code GET /offset}: returns the positions, committed offsets and lag of a consumer or group.
+   */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    OffsetsRequest wanted =
-        read(request.fields(Set.of("consumer_id", "group", "topic", "cluster")));
-    return Reply.json(200, orProblem(use.describeOffsets(request.rights()).describe(wanted)));
+    OffsetsRequest offsetsRequest =
+        parseOffsetsRequest(request.fields(Set.of("consumer_id", "group", "topic", "cluster")));
+    return Reply.json(
+        200, orProblem(services.describeOffsets(request.permissions()).describe(offsetsRequest)));
   }
 
-  private static OffsetsRequest read(Fields fields) throws InvalidJsonException {
+  private static OffsetsRequest parseOffsetsRequest(Fields fields) throws InvalidJsonException {
     OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
     if (consumerId.isPresent()) {
-      for (String field : OF_GROUPS) {
+      for (String field : GROUP_FIELDS) {
         if (fields.has(field)) {
           throw InvalidJsonException.field(
-              field, "\"" + field + "\" cannot stand beside \"consumer_id\".");
+              field, "\"" + field + "\" cannot be combined with \"consumer_id\".");
         }
       }
       return new OffsetsRequest.OfConsumer(consumerId.getAsLong());

@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * A partition of a topic.
+ * JSON representation of a partition.
  *
- * @param replicaDetails the directory and size of each replica; absent in the description of a
- *     cluster
+ * @param replicaDetails the directory and size of each replica; omitted in a cluster description
+ * @param stableOffset the last stable offset; omitted unless a transaction is open in the partition
  */
 record PartitionJson(
     int partition,
@@ -26,19 +26,22 @@ record PartitionJson(
     long endOffset,
     @JsonInclude(Include.NON_ABSENT) Optional<List<ReplicaDescription>> replicaDetails,
     @JsonInclude(Include.NON_ABSENT) Optional<Long> stableOffset,
-    @JsonInclude(Include.NON_ABSENT) Optional<AwaitedJson> waitsFor) {
-  /** The open transaction that holds the partition's readers back. */
-  record AwaitedJson(String transactionalId, Instant since) {}
+    @JsonInclude(Include.NON_ABSENT) Optional<BlockingTransactionJson> waitsFor) {
+  /** The open transaction that holds back the partition's last stable offset. */
+  record BlockingTransactionJson(String transactionalId, Instant since) {}
 
-  /** Returns this partition with the first of these transactions in it. */
-  PartitionJson behind(String topic, List<TransactionDescription> open) {
-    return open.stream()
+  /**
+   * Returns a copy with the last stable offset and the open transaction that determines it. Returns
+   * this instance if none of the transactions includes the partition.
+   */
+  PartitionJson withStableOffset(String topic, List<TransactionDescription> openTransactions) {
+    return openTransactions.stream()
         .flatMap(
-            one ->
-                one.partitions().stream()
-                    .filter(held -> held.partition() == partition && held.topic().equals(topic))
+            transaction ->
+                transaction.partitions().stream()
+                    .filter(part -> part.partition() == partition && part.topic().equals(topic))
                     .map(
-                        held ->
+                        part ->
                             new PartitionJson(
                                 partition,
                                 leader,
@@ -46,23 +49,23 @@ record PartitionJson(
                                 startOffset,
                                 endOffset,
                                 replicaDetails,
-                                Optional.of(Math.max(startOffset, held.firstOffset())),
+                                Optional.of(Math.max(startOffset, part.firstOffset())),
                                 Optional.of(
-                                    new AwaitedJson(
-                                        one.id().name(),
-                                        Instant.ofEpochMilli(one.id().phaseStartMs()))))))
-        .min(Comparator.comparing(one -> one.stableOffset().orElseThrow()))
+                                    new BlockingTransactionJson(
+                                        transaction.id().name(),
+                                        Instant.ofEpochMilli(transaction.id().phaseStartMs()))))))
+        .min(Comparator.comparing(candidate -> candidate.stableOffset().orElseThrow()))
         .orElse(this);
   }
 
-  /** Returns the partitions of a topic, without the details of their replicas. */
+  /** Returns the partitions of a topic without replica details. */
   public static List<PartitionJson> of(TopicDescription topic) {
-    return topic.partitions().stream().map(each -> of(each, Optional.empty())).toList();
+    return topic.partitions().stream().map(partition -> of(partition, Optional.empty())).toList();
   }
 
   static List<PartitionJson> withReplicas(TopicDescription topic) {
     return topic.partitions().stream()
-        .map(each -> of(each, Optional.of(each.replicaDetails())))
+        .map(partition -> of(partition, Optional.of(partition.replicaDetails())))
         .toList();
   }
 

@@ -17,58 +17,64 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 
-/** The routes of producers. Thread-safe. */
+/** Routes that register and list producers. Thread-safe. */
 public final class ProducerRoutes {
-  private static final int DEFAULT_PRODUCERS = 100;
+  private static final int DEFAULT_MAX_PRODUCERS = 100;
   private static final int MAX_PRODUCERS = 10_000;
 
-  private final Services use;
+  private final Services services;
 
-  public ProducerRoutes(Services use) {
-    this.use = use;
+  public ProducerRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/producer", this::register).ofNode().needs(PRODUCE),
-        Route.of("GET", "/producer", this::list).needs(DESCRIBE));
+        Route.of("POST", "/producer", this::register).onAnyNode().requires(PRODUCE),
+        Route.of("GET", "/producer", this::list).requires(DESCRIBE));
   }
 
   record ProducerJson(long producerId, String name) {}
 
-  /** {@code POST /producer}: registers a producer, always a new one. */
+  /** {@code POST /producer}: registers a producer. Every call allocates a new producer id. */
   private Reply register(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("name", "cluster"));
     Producer producer =
         orProblem(
-            use.registerProducer(request.rights())
+            services
+                .registerProducer(request.permissions())
                 .register(fields.text("cluster"), fields.requiredText("name")));
     return Reply.json(201, new ProducerJson(producer.id(), producer.name()));
   }
 
-  record ListedProducers(List<ListedProducer> producers) {}
+  record ProducerListJson(List<ProducerEntryJson> producers) {}
 
-  /** A producer in the list. */
-  record ListedProducer(long producerId, String name, String cluster, Instant createdAt) {
-    static ListedProducer of(RegisteredProducer registered) {
-      Producer producer = registered.producer();
-      return new ListedProducer(
+  /** An entry in the producer list. */
+  record ProducerEntryJson(long producerId, String name, String cluster, Instant createdAt) {
+    static ProducerEntryJson of(RegisteredProducer registration) {
+      Producer producer = registration.producer();
+      return new ProducerEntryJson(
           producer.id(),
           producer.name(),
-          registered.cluster(),
+          registration.cluster(),
           Instant.ofEpochMilli(producer.createdAtMs()));
     }
   }
 
-  /** {@code GET /producer}: the producers that were registered last, of all names or of one. */
+  /**
+   * {@code GET /producer}: lists the most recently registered producers, optionally filtered by
+   * name.
+   */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "name", "max_producers"));
-    int most = fields.integer("max_producers", 1, MAX_PRODUCERS).orElse(DEFAULT_PRODUCERS);
+    int maxProducers =
+        fields.integer("max_producers", 1, MAX_PRODUCERS).orElse(DEFAULT_MAX_PRODUCERS);
     List<RegisteredProducer> producers =
         orProblem(
-            use.describeProducers(request.rights())
-                .listNewest(fields.text("cluster"), fields.text("name"), most));
+            services
+                .describeProducers(request.permissions())
+                .listNewest(fields.text("cluster"), fields.text("name"), maxProducers));
     return Reply.json(
-        200, new ListedProducers(producers.stream().map(ListedProducer::of).toList()));
+        200, new ProducerListJson(producers.stream().map(ProducerEntryJson::of).toList()));
   }
 }

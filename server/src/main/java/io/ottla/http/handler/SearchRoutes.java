@@ -7,8 +7,8 @@ import io.ottla.http.codec.EventJson;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.json.JsonPointerFilter;
 import io.ottla.http.json.KeyPointer;
-import io.ottla.http.json.PointedValue;
 import io.ottla.http.json.Utf8;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
@@ -28,34 +28,35 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The route of searches. Thread-safe. */
+/** The route that searches a topic for events. Thread-safe. */
 public final class SearchRoutes {
-  private static final int USUAL_BYTES = 16 * 1024;
+  private static final int INITIAL_BUFFER_BYTES = 16 * 1024;
 
-  private final Services use;
+  private final Services services;
 
-  public SearchRoutes(Services use) {
-    this.use = use;
+  public SearchRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
-    return List.of(Route.listing("/search", this::search).needs(CONSUME));
+    return List.of(Route.listing("/search", this::search).requires(CONSUME));
   }
 
-  /** {@code GET /search}: the events of a topic that meet some conditions, the newest first. */
+  /** {@code GET /search}: returns the events of a topic that match the filters, newest first. */
   private Reply search(Request request) throws InvalidJsonException, ProblemException {
-    SearchRequest wanted = SearchQuery.read(request);
-    return Reply.json(200, json(orProblem(use.searchEvents(request.rights()).search(wanted))));
+    SearchRequest searchRequest = SearchQuery.parse(request);
+    return Reply.json(
+        200, toJson(orProblem(services.searchEvents(request.permissions()).search(searchRequest))));
   }
 
-  private static JsonBuffer json(SearchResult result) {
-    JsonBuffer out = new JsonBuffer(USUAL_BYTES);
+  private static JsonBuffer toJson(SearchResult result) {
+    JsonBuffer out = new JsonBuffer(INITIAL_BUFFER_BYTES);
     out.raw("{\"topic\":").string(result.topic()).raw(",\"events\":[");
-    boolean comma = false;
-    for (FoundEvent found : result.events()) {
-      out.raw(comma ? "," : "");
-      EventJson.writeEvent(out, result.topic(), found.partition(), found.event());
-      comma = true;
+    boolean needsComma = false;
+    for (FoundEvent match : result.events()) {
+      out.raw(needsComma ? "," : "");
+      EventJson.writeEvent(out, result.topic(), match.partition(), match.event());
+      needsComma = true;
     }
     out.raw("],\"scanned_events\":").number(result.searchedOffsets());
     out.raw(",\"remaining_events\":").number(result.remainingOffsets());
@@ -70,19 +71,19 @@ public final class SearchRoutes {
 
   private static void writeDamaged(JsonBuffer out, List<CorruptOffsetRange> damaged) {
     out.raw(",\"damaged\":[");
-    boolean comma = false;
+    boolean needsComma = false;
     for (CorruptOffsetRange range : damaged) {
-      out.raw(comma ? ",{" : "{").raw("\"partition\":").number(range.partition());
+      out.raw(needsComma ? ",{" : "{").raw("\"partition\":").number(range.partition());
       out.raw(",\"from\":").number(range.fromOffset());
       out.raw(",\"to\":").number(range.nextOffset()).raw('}');
-      comma = true;
+      needsComma = true;
     }
     out.raw(']');
   }
 
-  /** Reads the parameters of a {@code GET /search}. Stateless. */
+  /** Parses the parameters of {@code GET /search}. */
   private static final class SearchQuery {
-    private static final Set<String> KNOWN =
+    private static final Set<String> FIELDS =
         Set.of(
             "topic",
             "cluster",
@@ -96,24 +97,24 @@ public final class SearchRoutes {
             "until",
             "max_events",
             "cursor");
-    private static final int DEFAULT_EVENTS = 100;
+    private static final int DEFAULT_MAX_EVENTS = 100;
     private static final int MAX_EVENTS = 1_000;
 
     private SearchQuery() {}
 
-    static SearchRequest read(Request request) throws InvalidJsonException {
-      Fields fields = request.fields(KNOWN);
-      OptionalLong since = time(fields, "since");
-      OptionalLong until = time(fields, "until");
+    static SearchRequest parse(Request request) throws InvalidJsonException {
+      Fields fields = request.fields(FIELDS);
+      OptionalLong since = parseTimestamp(fields, "since");
+      OptionalLong until = parseTimestamp(fields, "until");
       if (since.isPresent() && until.isPresent() && since.getAsLong() > until.getAsLong()) {
         throw fields.invalid("since", "must not be later than \"until\"");
       }
       EventFilter filter =
           new EventFilter(
-              bytes(fields, "key"),
-              bytes(fields, "text"),
+              parseBytes(fields, "key"),
+              parseBytes(fields, "text"),
               fields.text("header"),
-              value(fields),
+              parseValueFilter(fields),
               since,
               until);
       return new SearchRequest(
@@ -121,33 +122,35 @@ public final class SearchRoutes {
           fields.requiredText("topic"),
           fields.partition(),
           filter,
-          codeOf(fields, since, until),
-          fields.integer("max_events", 1, MAX_EVENTS).orElse(DEFAULT_EVENTS),
+          filterHash(fields, since, until),
+          fields.integer("max_events", 1, MAX_EVENTS).orElse(DEFAULT_MAX_EVENTS),
           fields.text("cursor"));
     }
 
-    private static Optional<ByteBuffer> bytes(Fields fields, String name)
+    private static Optional<ByteBuffer> parseBytes(Fields fields, String name)
         throws InvalidJsonException {
       Optional<String> text = fields.text(name);
       return text.isPresent()
-          ? Optional.of(ByteBuffer.wrap(Utf8.bytes(text.get(), name)))
+          ? Optional.of(ByteBuffer.wrap(Utf8.encode(text.get(), name)))
           : Optional.empty();
     }
 
-    private static Optional<ValuePredicate> value(Fields fields) throws InvalidJsonException {
+    private static Optional<ValuePredicate> parseValueFilter(Fields fields)
+        throws InvalidJsonException {
       Optional<String> pointer = fields.text("pointer");
       Optional<String> expected = fields.text("equals");
       if (pointer.isEmpty()) {
         if (expected.isPresent()) {
-          throw fields.invalid(
-              "equals", "needs a \"pointer\" to the value that it is compared with");
+          throw fields.invalid("equals", "requires a \"pointer\" to the value to compare");
         }
         return Optional.empty();
       }
-      return Optional.of(new PointedValue(KeyPointer.parse("pointer", pointer.get()), expected));
+      return Optional.of(
+          new JsonPointerFilter(KeyPointer.parse("pointer", pointer.get()), expected));
     }
 
-    private static OptionalLong time(Fields fields, String name) throws InvalidJsonException {
+    private static OptionalLong parseTimestamp(Fields fields, String name)
+        throws InvalidJsonException {
       Optional<StartFrom> start = fields.startFrom(name);
       if (start.isEmpty()) {
         return OptionalLong.empty();
@@ -156,13 +159,14 @@ public final class SearchRoutes {
         return OptionalLong.of(timestampMs);
       }
       throw fields.invalid(
-          name, "must be a time: milliseconds since 1970, or such as 2026-01-31T12:00:00Z");
+          name, "must be epoch milliseconds or a timestamp such as 2026-01-31T12:00:00Z");
     }
 
     /**
-     * Returns a number by which a cursor knows its filters again. It is the same in every process.
+     * Returns a hash that ties a cursor to the filters it was created with. The hash is stable
+     * across processes.
      */
-    private static int codeOf(Fields fields, OptionalLong since, OptionalLong until)
+    private static int filterHash(Fields fields, OptionalLong since, OptionalLong until)
         throws InvalidJsonException {
       return List.of(
               fields.partition(),

@@ -31,7 +31,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The routes of tokens. Thread-safe. */
+/** Routes that manage access tokens. Thread-safe. */
 public final class TokenRoutes {
   private static final Set<String> CREATE_FIELDS =
       Set.of(
@@ -43,10 +43,10 @@ public final class TokenRoutes {
           "received_bytes_per_second",
           "sent_bytes_per_second",
           "requests_at_once");
-  private static final long LONGEST_SECONDS = Duration.ofDays(3650).toSeconds();
+  private static final long MAX_LIFETIME_SECONDS = Duration.ofDays(3650).toSeconds();
 
-  private static final long LEAST_BYTES = 1024;
-  private static final long MOST = 1_000_000_000_000L;
+  private static final long MIN_BYTES_PER_SECOND = 1024;
+  private static final long MAX_QUOTA = 1_000_000_000_000L;
 
   private final Tokens tokens;
 
@@ -56,88 +56,93 @@ public final class TokenRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/token", this::create).needs(ADMINISTER),
-        Route.of("GET", "/token", this::list).needs(ADMINISTER),
-        Route.of("DELETE", "/token/{name}", this::revoke).needs(ADMINISTER));
+        Route.of("POST", "/token", this::create).requires(ADMINISTER),
+        Route.of("GET", "/token", this::list).requires(ADMINISTER),
+        Route.of("DELETE", "/token/{name}", this::revoke).requires(ADMINISTER));
   }
 
-  /** {@code POST /token}: makes a token, and shows its secret text this one time. */
+  /** {@code POST /token}: creates a token. This is the only response that contains its secret. */
   Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(CREATE_FIELDS);
     String name = fields.requiredText("name");
-    Permissions rights = rights(fields);
-    OptionalLong seconds = fields.longInteger("lifetime_seconds", 1, LONGEST_SECONDS);
+    Permissions permissions = parsePermissions(fields);
+    OptionalLong seconds = fields.longInteger("lifetime_seconds", 1, MAX_LIFETIME_SECONDS);
     Optional<Duration> lifetime =
         seconds.isPresent()
             ? Optional.of(Duration.ofSeconds(seconds.getAsLong()))
             : Optional.empty();
     RateLimits limits =
         new RateLimits(
-            fields.longInteger("requests_per_second", 1, MOST),
-            fields.longInteger("received_bytes_per_second", LEAST_BYTES, MOST),
-            fields.longInteger("sent_bytes_per_second", LEAST_BYTES, MOST),
-            fields.longInteger("requests_at_once", 1, MOST));
+            fields.longInteger("requests_per_second", 1, MAX_QUOTA),
+            fields.longInteger("received_bytes_per_second", MIN_BYTES_PER_SECOND, MAX_QUOTA),
+            fields.longInteger("sent_bytes_per_second", MIN_BYTES_PER_SECOND, MAX_QUOTA),
+            fields.longInteger("requests_at_once", 1, MAX_QUOTA));
     try {
-      CreatedToken created = tokens.create(name, rights, limits, lifetime);
+      CreatedToken created = tokens.create(name, permissions, limits, lifetime);
       return Reply.json(201, TokenJson.of(created.token(), Optional.of(created.secret())));
     } catch (IllegalArgumentException e) {
-      throw fields.invalid("name", "is wrong: " + e.getMessage());
+      throw fields.invalid("name", "is invalid: " + e.getMessage());
     } catch (TokenChangeRejectedException e) {
       throw new ProblemException(Problem.of(409, "token_exists", e.getMessage()));
     } catch (NotCommittedException e) {
-      throw notAgreed(e, "if it shows the token, revoke it, as nobody has its secret text");
+      throw notCommitted(
+          e, "if the token is listed, revoke it, because its secret cannot be retrieved");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Returns the problem of a change to which the nodes have not agreed. */
-  private static ProblemException notAgreed(NotCommittedException cause, String next) {
+  /** Returns the error for a change whose commit the controller quorum did not confirm. */
+  private static ProblemException notCommitted(NotCommittedException cause, String advice) {
     return new ProblemException(
         new Problem(
             503,
             "not_committed",
             true,
-            "The nodes have not agreed on the change (%s). Look at GET /token before you repeat it: %s."
-                .formatted(cause.getMessage(), next),
+            ("The controller quorum did not confirm the change (%s). Check GET /token before"
+                    + " retrying: %s.")
+                .formatted(cause.getMessage(), advice),
             Map.of()));
   }
 
-  private static Permissions rights(Fields fields) throws InvalidJsonException {
+  private static Permissions parsePermissions(Fields fields) throws InvalidJsonException {
     Optional<Role> role = Optional.empty();
     List<Grant> grants = new ArrayList<>();
     try {
       role = fields.text("role").map(Role::parse);
     } catch (IllegalArgumentException e) {
-      throw fields.invalid("role", "is wrong: " + e.getMessage());
+      throw fields.invalid("role", "is invalid: " + e.getMessage());
     }
     try {
       fields.texts("grants").forEach(text -> grants.add(Grant.parse(text)));
     } catch (IllegalArgumentException e) {
-      throw fields.invalid("grants", "is wrong: " + e.getMessage());
+      throw fields.invalid("grants", "is invalid: " + e.getMessage());
     }
     if (role.isEmpty() && grants.isEmpty()) {
-      throw fields.invalid("role", "or grants is needed: the token could do nothing");
+      throw fields.invalid("role", "or \"grants\" is required");
     }
     return new Permissions(role, grants);
   }
 
-  record ListedTokens(List<TokenJson> tokens) {}
+  record TokenListJson(List<TokenJson> tokens) {}
 
-  /** {@code GET /token}: lists the tokens, without their secret texts. */
+  /** {@code GET /token}: lists the tokens without their secrets. */
   private Reply list(Request request) throws InvalidJsonException {
     request.fields(Set.of());
     try {
       return Reply.json(
           200,
-          new ListedTokens(
+          new TokenListJson(
               tokens.list().stream().map(token -> TokenJson.of(token, Optional.empty())).toList()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** {@code DELETE /token/{name}}: revokes a token; its connections end within a second. */
+  /**
+   * {@code DELETE /token/{name}}: revokes a token. Connections that use it are closed within a
+   * second.
+   */
   Reply revoke(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     try {
@@ -146,16 +151,16 @@ public final class TokenRoutes {
     } catch (TokenChangeRejectedException e) {
       throw new ProblemException(Problem.of(404, "token_not_found", e.getMessage()));
     } catch (NotCommittedException e) {
-      throw notAgreed(e, "if it does not show the token, it is revoked");
+      throw notCommitted(e, "if the token is not listed, it has been revoked");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
   /**
-   * A token.
+   * JSON representation of a token.
    *
-   * @param token the secret text; only in the answer that creates the token
+   * @param token the secret; present only when the token is created
    */
   private record TokenJson(
       String name,

@@ -18,9 +18,12 @@ import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
 
-/** Reads the fields that describe clusters and topics, and checks their ranges. */
+/**
+ * Parses and validates the settings in cluster and topic requests. Each method returns empty if its
+ * field is absent.
+ */
 final class TopicFields {
-  /** The names of the retention time: the contract's name, and others that people try. */
+  /** The field names for the retention time: {@code retention_policies} and its aliases. */
   public static final Set<String> RETENTION =
       Set.of("retention_policies", "retention_hours", "retention_ms");
 
@@ -34,36 +37,38 @@ final class TopicFields {
   }
 
   /**
-   * Returns the retention time in hours: at least a millisecond, or -1 for ever. It may have any
-   * one of the names in {@link #RETENTION}.
+   * Returns the retention time in hours: at least one millisecond, or -1 for unlimited. At most one
+   * of the fields in {@link #RETENTION} may be set.
    */
   public static OptionalDouble retentionHours(Fields fields) throws InvalidJsonException {
-    String given = null;
+    String field = null;
     for (String name : new TreeSet<>(RETENTION)) {
       if (fields.has(name)) {
-        if (given != null) {
-          throw fields.invalid(name, "says the same as \"" + given + "\": give one of them");
+        if (field != null) {
+          throw fields.invalid(
+              name,
+              "cannot be combined with \"" + field + "\", which also sets the retention time");
         }
-        given = name;
+        field = name;
       }
     }
-    if (given == null) {
+    if (field == null) {
       return OptionalDouble.empty();
     }
-    double value = fields.number(given).orElseThrow();
+    double value = fields.number(field).orElseThrow();
     double hours =
-        given.equals("retention_ms") && value != -1 ? value / TopicConfig.MS_PER_HOUR : value;
+        field.equals("retention_ms") && value != -1 ? value / TopicConfig.MS_PER_HOUR : value;
     if (!TopicConfig.isValidRetention(hours)) {
-      throw fields.invalid(given, TopicConfig.RETENTION_RULE);
+      throw fields.invalid(field, TopicConfig.RETENTION_RULE);
     }
     return OptionalDouble.of(hours);
   }
 
-  /** Returns the number of bytes to retain: at least 1, or -1 for no bound. */
+  /** Returns the number of bytes to retain: at least 1, or -1 for unlimited. */
   static OptionalLong retentionBytes(Fields fields) throws InvalidJsonException {
     OptionalLong bytes = fields.longInteger("retention_bytes", -1, Long.MAX_VALUE);
     if (bytes.isPresent() && bytes.getAsLong() == 0) {
-      throw fields.invalid("retention_bytes", "must be at least 1, or -1 for no bound");
+      throw fields.invalid("retention_bytes", "must be at least 1, or -1 for unlimited");
     }
     return bytes;
   }
@@ -92,18 +97,18 @@ final class TopicFields {
   }
 
   private static <T> Optional<T> oneOf(
-      Fields fields, String name, T[] allowed, Function<T, String> text)
+      Fields fields, String name, T[] allowed, Function<T, String> toText)
       throws InvalidJsonException {
-    Optional<String> given = fields.text(name);
-    if (given.isEmpty()) {
+    Optional<String> value = fields.text(name);
+    if (value.isEmpty()) {
       return Optional.empty();
     }
-    for (T one : allowed) {
-      if (text.apply(one).equals(given.get())) {
-        return Optional.of(one);
+    for (T candidate : allowed) {
+      if (toText.apply(candidate).equals(value.get())) {
+        return Optional.of(candidate);
       }
     }
     throw fields.invalid(
-        name, "must be " + Arrays.stream(allowed).map(text).sorted().collect(joining(" or ")));
+        name, "must be " + Arrays.stream(allowed).map(toText).sorted().collect(joining(" or ")));
   }
 }

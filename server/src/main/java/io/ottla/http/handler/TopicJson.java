@@ -8,7 +8,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.UUID;
 
-/** A topic with its settings, its partitions and their replicas. */
+/** JSON representation of a topic, with its configuration, partitions and replicas. */
 record TopicJson(
     UUID topicId,
     String name,
@@ -31,7 +31,7 @@ record TopicJson(
     return of(topic, List.of());
   }
 
-  static TopicJson of(TopicDescription topic, List<TransactionDescription> open) {
+  static TopicJson of(TopicDescription topic, List<TransactionDescription> openTransactions) {
     TopicConfig config = topic.config();
     Number retentionHours = JsonDocument.number(config.retentionHours());
     return new TopicJson(
@@ -51,7 +51,7 @@ record TopicJson(
         config.timestampType().text(),
         Instant.ofEpochMilli(topic.createdAtMs()),
         PartitionJson.withReplicas(topic).stream()
-            .map(one -> one.behind(topic.name(), open))
+            .map(partition -> partition.withStableOffset(topic.name(), openTransactions))
             .toList());
   }
 }

@@ -27,12 +27,12 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** The routes of topics. Thread-safe. */
+/** Routes that manage topics. Thread-safe. */
 public final class TopicRoutes {
   private static final Set<String> VOLUME_FIELDS =
       Set.of("cluster", "partition", "since", "until", "buckets");
-  private static final int USUAL_BUCKETS = 60;
-  private static final int MOST_BUCKETS = 1_000;
+  private static final int DEFAULT_BUCKETS = 60;
+  private static final int MAX_BUCKETS = 1_000;
   private static final KnownFields ALTER_FIELDS =
       KnownFields.of(
               Set.of(
@@ -47,76 +47,82 @@ public final class TopicRoutes {
           .and(TopicFields.RETENTION);
   private static final KnownFields CREATE_FIELDS = ALTER_FIELDS.and(Set.of("name"));
 
-  private final Services use;
+  private final Services services;
 
-  public TopicRoutes(Services use) {
-    this.use = use;
+  public TopicRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/topic", this::create).needs(OPERATE),
-        Route.listing("/topic", this::list).needs(DESCRIBE),
-        Route.listing("/topic/{name}", this::describe).needs(DESCRIBE),
-        Route.listing("/topic/{name}/volume", this::volume).needs(DESCRIBE),
-        Route.of("PATCH", "/topic/{name}", this::alter).needs(OPERATE),
-        Route.of("DELETE", "/topic/{name}/events", this::trim).needs(OPERATE),
-        Route.of("DELETE", "/topic/{name}", this::delete).needs(OPERATE));
+        Route.of("POST", "/topic", this::create).requires(OPERATE),
+        Route.listing("/topic", this::list).requires(DESCRIBE),
+        Route.listing("/topic/{name}", this::describe).requires(DESCRIBE),
+        Route.listing("/topic/{name}/volume", this::volume).requires(DESCRIBE),
+        Route.of("PATCH", "/topic/{name}", this::alter).requires(OPERATE),
+        Route.of("DELETE", "/topic/{name}/events", this::trim).requires(OPERATE),
+        Route.of("DELETE", "/topic/{name}", this::delete).requires(OPERATE));
   }
 
-  /** {@code POST /topic}: makes a topic. */
+  /** {@code POST /topic}: creates a topic. */
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(CREATE_FIELDS);
-    var wanted = topicRequest(fields, fields.requiredText("name"));
-    return Reply.json(201, TopicJson.of(orProblem(use.topics().create(wanted))));
+    var topicRequest = parseTopicRequest(fields, fields.requiredText("name"));
+    return Reply.json(201, TopicJson.of(orProblem(services.topics().create(topicRequest))));
   }
 
-  record ListedTopics(List<TopicJson> topics) {}
+  record TopicListJson(List<TopicJson> topics) {}
 
-  /** The answer with sums. */
-  record TopicSummaries(List<TopicSummaryJson> topics) {}
+  /** The response for the summary view. */
+  record TopicSummaryListJson(List<TopicSummaryJson> topics) {}
 
   /**
-   * {@code GET /topic}: the topics of a cluster, or of all clusters. Each has its partitions and
-   * replicas, or only their sums.
+   * {@code GET /topic}: lists the topics of one or all clusters. The summary view has per-topic
+   * totals instead of partitions and replicas.
    */
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", SummaryView.FIELD));
     Optional<String> cluster = fields.text("cluster");
-    if (SummaryView.isAsked(fields)) {
-      List<TopicSummary> topics = orProblem(use.summarizeTopics(request.rights()).list(cluster));
+    if (SummaryView.isRequested(fields)) {
+      List<TopicSummary> topics =
+          orProblem(services.summarizeTopics(request.permissions()).list(cluster));
       return Reply.json(
-          200, new TopicSummaries(topics.stream().map(TopicSummaryJson::of).toList()));
+          200, new TopicSummaryListJson(topics.stream().map(TopicSummaryJson::of).toList()));
     }
     List<TopicDescription> topics =
-        orProblem(use.describeTopics(request.rights()).describeAll(cluster));
-    return Reply.json(200, new ListedTopics(topics.stream().map(TopicJson::of).toList()));
+        orProblem(services.describeTopics(request.permissions()).describeAll(cluster));
+    return Reply.json(200, new TopicListJson(topics.stream().map(TopicJson::of).toList()));
   }
 
-  /** {@code GET /topic/{name}}: one topic with its partitions and their replicas. */
+  /** {@code GET /topic/{name}}: describes a topic, with its partitions and replicas. */
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     TopicDescription topic =
-        orProblem(use.describeTopics(request.rights()).describe(cluster, request.pathParameter(0)));
+        orProblem(
+            services
+                .describeTopics(request.permissions())
+                .describe(cluster, request.pathParameter(0)));
     return Reply.json(
         200,
-        TopicJson.of(topic, use.describeTransactions(request.rights()).listOpen(topic.cluster())));
+        TopicJson.of(
+            topic, services.describeTransactions(request.permissions()).listOpen(topic.cluster())));
   }
 
   record VolumeJson(String topic, long since, long until, long bucketMs, List<Long> counts) {}
 
-  /** {@code GET /topic/{name}/volume}: the number of a topic's events by their time. */
+  /** {@code GET /topic/{name}/volume}: returns a topic's event counts per time bucket. */
   private Reply volume(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(VOLUME_FIELDS);
-    var wanted =
+    var volumeRequest =
         new VolumeRequest(
             fields.text("cluster"),
             request.pathParameter(0),
             fields.partition(),
             fields.startFrom("since").orElse(new StartFrom.Earliest()),
             fields.startFrom("until").orElse(new StartFrom.Latest()),
-            fields.integer("buckets", 1, MOST_BUCKETS).orElse(USUAL_BUCKETS));
-    Volume volume = orProblem(use.describeVolume(request.rights()).describe(wanted));
+            fields.integer("buckets", 1, MAX_BUCKETS).orElse(DEFAULT_BUCKETS));
+    Volume volume =
+        orProblem(services.describeVolume(request.permissions()).describe(volumeRequest));
     return Reply.json(
         200,
         new VolumeJson(
@@ -127,18 +133,18 @@ public final class TopicRoutes {
             volume.counts()));
   }
 
-  /** {@code PATCH /topic/{name}}: changes settings, or adds partitions. */
+  /** {@code PATCH /topic/{name}}: changes the configuration or adds partitions. */
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(ALTER_FIELDS);
-    var wanted = topicRequest(fields, request.pathParameter(0));
-    return Reply.json(200, TopicJson.of(orProblem(use.topics().alter(wanted))));
+    var topicRequest = parseTopicRequest(fields, request.pathParameter(0));
+    return Reply.json(200, TopicJson.of(orProblem(services.topics().alter(topicRequest))));
   }
 
-  record TrimmedTopic(String topic, List<TrimmedPartition> partitions) {}
+  record TrimResultJson(String topic, List<TrimmedPartition> partitions) {}
 
   /**
-   * {@code DELETE /topic/{name}/events}: removes the events of a topic, or those of a partition
-   * below an offset.
+   * {@code DELETE /topic/{name}/events}: deletes all events of a topic, or those of one partition
+   * before an offset.
    */
   private Reply trim(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "partition", "before"));
@@ -146,20 +152,21 @@ public final class TopicRoutes {
     OptionalInt partition = fields.partition();
     OptionalLong before = fields.longInteger("before", 0, Long.MAX_VALUE);
     if (before.isPresent() && partition.isEmpty()) {
-      throw fields.invalid("before", "is an offset of one partition: give partition, too");
+      throw fields.invalid("before", "requires \"partition\", because offsets are per partition");
     }
-    var wanted = new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before);
-    return Reply.json(200, new TrimmedTopic(topic, orProblem(use.trimTopic().trim(wanted))));
+    var trimRequest = new TrimTopic.TrimRequest(fields.text("cluster"), topic, partition, before);
+    return Reply.json(
+        200, new TrimResultJson(topic, orProblem(services.trimTopic().trim(trimRequest))));
   }
 
-  /** {@code DELETE /topic/{name}}: removes a topic and its records. */
+  /** {@code DELETE /topic/{name}}: deletes a topic and its records. */
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
-    orProblem(use.topics().delete(cluster, request.pathParameter(0)));
+    orProblem(services.topics().delete(cluster, request.pathParameter(0)));
     return Reply.noContent();
   }
 
-  private static Topics.TopicRequest topicRequest(Fields fields, String name)
+  private static Topics.TopicRequest parseTopicRequest(Fields fields, String name)
       throws InvalidJsonException {
     return new Topics.TopicRequest(
         fields.text("cluster"),

@@ -8,7 +8,7 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.UUID;
 
-/** A topic in a list of summaries. What is not known is null. */
+/** JSON representation of a topic in the summary view. Unknown values are written as null. */
 record TopicSummaryJson(
     String name,
     String cluster,
@@ -36,12 +36,12 @@ record TopicSummaryJson(
         summary.lag(),
         topic.config().cleanupPolicy().text(),
         topic.config().retentionMs(),
-        rounded(summary.publishedPerSecond()),
-        rounded(summary.readPerSecond()));
+        roundRate(summary.publishedPerSecond()),
+        roundRate(summary.readPerSecond()));
   }
 
-  /** Returns a rate with one digit behind the point, as it is measured over ten seconds. */
-  private static Optional<Number> rounded(OptionalDouble perSecond) {
+  /** Rounds a rate to one decimal place, the resolution of a ten-second sample. */
+  private static Optional<Number> roundRate(OptionalDouble perSecond) {
     return perSecond.isEmpty()
         ? Optional.empty()
         : Optional.of(JsonDocument.number(Math.round(perSecond.getAsDouble() * 10) / 10.0));

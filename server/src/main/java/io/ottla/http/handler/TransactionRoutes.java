@@ -10,7 +10,7 @@ import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.http.codec.Fields;
-import io.ottla.http.codec.ProducerNumbers;
+import io.ottla.http.codec.ProducerParams;
 import io.ottla.http.codec.TransactionParser;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
@@ -18,7 +18,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
-import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -41,7 +41,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** The routes of {@code /transaction}. Stateless. */
+/** Routes that commit, list and abort transactions. Thread-safe. */
 public final class TransactionRoutes {
   private static final KnownFields FIELDS =
       KnownFields.of(
@@ -57,17 +57,20 @@ public final class TransactionRoutes {
               "cluster",
               "timeout_ms"));
 
-  /** A body is on the heap about so many more times: as fields, batches, parts and a command. */
-  private static final int COPIES = 5;
+  /**
+   * The approximate number of extra heap copies of a body: parsed fields, batches, transaction
+   * parts and the command.
+   */
+  private static final int BODY_COPIES = 5;
 
   private static final int MAX_BODY_BYTES = 4 << 20;
-  private static final int FREE_BYTES = 4096;
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final int UNTRACKED_BODY_BYTES = 4096;
+  private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(3);
 
-  private final Services use;
+  private final Services services;
 
-  public TransactionRoutes(Services use) {
-    this.use = use;
+  public TransactionRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
@@ -75,11 +78,12 @@ public final class TransactionRoutes {
         Route.of(
                 "POST",
                 "/transaction",
-                Map.of(Media.JSON, new Route.Handling.OfWhole(this::post, MAX_BODY_BYTES)))
-            .ofNode()
-            .needs(PRODUCE),
-        Route.listing("/transaction", this::list).ofNode().needs(DESCRIBE),
-        Route.of("DELETE", "/transaction/{id}", this::abort).ofNode().needs(OPERATE));
+                Map.of(
+                    MediaType.JSON, new Route.BodyHandler.Buffered(this::commit, MAX_BODY_BYTES)))
+            .onAnyNode()
+            .requires(PRODUCE),
+        Route.listing("/transaction", this::list).onAnyNode().requires(DESCRIBE),
+        Route.of("DELETE", "/transaction/{id}", this::abort).onAnyNode().requires(OPERATE));
   }
 
   @JsonInclude(Include.NON_ABSENT)
@@ -90,126 +94,133 @@ public final class TransactionRoutes {
       Optional<String> group,
       Optional<List<CommitResult.Committed>> offsets) {}
 
-  private Reply post(Request request)
+  private Reply commit(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    if (request.bodyLengthBytes() > FREE_BYTES
+    if (request.bodyLengthBytes() > UNTRACKED_BODY_BYTES
         && !request
             .memory()
             .request()
-            .reserve((long) COPIES * request.bodyLengthBytes(), PATIENCE)) {
+            .reserve((long) BODY_COPIES * request.bodyLengthBytes(), MEMORY_TIMEOUT)) {
       throw ProblemException.overloaded().notAppended();
     }
     Fields fields = request.fields(FIELDS);
-    var wanted =
+    var transaction =
         new TransactionRequest(
             fields.text("cluster"),
-            TransactionParser.events(fields, request.body(), request.bodyLengthBytes()),
-            ProducerNumbers.of(fields, "producer_id", "sequence").toSequence(),
+            TransactionParser.parseEvents(fields, request.body(), request.bodyLengthBytes()),
+            ProducerParams.of(fields, "producer_id", "sequence").toSequence(),
             Duration.ofMillis(fields.integer("timeout_ms", 1, 60_000).orElse(10_000)));
-    CommittedTransaction done =
-        switch (run(request.rights(), fields, wanted)) {
+    CommittedTransaction result =
+        switch (execute(request.permissions(), fields, transaction)) {
           case ServiceResult.Ok<CommittedTransaction>(var committed) -> committed;
-          case ServiceResult.Rejected<CommittedTransaction>(ServiceError refusal) ->
+          case ServiceResult.Rejected<CommittedTransaction>(ServiceError error) ->
               throw new ProblemException(
-                  Problem.of(refusal.mayHaveAppended() ? refusal : refusal.notAppended()));
+                  Problem.of(error.mayHaveAppended() ? error : error.notAppended()));
         };
     return Reply.json(
-        done.isReadable() ? 201 : 202,
+        result.isReadable() ? 201 : 202,
         new TransactionJson(
             true,
-            wanted.events().size(),
-            Optional.of(true).filter(_ -> done.isDuplicate()),
-            done.commit().map(CommitResult::group),
-            done.commit().map(CommitResult::committed)));
+            transaction.events().size(),
+            Optional.of(true).filter(_ -> result.isDuplicate()),
+            result.commit().map(CommitResult::group),
+            result.commit().map(CommitResult::committed)));
   }
 
-  private ServiceResult<CommittedTransaction> run(
-      Permissions caller, Fields fields, TransactionRequest wanted) throws InvalidJsonException {
-    PublishAndCommit transaction = use.publishAndCommit(caller);
-    boolean commits = fields.has("consumer_id") || fields.has("cursor") || fields.has("offsets");
+  private ServiceResult<CommittedTransaction> execute(
+      Permissions permissions, Fields fields, TransactionRequest transaction)
+      throws InvalidJsonException {
+    PublishAndCommit service = services.publishAndCommit(permissions);
+    boolean commitsOffsets =
+        fields.has("consumer_id") || fields.has("cursor") || fields.has("offsets");
     if (fields.has("queue") || fields.has("accept")) {
-      if (commits) {
-        throw fields.invalid("accept", "cannot stand beside the commit of a consumer");
+      if (commitsOffsets) {
+        throw fields.invalid("accept", "cannot be combined with an offset commit");
       }
-      List<Lease> leases = leases(fields);
-      return use.queues(caller, CONSUME)
-          .find(wanted.cluster(), fields.requiredText("queue"))
+      List<Lease> leases = parseLeases(fields);
+      return services
+          .queues(permissions, CONSUME)
+          .find(transaction.cluster(), fields.requiredText("queue"))
           .then(ServedQueue::requireNotWebhook)
-          .then(queue -> transaction.accept(wanted, queue, leases));
+          .then(queue -> service.accept(transaction, queue, leases));
     }
-    if (commits) {
-      var read =
-          OffsetRoutes.commitOf(
+    if (commitsOffsets) {
+      var offsetCommit =
+          OffsetRoutes.parseCommit(
               fields,
               fields
                   .longInteger("consumer_id", 1, Long.MAX_VALUE)
                   .orElseThrow(() -> fields.missing("consumer_id")));
-      if (read instanceof CommitRequest.Position) {
+      if (offsetCommit instanceof CommitRequest.Position) {
         throw fields.missing("cursor");
       }
-      return transaction.commit(wanted, read);
+      return service.commit(transaction, offsetCommit);
     }
-    if (wanted.events().isEmpty()) {
+    if (transaction.events().isEmpty()) {
       throw fields.invalid(
-          "events", "must hold at least one event, unless something is committed or accepted");
+          "events",
+          "must contain at least one event, unless the transaction commits offsets or"
+              + " accepts leases");
     }
-    return transaction.publish(wanted);
+    return service.publish(transaction);
   }
 
-  private static List<Lease> leases(Fields fields) throws InvalidJsonException {
+  private static List<Lease> parseLeases(Fields fields) throws InvalidJsonException {
     List<Lease> leases = new ArrayList<>();
     for (String text : fields.oneOrMoreTexts("accept")) {
       leases.add(
           Lease.parse(text)
               .orElseThrow(
-                  () -> fields.invalid("accept", "must have leases that take has answered")));
+                  () -> fields.invalid("accept", "must contain leases returned by /take")));
     }
     if (leases.isEmpty()
         || leases.stream().mapToInt(lease -> lease.ranges().size()).sum() > Lease.MAX_EVENTS) {
-      throw fields.invalid("accept", "must have 1 to 1,000 leases");
+      throw fields.invalid("accept", "must contain 1 to 1,000 leases");
     }
     return leases;
   }
 
-  record OpenJson(
+  record OpenTransactionJson(
       String transactionalId,
       String cluster,
       Instant since,
       int timeoutMs,
       List<BlockedPartition> partitions) {}
 
-  record OpenListJson(List<OpenJson> transactions) {}
+  record TransactionListJson(List<OpenTransactionJson> transactions) {}
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    DescribeTransactions describe = use.describeTransactions(request.rights());
-    Optional<String> named = request.fields(Set.of("cluster")).text("cluster");
-    List<OpenJson> all = new ArrayList<>();
+    DescribeTransactions service = services.describeTransactions(request.permissions());
+    Optional<String> clusterName = request.fields(Set.of("cluster")).text("cluster");
+    List<OpenTransactionJson> transactions = new ArrayList<>();
     for (ServingCluster cluster :
-        named.isEmpty()
-            ? describe.directory().clusters()
-            : List.of(orProblem(describe.directory().cluster(named)))) {
-      describe
+        clusterName.isEmpty()
+            ? service.directory().clusters()
+            : List.of(orProblem(service.directory().cluster(clusterName)))) {
+      service
           .listOpen(cluster)
           .forEach(
-              one ->
-                  all.add(
-                      new OpenJson(
-                          one.id().name(),
+              transaction ->
+                  transactions.add(
+                      new OpenTransactionJson(
+                          transaction.id().name(),
                           cluster.name(),
-                          Instant.ofEpochMilli(one.id().phaseStartMs()),
-                          one.id().timeoutMs(),
-                          one.partitions())));
+                          Instant.ofEpochMilli(transaction.id().phaseStartMs()),
+                          transaction.id().timeoutMs(),
+                          transaction.partitions())));
     }
-    return Reply.json(200, new OpenListJson(all));
+    return Reply.json(200, new TransactionListJson(transactions));
   }
 
   private Reply abort(Request request) throws InvalidJsonException, ProblemException {
     ServingCluster cluster =
         orProblem(
-            use.describeTransactions(request.rights())
+            services
+                .describeTransactions(request.permissions())
                 .directory()
                 .cluster(request.fields(Set.of("cluster")).text("cluster")));
-    orProblem(use.kafkaTransactions(request.rights()).abort(cluster, request.pathParameter(0)));
+    orProblem(
+        services.kafkaTransactions(request.permissions()).abort(cluster, request.pathParameter(0)));
     return Reply.noContent();
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.http.json;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
-/** Compares and cuts bytes that contain known text. */
+/** Matches ASCII tokens in byte arrays, and slices the arrays. */
 public final class Ascii {
   private Ascii() {}
 
@@ -24,9 +24,7 @@ public final class Ascii {
     return true;
   }
 
-  /**
-   * Returns {@code bytes[from, to)} without copying them. The buffer's position is {@code from}.
-   */
+  /** Wraps {@code bytes[from, to)} without copying. The buffer's position is {@code from}. */
   public static ByteBuffer slice(byte[] bytes, int from, int to) {
     return ByteBuffer.wrap(bytes, from, to - from);
   }

@@ -3,38 +3,35 @@ package io.ottla.http.json;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 
-/**
- * Signals that a request cannot be read. The refusal names the field and the reason. Carries no
- * stack trace.
- */
+/** Thrown if a request is malformed or has an invalid field. Has no stack trace. */
 public final class InvalidJsonException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  private final transient ServiceError refusal;
+  private final transient ServiceError error;
 
-  /** Creates an exception with this refusal. */
-  public InvalidJsonException(ServiceError refusal) {
-    super(refusal.detail(), null, false, false);
-    this.refusal = refusal;
+  /** Creates an exception that reports the given error to the client. */
+  public InvalidJsonException(ServiceError error) {
+    super(error.detail(), null, false, false);
+    this.error = error;
   }
 
-  /** Returns the exception for a bad field. */
+  /** Returns an exception for an invalid field. */
   public static InvalidJsonException field(String field, String detail) {
     return new InvalidJsonException(ServiceError.invalid(field, detail));
   }
 
-  /** Returns the exception for a field that is given a second time. */
-  public static InvalidJsonException twice(String field) {
+  /** Returns an exception for a field that occurs more than once. */
+  public static InvalidJsonException duplicateField(String field) {
     return field(field, "\"" + field + "\" is given twice.");
   }
 
-  /** Returns the exception for a body that is not JSON, or not the JSON that is expected. */
+  /** Returns an exception for a body that is not valid JSON or has the wrong structure. */
   public static InvalidJsonException body(String detail) {
     return new InvalidJsonException(ServiceError.of(ErrorCode.INVALID_REQUEST, detail));
   }
 
-  /** The refusal, which says what is wrong. */
-  public ServiceError refusal() {
-    return refusal;
+  /** Returns the error, with the reason and the affected field, if any. */
+  public ServiceError error() {
+    return error;
   }
 }

@@ -10,12 +10,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads times as people and programs write them (ISO 8601, RFC 3339). A date alone is its midnight
- * in UTC; a date with a time needs a zone. Seconds may be left out, and so may the colon and the
- * minutes of a zone. Week dates and ordinal dates are not read.
+ * Parses common ISO 8601 and RFC 3339 timestamps. A date without a time means midnight UTC; a date
+ * with a time requires a zone offset. Seconds are optional, as are the colon and minutes of the
+ * offset. Week dates and ordinal dates are not supported.
  */
 public final class IsoTime {
-  /** The accepted formats. A space before an offset was a plus sign until the query was decoded. */
+  /**
+   * The accepted formats. A space may replace the offset's plus sign, because query decoding turns
+   * {@code +} into a space.
+   */
   private static final Pattern TIME =
       Pattern.compile(
           "(\\d{4})-(\\d\\d)-(\\d\\d)"
@@ -26,41 +29,46 @@ public final class IsoTime {
 
   private IsoTime() {}
 
-  /** Returns the time; empty if the text has none of these formats. */
+  /**
+   * Returns the parsed instant, or empty if the text is not a valid timestamp in a supported
+   * format.
+   */
   public static Optional<Instant> parse(String text) {
-    Matcher parts = TIME.matcher(text);
-    if (!parts.matches()) {
+    Matcher matcher = TIME.matcher(text);
+    if (!matcher.matches()) {
       return Optional.empty();
     }
     try {
-      LocalDate date = LocalDate.of(number(parts, 1), number(parts, 2), number(parts, 3));
-      if (parts.group(4) == null) {
+      LocalDate date =
+          LocalDate.of(intGroup(matcher, 1), intGroup(matcher, 2), intGroup(matcher, 3));
+      if (matcher.group(4) == null) {
         return Optional.of(date.atStartOfDay().toInstant(ZoneOffset.UTC));
       }
       LocalTime time =
-          LocalTime.of(number(parts, 5), number(parts, 6), number(parts, 8), nanos(parts));
-      return Optional.of(date.atTime(time).toInstant(offset(parts)));
+          LocalTime.of(
+              intGroup(matcher, 5), intGroup(matcher, 6), intGroup(matcher, 8), nanos(matcher));
+      return Optional.of(date.atTime(time).toInstant(offset(matcher)));
     } catch (DateTimeException e) {
       return Optional.empty();
     }
   }
 
-  private static int nanos(Matcher parts) {
-    String digits = parts.group(10);
+  private static int nanos(Matcher matcher) {
+    String digits = matcher.group(10);
     return digits == null
         ? 0
         : Integer.parseInt(digits + "0".repeat(NANO_DIGITS - digits.length()));
   }
 
-  private static ZoneOffset offset(Matcher parts) {
-    if (parts.group(12) == null) {
+  private static ZoneOffset offset(Matcher matcher) {
+    if (matcher.group(12) == null) {
       return ZoneOffset.UTC;
     }
-    int sign = parts.group(12).equals("-") ? -1 : 1;
-    return ZoneOffset.ofHoursMinutes(sign * number(parts, 13), sign * number(parts, 14));
+    int sign = matcher.group(12).equals("-") ? -1 : 1;
+    return ZoneOffset.ofHoursMinutes(sign * intGroup(matcher, 13), sign * intGroup(matcher, 14));
   }
 
-  private static int number(Matcher parts, int group) {
-    return parts.group(group) == null ? 0 : Integer.parseInt(parts.group(group));
+  private static int intGroup(Matcher matcher, int group) {
+    return matcher.group(group) == null ? 0 : Integer.parseInt(matcher.group(group));
   }
 }

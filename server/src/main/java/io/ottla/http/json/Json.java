@@ -1,6 +1,6 @@
 package io.ottla.http.json;
 
-import io.ottla.http.json.JsonScan.Finding;
+import io.ottla.http.json.JsonScanner.ScanResult;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import tools.jackson.core.JacksonException;
@@ -11,49 +11,55 @@ import tools.jackson.core.TokenStreamFactory;
 import tools.jackson.core.exc.StreamConstraintsException;
 import tools.jackson.core.json.JsonFactory;
 
-/** Parses JSON for this whole layer: UTF-8 only, strictly, with bounded depth. Thread-safe. */
+/**
+ * Creates the JSON parsers of the HTTP layer: strict, UTF-8 only, and with bounded nesting depth.
+ * Thread-safe.
+ */
 public final class Json {
   /**
-   * The deepest nesting. Deeper documents are refused, and deeper stored values are not shown as
-   * JSON.
+   * The maximum nesting depth. Deeper documents are rejected, and deeper stored values are not
+   * returned as JSON.
    */
   public static final int MAX_DEPTH = 500;
 
   private static final byte[] BYTE_ORDER_MARK = {(byte) 0xef, (byte) 0xbb, (byte) 0xbf};
-  private static final int LARGEST_DOCUMENT_BYTES = 64 * 1024 * 1024;
+  private static final int MAX_DOCUMENT_BYTES = 64 * 1024 * 1024;
 
   /**
-   * The settings of all parsers. Charset detection is off, as UTF-16 would be accepted otherwise
-   * and byte offsets would be wrong. Numbers, strings and names are bounded by the document. None
-   * of them is converted before its length is checked.
+   * The configuration of all parsers. Charset detection is disabled, because it would accept UTF-16
+   * and make byte offsets wrong. Numbers, strings and names are limited only by the document size;
+   * their length is checked before they are converted.
    */
-  private static final JsonFactory SETTINGS =
+  private static final JsonFactory BASE_FACTORY =
       JsonFactory.builder()
           .disable(TokenStreamFactory.Feature.CHARSET_DETECTION)
           .streamReadConstraints(
               StreamReadConstraints.builder()
                   .maxNestingDepth(MAX_DEPTH)
-                  .maxNumberLength(LARGEST_DOCUMENT_BYTES)
-                  .maxStringLength(LARGEST_DOCUMENT_BYTES)
-                  .maxNameLength(LARGEST_DOCUMENT_BYTES)
+                  .maxNumberLength(MAX_DOCUMENT_BYTES)
+                  .maxStringLength(MAX_DOCUMENT_BYTES)
+                  .maxNameLength(MAX_DOCUMENT_BYTES)
                   .build())
           .build();
 
   private Json() {}
 
   /**
-   * Returns a new factory. Its parsers share a table of the names that they have met. This table
-   * keeps what clients send, so a factory should not live longer than their request.
+   * Returns a new factory. Its parsers have a common symbol table that retains client-supplied
+   * field names, so the factory should not outlive the request.
    */
-  public static JsonFactory factory() {
-    return SETTINGS.copy();
+  public static JsonFactory newFactory() {
+    return BASE_FACTORY.copy();
   }
 
-  /** Returns a parser of {@code bytes[from, to)}. Its byte offsets count from {@code from}. */
+  /**
+   * Returns a parser for {@code bytes[from, to)}. Its byte offsets are relative to {@code from}.
+   */
   public static JsonParser parser(byte[] bytes, int from, int to) {
-    return parser(factory(), bytes, from, to);
+    return parser(newFactory(), bytes, from, to);
   }
 
+  /** Returns a parser for {@code bytes[from, to)} that uses the given factory's symbol table. */
   public static JsonParser parser(JsonFactory factory, byte[] bytes, int from, int to) {
     return SanitizedNames.mayBeNeeded(bytes, from, to)
         ? factory.createParser(ObjectReadContext.empty(), new SanitizedNames(bytes, from, to))
@@ -61,107 +67,105 @@ public final class Json {
   }
 
   /**
-   * Returns the name that a parser of {@code bytes} stands on, as it was written. The parser itself
-   * has U+FFFD in place of half a surrogate pair.
+   * Returns the parser's current field name as the client sent it. The parser itself returns U+FFFD
+   * for each unpaired surrogate.
    *
-   * @param quoteAt the position of the name's opening quote
+   * @param quotePosition the position of the name's opening quote in {@code bytes}
    */
-  public static String name(JsonParser parser, byte[] bytes, int quoteAt) {
+  public static String originalName(JsonParser parser, byte[] bytes, int quotePosition) {
     String name = parser.currentName();
     return name.indexOf(0xfffd) < 0
         ? name
-        : string(bytes, quoteAt, KeyPointer.afterString(bytes, quoteAt));
+        : decodeString(bytes, quotePosition, KeyPointer.skipString(bytes, quotePosition));
   }
 
-  /** Returns the text of the quoted string {@code bytes[from, to)}, which is known to be valid. */
-  static String string(byte[] bytes, int from, int to) {
-    // A text without names adds nothing to the shared table.
-    try (JsonParser parser = parser(SETTINGS, bytes, from, to)) {
+  /** Decodes {@code bytes[from, to)}, which must be a valid JSON string including its quotes. */
+  static String decodeString(byte[] bytes, int from, int to) {
+    // A string has no field names, so it adds nothing to the shared symbol table.
+    try (JsonParser parser = parser(BASE_FACTORY, bytes, from, to)) {
       parser.nextToken();
       return parser.getString();
     }
   }
 
   /**
-   * Tells whether {@code bytes[from, to)} is exactly one JSON value, without space around it and
-   * not {@code null}. If such a value is shown as JSON, a reader gets these very bytes back.
+   * Checks whether {@code bytes[from, to)} is exactly one non-null JSON value without surrounding
+   * whitespace. Such a value can be embedded in a response and extracted again byte for byte.
    */
-  public static Finding oneValue(byte[] bytes, int from, int to) {
-    return from == to || !mayBegin(bytes[from]) || isSpace(bytes[to - 1])
-        ? Finding.NOT_JSON
-        : JsonScan.scan(bytes, from, to);
+  public static ScanResult scanEmbeddable(byte[] bytes, int from, int to) {
+    return from == to || !startsNonNullValue(bytes[from]) || isWhitespace(bytes[to - 1])
+        ? ScanResult.NOT_JSON
+        : JsonScanner.scan(bytes, from, to);
   }
 
-  /** Returns the position of the document's first byte, after a byte order mark. */
-  public static int afterByteOrderMark(byte[] bytes, int lengthBytes) {
-    return afterByteOrderMark(bytes, 0, lengthBytes);
+  /** Returns the length of the document's UTF-8 byte order mark: 3, or 0 if it has none. */
+  public static int byteOrderMarkLength(byte[] bytes, int lengthBytes) {
+    return byteOrderMarkLength(bytes, 0, lengthBytes);
   }
 
-  /**
-   * Returns the size of the byte order mark at the beginning of {@code bytes[from, to)}; 0 or 3.
-   */
-  public static int afterByteOrderMark(byte[] bytes, int from, int to) {
+  /** Returns the length of the byte order mark at the start of {@code bytes[from, to)}: 3 or 0. */
+  public static int byteOrderMarkLength(byte[] bytes, int from, int to) {
     return Ascii.startsWith(bytes, from, to, BYTE_ORDER_MARK) ? BYTE_ORDER_MARK.length : 0;
   }
 
   /**
-   * Returns the position of the first byte from {@code from} on that is not space; {@code to} if
-   * there is none.
+   * Returns the position of the first non-whitespace byte in {@code bytes[from, to)}, or {@code to}
+   * if there is none.
    */
-  public static int afterSpace(byte[] bytes, int from, int to) {
-    int at = from;
-    while (at < to && bytes[at] <= ' ' && isSpace(bytes[at])) {
-      at++;
+  public static int skipWhitespace(byte[] bytes, int from, int to) {
+    int position = from;
+    while (position < to && bytes[position] <= ' ' && isWhitespace(bytes[position])) {
+      position++;
     }
-    return at;
+    return position;
   }
 
   /**
-   * Returns the position behind the last byte before {@code to} that is not space; {@code from} if
-   * there is none.
+   * Returns the position after the last non-whitespace byte in {@code bytes[from, to)}, or {@code
+   * from} if there is none.
    */
-  public static int beforeSpace(byte[] bytes, int from, int to) {
-    int at = to;
-    while (at > from && bytes[at - 1] <= ' ' && isSpace(bytes[at - 1])) {
-      at--;
+  public static int skipTrailingWhitespace(byte[] bytes, int from, int to) {
+    int position = to;
+    while (position > from && bytes[position - 1] <= ' ' && isWhitespace(bytes[position - 1])) {
+      position--;
     }
-    return at;
+    return position;
   }
 
-  static boolean isSpace(byte b) {
+  static boolean isWhitespace(byte b) {
     return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 
-  private static boolean mayBegin(byte b) {
+  private static boolean startsNonNullValue(byte b) {
     return switch (b) {
       case '{', '[', '"', '-', 't', 'f' -> true;
       default -> b >= '0' && b <= '9';
     };
   }
 
-  /** Returns the refusal of a body that cannot be parsed. */
-  public static ServiceError refusal(RuntimeException failure) {
-    return refusal("body", failure);
+  /** Converts a failure to parse the request body to a client error. */
+  public static ServiceError parseError(RuntimeException failure) {
+    return parseError("body", failure);
   }
 
   /**
-   * Returns the refusal of a text that cannot be parsed.
+   * Converts a parse failure to a client error.
    *
-   * @param what the name of the text in the message
+   * @param subject what the message calls the input, such as {@code "line"}
    */
-  public static ServiceError refusal(String what, RuntimeException failure) {
+  public static ServiceError parseError(String subject, RuntimeException failure) {
     if (failure instanceof StreamConstraintsException constraint
         && constraint.getOriginalMessage().contains("nesting depth")) {
       return ServiceError.of(
           ErrorCode.INVALID_REQUEST,
-          "The " + what + " is nested deeper than " + MAX_DEPTH + " levels.");
+          "The " + subject + " is nested deeper than " + MAX_DEPTH + " levels.");
     }
     long offset =
-        failure instanceof JacksonException known && known.getLocation() != null
-            ? known.getLocation().getByteOffset()
+        failure instanceof JacksonException parseFailure && parseFailure.getLocation() != null
+            ? parseFailure.getLocation().getByteOffset()
             : -1;
-    String where = offset < 0 ? "" : " at byte " + offset;
+    String location = offset < 0 ? "" : " at byte " + offset;
     return ServiceError.of(
-        ErrorCode.INVALID_REQUEST, "The " + what + " is not valid JSON" + where + ".");
+        ErrorCode.INVALID_REQUEST, "The " + subject + " is not valid JSON" + location + ".");
   }
 }

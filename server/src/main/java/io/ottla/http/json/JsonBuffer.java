@@ -5,15 +5,18 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.Base64;
 
-/** A growing buffer of JSON text. The caller writes the commas. One owner at a time. */
+/**
+ * A growable byte buffer for writing JSON. The caller is responsible for the structure, including
+ * commas. Not thread-safe.
+ */
 public final class JsonBuffer {
   private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
-  private static final int LONGEST_NUMBER_BYTES = 20;
+  private static final int MAX_NUMBER_BYTES = 20;
 
   /** The digits of 00 to 99. */
-  private static final byte[] PAIRS = pairs();
+  private static final byte[] DIGIT_PAIRS = buildDigitPairs();
 
-  private static byte[] pairs() {
+  private static byte[] buildDigitPairs() {
     byte[] pairs = new byte[200];
     for (int i = 0; i < 100; i++) {
       pairs[2 * i] = (byte) ('0' + i / 10);
@@ -25,25 +28,28 @@ public final class JsonBuffer {
   private byte[] bytes;
   private int lengthBytes;
 
-  /** Creates an empty buffer with room for {@code initialBytes}. */
+  /** Creates an empty buffer with a capacity of at least {@code initialBytes}. */
   public JsonBuffer(int initialBytes) {
     bytes = new byte[Math.max(64, initialBytes)];
   }
 
-  /** The buffer's own array, of which {@code [0, lengthBytes)} are written. */
+  /**
+   * Returns the backing array, whose content is {@code [0, lengthBytes())}. A later write may
+   * replace the array.
+   */
   public byte[] array() {
     return bytes;
   }
 
-  /** The number of bytes that are written. */
+  /** Returns the number of bytes written. */
   public int lengthBytes() {
     return lengthBytes;
   }
 
-  /** Writes ASCII text that is JSON already. */
+  /** Appends ASCII text without escaping. */
   public JsonBuffer raw(String ascii) {
     int size = ascii.length();
-    ensure(size);
+    ensureRemaining(size);
     for (int i = 0; i < size; i++) {
       bytes[lengthBytes + i] = (byte) ascii.charAt(i);
     }
@@ -51,32 +57,32 @@ public final class JsonBuffer {
     return this;
   }
 
-  /** Writes bytes that are JSON already. */
+  /** Appends {@code json[from, to)} without escaping. */
   public JsonBuffer raw(byte[] json, int from, int to) {
-    ensure(to - from);
+    ensureRemaining(to - from);
     System.arraycopy(json, from, bytes, lengthBytes, to - from);
     lengthBytes += to - from;
     return this;
   }
 
-  /** Writes one ASCII character that is JSON already. */
+  /** Appends one ASCII character without escaping. */
   public JsonBuffer raw(char ascii) {
-    ensure(1);
+    ensureRemaining(1);
     bytes[lengthBytes++] = (byte) ascii;
     return this;
   }
 
-  /** Writes bytes that are JSON already. */
+  /** Appends the buffer's remaining bytes without escaping. Does not change its position. */
   public JsonBuffer raw(ByteBuffer json) {
     int size = json.remaining();
-    ensure(size);
+    ensureRemaining(size);
     json.get(json.position(), bytes, lengthBytes, size);
     lengthBytes += size;
     return this;
   }
 
-  /** Replaces every CR and LF from {@code fromBytes} on by a space. */
-  public void spacesForLineBreaks(int fromBytes) {
+  /** Replaces every CR and LF at or after {@code fromBytes} with a space. */
+  public void replaceLineBreaks(int fromBytes) {
     for (int i = fromBytes; i < lengthBytes; i++) {
       if (bytes[i] == '\n' || bytes[i] == '\r') {
         bytes[i] = ' ';
@@ -84,43 +90,43 @@ public final class JsonBuffer {
     }
   }
 
-  /** Drops what was written from {@code toBytes} on. */
+  /** Discards all but the first {@code toBytes} bytes. */
   public void truncateTo(int toBytes) {
     lengthBytes = toBytes;
   }
 
-  /** Writes a number. */
+  /** Appends an integer. */
   public JsonBuffer number(long value) {
-    ensure(LONGEST_NUMBER_BYTES);
+    ensureRemaining(MAX_NUMBER_BYTES);
     if (value == Long.MIN_VALUE) {
       return raw(Long.toString(value));
     }
-    long rest = Math.abs(value);
+    long remaining = Math.abs(value);
     int digits = 1;
-    for (long power = 10; digits < 19 && rest >= power; power *= 10) {
+    for (long power = 10; digits < 19 && remaining >= power; power *= 10) {
       digits++;
     }
     if (value < 0) {
       bytes[lengthBytes++] = '-';
     }
-    int at = lengthBytes + digits;
-    lengthBytes = at;
-    while (rest >= 100) {
-      int pair = 2 * (int) (rest % 100);
-      rest /= 100;
-      bytes[--at] = PAIRS[pair + 1];
-      bytes[--at] = PAIRS[pair];
+    int position = lengthBytes + digits;
+    lengthBytes = position;
+    while (remaining >= 100) {
+      int pair = 2 * (int) (remaining % 100);
+      remaining /= 100;
+      bytes[--position] = DIGIT_PAIRS[pair + 1];
+      bytes[--position] = DIGIT_PAIRS[pair];
     }
-    if (rest >= 10) {
-      bytes[--at] = PAIRS[2 * (int) rest + 1];
-      bytes[--at] = PAIRS[2 * (int) rest];
+    if (remaining >= 10) {
+      bytes[--position] = DIGIT_PAIRS[2 * (int) remaining + 1];
+      bytes[--position] = DIGIT_PAIRS[2 * (int) remaining];
     } else {
-      bytes[--at] = (byte) ('0' + rest);
+      bytes[--position] = (byte) ('0' + remaining);
     }
     return this;
   }
 
-  /** Writes a finite number. A whole number has no fraction. */
+  /** Appends a finite number. Integral values below 10^15 are written without a fraction. */
   public JsonBuffer number(double value) {
     if (value == Math.rint(value) && Math.abs(value) < 1e15) {
       return number((long) value);
@@ -128,56 +134,56 @@ public final class JsonBuffer {
     return raw(Double.toString(value));
   }
 
-  /** Writes a string. */
+  /** Appends a quoted and escaped string. */
   public JsonBuffer string(String text) {
     byte[] utf8 = text.getBytes(StandardCharsets.UTF_8);
     return string(utf8, 0, utf8.length);
   }
 
-  /** Writes a string from bytes that are valid UTF-8. */
+  /** Appends {@code utf8[from, to)}, which must be valid UTF-8, as a quoted and escaped string. */
   public JsonBuffer string(byte[] utf8, int from, int to) {
-    ensure(to - from + 2);
+    ensureRemaining(to - from + 2);
     bytes[lengthBytes++] = '"';
     int i = from;
     while (i < to) {
       int start = i;
-      while (i < to && isPlain(utf8[i])) {
+      while (i < to && needsNoEscape(utf8[i])) {
         i++;
       }
-      ensure(i - start + (to - i) + 8);
+      ensureRemaining(i - start + (to - i) + 8);
       System.arraycopy(utf8, start, bytes, lengthBytes, i - start);
       lengthBytes += i - start;
       if (i < to) {
-        escaped(utf8[i++]);
+        writeEscaped(utf8[i++]);
       }
     }
-    ensure(1);
+    ensureRemaining(1);
     bytes[lengthBytes++] = '"';
     return this;
   }
 
-  /** Writes a string that holds the bytes in base64. */
+  /** Appends the buffer's remaining bytes as a quoted base64 string. */
   public JsonBuffer base64(ByteBuffer binary) {
     ByteBuffer encoded = Base64.getEncoder().encode(binary.duplicate());
     return raw('"').raw(encoded).raw('"');
   }
 
-  /** Returns what was written so far as a string, for tests and logs. */
+  /** Returns the content as a string, for tests and logs. */
   @Override
   public String toString() {
     return new String(bytes, 0, lengthBytes, StandardCharsets.UTF_8);
   }
 
-  /** Returns a copy of what was written. */
+  /** Returns a copy of the content. */
   public byte[] toByteArray() {
     return Arrays.copyOf(bytes, lengthBytes);
   }
 
-  private static boolean isPlain(byte b) {
+  private static boolean needsNoEscape(byte b) {
     return b != '"' && b != '\\' && (b >= 0x20 || b < 0) && b != 0x7f;
   }
 
-  private void escaped(byte b) {
+  private void writeEscaped(byte b) {
     bytes[lengthBytes++] = '\\';
     switch (b) {
       case '"', '\\' -> bytes[lengthBytes++] = b;
@@ -194,10 +200,10 @@ public final class JsonBuffer {
     }
   }
 
-  private void ensure(int moreBytes) {
-    if (bytes.length - lengthBytes < moreBytes) {
-      long wanted = Math.max((long) lengthBytes + moreBytes, 2L * bytes.length);
-      bytes = Arrays.copyOf(bytes, (int) Math.min(wanted, Integer.MAX_VALUE - 8));
+  private void ensureRemaining(int requiredBytes) {
+    if (bytes.length - lengthBytes < requiredBytes) {
+      long newCapacity = Math.max((long) lengthBytes + requiredBytes, 2L * bytes.length);
+      bytes = Arrays.copyOf(bytes, (int) Math.min(newCapacity, Integer.MAX_VALUE - 8));
     }
   }
 }

@@ -11,118 +11,127 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
 /**
- * Reads a small request body as plain objects: {@link String}, {@link Numeral}, {@link Boolean},
- * null, lists of these, and lists of objects of these. A value that is nested deeper is no field's
- * value, and is read as {@link Nested}. A member given twice is refused. The number of values is
- * bounded, whatever the body is.
+ * Parses a small request body into Java objects. A field value is a scalar ({@link String}, {@link
+ * NumberLiteral}, {@link Boolean} or null), a list of scalars, or a list of maps of scalars. No
+ * request field has any other structure, so anything else is replaced by {@link Nested}. Duplicate
+ * fields are rejected, and the total number of values is bounded.
  */
 public final class JsonTree {
-  /** The largest number of values: enough for ten thousand offsets with all their members. */
+  /** The maximum number of values: enough for 10,000 offsets with all their fields. */
   private static final int MAX_VALUES = 50_000;
 
   private final JsonParser parser;
-  private final KnownFields known;
-  private int values;
+  private final KnownFields knownFields;
+  private int valueCount;
 
-  /** The text of a number, as it was written. */
-  public record Numeral(String text, boolean whole) {}
+  /**
+   * An unparsed JSON number.
+   *
+   * @param isInteger whether it has neither a fraction nor an exponent
+   */
+  public record NumberLiteral(String text, boolean isInteger) {}
 
-  /** An object or a list in a place where neither is allowed. */
+  /** A placeholder for an object or array in a position where it is not allowed. */
   record Nested() {}
 
-  private JsonTree(JsonParser parser, KnownFields known) {
+  private JsonTree(JsonParser parser, KnownFields knownFields) {
     this.parser = parser;
-    this.known = known;
+    this.knownFields = knownFields;
   }
 
   /**
-   * Returns the members of the object in {@code body[0, lengthBytes)}.
+   * Parses the object in {@code body[0, lengthBytes)}. A blank body yields an empty map.
    *
-   * @param known the names of the members; the first unknown name is refused
+   * @param knownFields the allowed top-level fields
+   * @throws InvalidJsonException if the body is malformed or has an unknown or duplicate field
    */
   public static Map<String, @Nullable Object> readObject(
-      byte[] body, int lengthBytes, KnownFields known) throws InvalidJsonException {
-    int from = Json.afterByteOrderMark(body, lengthBytes);
+      byte[] body, int lengthBytes, KnownFields knownFields) throws InvalidJsonException {
+    int from = Json.byteOrderMarkLength(body, lengthBytes);
     if (!Utf8.isValid(body, from, lengthBytes)) {
       throw InvalidJsonException.body("The body is not valid UTF-8.");
     }
     try (JsonParser parser = Json.parser(body, from, lengthBytes)) {
-      JsonToken first = parser.nextToken();
-      if (first == null) {
+      JsonToken firstToken = parser.nextToken();
+      if (firstToken == null) {
         return Map.of();
       }
-      if (first != JsonToken.START_OBJECT) {
+      if (firstToken != JsonToken.START_OBJECT) {
         throw InvalidJsonException.body("The body must be a JSON object.");
       }
-      Map<String, @Nullable Object> members = new JsonTree(parser, known).fields();
+      Map<String, @Nullable Object> members = new JsonTree(parser, knownFields).readFields();
       if (parser.nextToken() != null) {
-        throw InvalidJsonException.body("Nothing may follow the JSON object.");
+        throw InvalidJsonException.body("Unexpected content after the JSON object.");
       }
       return members;
     } catch (JacksonException | IllegalStateException e) {
-      throw new InvalidJsonException(Json.refusal(e));
+      throw new InvalidJsonException(Json.parseError(e));
     }
   }
 
-  private Map<String, @Nullable Object> fields() throws InvalidJsonException {
+  private Map<String, @Nullable Object> readFields() throws InvalidJsonException {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
-      if (!known.has(name)) {
-        throw known.unknown("", name);
+      if (!knownFields.contains(name)) {
+        throw knownFields.unknownField("", name);
       }
       if (fields.containsKey(name)) {
-        throw InvalidJsonException.twice(name);
+        throw InvalidJsonException.duplicateField(name);
       }
-      boolean list = parser.nextToken() == JsonToken.START_ARRAY;
-      fields.put(name, list ? elements(name) : scalar());
+      boolean isArray = parser.nextToken() == JsonToken.START_ARRAY;
+      fields.put(name, isArray ? readArray(name) : readScalar());
     }
     return fields;
   }
 
-  private List<@Nullable Object> elements(String list) throws InvalidJsonException {
+  private List<@Nullable Object> readArray(String arrayName) throws InvalidJsonException {
     List<@Nullable Object> elements = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
-      boolean object = parser.currentToken() == JsonToken.START_OBJECT;
-      elements.add(object ? members(list, elements.size()) : scalar());
+      boolean isObject = parser.currentToken() == JsonToken.START_OBJECT;
+      elements.add(isObject ? readElementObject(arrayName, elements.size()) : readScalar());
     }
     return elements;
   }
 
-  /** Reads the members of an object in a list. The reader of the list checks their names. */
-  private Map<String, @Nullable Object> members(String list, int index)
+  /**
+   * Reads an object inside an array. Its field names are validated later, by the code that uses the
+   * array.
+   */
+  private Map<String, @Nullable Object> readElementObject(String arrayName, int index)
       throws InvalidJsonException {
-    count();
+    countValue();
     Map<String, @Nullable Object> members = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       if (members.containsKey(name)) {
-        throw InvalidJsonException.twice(list + "[" + index + "]." + ServiceError.abbreviate(name));
+        throw InvalidJsonException.duplicateField(
+            arrayName + "[" + index + "]." + ServiceError.abbreviate(name));
       }
       parser.nextToken();
-      members.put(name, scalar());
+      members.put(name, readScalar());
     }
     return members;
   }
 
-  private @Nullable Object scalar() throws InvalidJsonException {
-    count();
+  private @Nullable Object readScalar() throws InvalidJsonException {
+    countValue();
     return switch (parser.currentToken()) {
       case START_OBJECT, START_ARRAY -> {
         parser.skipChildren();
         yield new Nested();
       }
       case VALUE_STRING -> parser.getString();
-      case VALUE_NUMBER_INT -> new Numeral(parser.getString(), true);
-      case VALUE_NUMBER_FLOAT -> new Numeral(parser.getString(), false);
+      case VALUE_NUMBER_INT -> new NumberLiteral(parser.getString(), true);
+      case VALUE_NUMBER_FLOAT -> new NumberLiteral(parser.getString(), false);
       case VALUE_TRUE -> true;
       case VALUE_FALSE -> false;
       default -> null;
     };
   }
 
-  private void count() throws InvalidJsonException {
-    if (++values > MAX_VALUES) {
+  private void countValue() throws InvalidJsonException {
+    if (++valueCount > MAX_VALUES) {
       throw InvalidJsonException.body("The body has more than " + MAX_VALUES + " values.");
     }
   }

@@ -10,26 +10,26 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonPointer;
 
 /**
- * The place of a key within JSON values, given as a JSON pointer (RFC 6901). It is only followed in
- * text that is known to be valid. If a value gives a member twice, the first counts. Immutable.
+ * A JSON pointer (RFC 6901) that locates the key within an event value. It must only be evaluated
+ * on valid JSON. If an object has duplicate members, the first is used. Immutable.
  *
- * <p>The JSON library reads the pointer, but does not follow it, as every line of an upload may
- * have a key. A line's key is found here in 0.03 to 0.07 µs. The library's parser takes 0.6 to 0.7
- * µs, or 0.2 to 0.3 µs with a table that keeps the names of all lines.
+ * <p>Jackson parses the pointer, but evaluation is hand-written because it runs for every line of
+ * an upload. It takes 0.03 to 0.07 µs per line. Jackson's parser takes 0.6 to 0.7 µs, or 0.2 to 0.3
+ * µs with a symbol table that retains the names from all lines.
  */
 public final class KeyPointer {
-  private static final int NOWHERE = -1;
+  private static final int NOT_FOUND = -1;
 
-  /** An escape that RFC 6901 does not have, and the library takes as it is written. */
-  private static final Pattern UNKNOWN_ESCAPE = Pattern.compile("~(?![01])");
+  /** Matches escapes that RFC 6901 does not allow but Jackson accepts literally. */
+  private static final Pattern INVALID_ESCAPE = Pattern.compile("~(?![01])");
 
   private final String text;
   private final List<PathStep> steps;
 
   /**
-   * One step of the path.
+   * One segment of the pointer.
    *
-   * @param index the index in an array; {@link #NOWHERE} if the name is not an index
+   * @param index the array index, or {@link #NOT_FOUND} if the name is not a valid index
    */
   @SuppressWarnings("ArrayRecordComponent")
   private record PathStep(String name, byte[] utf8, int index) {}
@@ -40,12 +40,12 @@ public final class KeyPointer {
   }
 
   /**
-   * Reads a pointer, such as {@code /user/id}. An empty pointer leads to the whole value.
+   * Parses a pointer such as {@code /user/id}. The empty pointer refers to the entire value.
    *
-   * @param field the name of the field that holds the pointer, for the refusal
+   * @param field the name of the request field, for error messages
    */
   public static KeyPointer parse(String field, String text) throws InvalidJsonException {
-    if (UNKNOWN_ESCAPE.matcher(text).find()) {
+    if (INVALID_ESCAPE.matcher(text).find()) {
       throw invalid(field);
     }
     List<PathStep> steps = new ArrayList<>();
@@ -67,112 +67,110 @@ public final class KeyPointer {
   }
 
   /**
-   * Returns the text to which this pointer leads in the valid JSON value {@code bytes[from, to)}.
-   * This is the text of a string, or a number as it is written.
+   * Extracts the key from the valid JSON value {@code bytes[from, to)}. The key is the UTF-8
+   * content of a string, or a number as written.
    *
-   * @param orNull whether to return null if there is neither a string nor a number; else that is
-   *     refused
+   * @param keyOptional whether to return null instead of throwing if the pointer does not resolve
+   *     to a string or number
    */
-  public @Nullable ByteBuffer textIn(byte[] bytes, int from, int to, boolean orNull)
+  public @Nullable ByteBuffer extractKey(byte[] bytes, int from, int to, boolean keyOptional)
       throws InvalidJsonException {
-    int at = find(bytes, from);
-    if (at == NOWHERE) {
-      if (orNull) {
+    int position = find(bytes, from);
+    if (position == NOT_FOUND) {
+      if (keyOptional) {
         return null;
       }
       throw InvalidJsonException.field(
           "key",
-          "There is nothing at "
+          "No key found at "
               + ServiceError.abbreviate(text)
-              + " in this value; with key_missing=null it has no key then.");
+              + " in this value. Use key_missing=null to publish it without a key.");
     }
-    byte first = bytes[at];
+    byte first = bytes[position];
     if (first == '"') {
-      int end = afterString(bytes, at);
-      for (int i = at + 1; i < end - 1; i++) {
+      int end = skipString(bytes, position);
+      for (int i = position + 1; i < end - 1; i++) {
         if (bytes[i] == '\\') {
-          return unescaped(bytes, at, end);
+          return unescape(bytes, position, end);
         }
       }
-      return Ascii.slice(bytes, at + 1, end - 1);
+      return Ascii.slice(bytes, position + 1, end - 1);
     }
     if (first == '-' || (first >= '0' && first <= '9')) {
-      return Ascii.slice(bytes, at, afterScalar(bytes, at, to));
+      return Ascii.slice(bytes, position, skipScalar(bytes, position, to));
     }
-    if (orNull) {
+    if (keyOptional) {
       return null;
     }
     throw InvalidJsonException.field(
         "key",
-        "What stands at "
+        "The key at "
             + ServiceError.abbreviate(text)
-            + " in this value is neither a string nor a number; with key_missing=null it has"
-            + " no key then.");
+            + " is neither a string nor a number. Use key_missing=null to publish the value"
+            + " without a key.");
   }
 
-  private static ByteBuffer unescaped(byte[] bytes, int from, int to) throws InvalidJsonException {
-    return ByteBuffer.wrap(Utf8.bytes(Json.string(bytes, from, to), "key"));
+  private static ByteBuffer unescape(byte[] bytes, int from, int to) throws InvalidJsonException {
+    return ByteBuffer.wrap(Utf8.encode(Json.decodeString(bytes, from, to), "key"));
   }
 
   /**
-   * Returns the position of what this pointer leads to in the valid JSON value that begins at
-   * {@code from}; -1 if there is nothing.
+   * Resolves the pointer in the valid JSON value that starts at {@code from}. Returns the position
+   * of the referenced value, or -1 if it does not exist.
    */
   int find(byte[] bytes, int from) {
-    int at = from;
-    for (int i = 0; i < steps.size() && at != NOWHERE; i++) {
-      at =
-          switch (bytes[at]) {
-            case '{' -> member(bytes, at, steps.get(i));
-            case '[' -> element(bytes, at, steps.get(i).index());
-            default -> NOWHERE;
+    int position = from;
+    for (int i = 0; i < steps.size() && position != NOT_FOUND; i++) {
+      position =
+          switch (bytes[position]) {
+            case '{' -> findMember(bytes, position, steps.get(i));
+            case '[' -> findElement(bytes, position, steps.get(i).index());
+            default -> NOT_FOUND;
           };
     }
-    return at;
+    return position;
   }
 
-  /**
-   * Returns the position of the member's value in the object; {@link #NOWHERE} if there is none.
-   */
-  private static int member(byte[] bytes, int from, PathStep step) {
-    int at = Json.afterSpace(bytes, from + 1, bytes.length);
-    while (bytes[at] != '}') {
-      int nameFrom = at + 1;
-      int nameTo = afterString(bytes, at) - 1;
-      at = Json.afterSpace(bytes, nameTo + 1, bytes.length);
-      at = Json.afterSpace(bytes, at + 1, bytes.length);
-      if (isName(bytes, nameFrom, nameTo, step)) {
-        return at;
+  /** Returns the position of the named member's value, or {@link #NOT_FOUND}. */
+  private static int findMember(byte[] bytes, int from, PathStep step) {
+    int position = Json.skipWhitespace(bytes, from + 1, bytes.length);
+    while (bytes[position] != '}') {
+      int nameFrom = position + 1;
+      int nameTo = skipString(bytes, position) - 1;
+      position = Json.skipWhitespace(bytes, nameTo + 1, bytes.length);
+      position = Json.skipWhitespace(bytes, position + 1, bytes.length);
+      if (nameMatches(bytes, nameFrom, nameTo, step)) {
+        return position;
       }
-      at = nextOf(bytes, afterValue(bytes, at));
+      position = skipSeparator(bytes, skipValue(bytes, position));
     }
-    return NOWHERE;
+    return NOT_FOUND;
   }
 
-  /**
-   * Returns the position of the array's element with that index; {@link #NOWHERE} if there is none.
-   */
-  private static int element(byte[] bytes, int from, int index) {
-    int at = Json.afterSpace(bytes, from + 1, bytes.length);
-    for (int i = 0; index != NOWHERE && bytes[at] != ']'; i++) {
+  /** Returns the position of the array element at {@code index}, or {@link #NOT_FOUND}. */
+  private static int findElement(byte[] bytes, int from, int index) {
+    int position = Json.skipWhitespace(bytes, from + 1, bytes.length);
+    for (int i = 0; index != NOT_FOUND && bytes[position] != ']'; i++) {
       if (i == index) {
-        return at;
+        return position;
       }
-      at = nextOf(bytes, afterValue(bytes, at));
+      position = skipSeparator(bytes, skipValue(bytes, position));
     }
-    return NOWHERE;
+    return NOT_FOUND;
   }
 
   /** Returns the position of the next member or element, or of the closing bracket. */
-  private static int nextOf(byte[] bytes, int afterValue) {
-    int at = Json.afterSpace(bytes, afterValue, bytes.length);
-    return bytes[at] == ',' ? Json.afterSpace(bytes, at + 1, bytes.length) : at;
+  private static int skipSeparator(byte[] bytes, int valueEnd) {
+    int position = Json.skipWhitespace(bytes, valueEnd, bytes.length);
+    return bytes[position] == ','
+        ? Json.skipWhitespace(bytes, position + 1, bytes.length)
+        : position;
   }
 
-  private static boolean isName(byte[] bytes, int from, int to, PathStep step) {
+  private static boolean nameMatches(byte[] bytes, int from, int to, PathStep step) {
     byte[] utf8 = step.utf8();
     if (to - from == utf8.length && Ascii.startsWith(bytes, from, to, utf8)) {
-      // JSON escapes every backslash in a name, so these bytes are another name.
+      // A backslash in the raw bytes starts an escape, so they would decode to a different name.
       return step.name().indexOf('\\') < 0;
     }
     if (to - from <= utf8.length) {
@@ -180,58 +178,63 @@ public final class KeyPointer {
     }
     for (int i = from; i < to; i++) {
       if (bytes[i] == '\\') {
-        return Json.string(bytes, from - 1, to + 1).equals(step.name());
+        return Json.decodeString(bytes, from - 1, to + 1).equals(step.name());
       }
     }
     return false;
   }
 
-  private static int afterValue(byte[] bytes, int from) {
-    return afterValue(bytes, from, bytes.length);
+  private static int skipValue(byte[] bytes, int from) {
+    return skipValue(bytes, from, bytes.length);
   }
 
   /**
-   * Returns the position behind the value at {@code from}, which is part of one before {@code to}.
+   * Returns the position after the value that starts at {@code from}, within valid JSON that ends
+   * at {@code to}.
    */
-  static int afterValue(byte[] bytes, int from, int to) {
+  static int skipValue(byte[] bytes, int from, int to) {
     return switch (bytes[from]) {
-      case '"' -> afterString(bytes, from);
-      case '{', '[' -> afterNested(bytes, from);
-      default -> afterScalar(bytes, from, to);
+      case '"' -> skipString(bytes, from);
+      case '{', '[' -> skipContainer(bytes, from);
+      default -> skipScalar(bytes, from, to);
     };
   }
 
-  static int afterString(byte[] bytes, int from) {
-    int at = from + 1;
-    while (bytes[at] != '"') {
-      at += bytes[at] == '\\' ? 2 : 1;
+  static int skipString(byte[] bytes, int from) {
+    int position = from + 1;
+    while (bytes[position] != '"') {
+      position += bytes[position] == '\\' ? 2 : 1;
     }
-    return at + 1;
+    return position + 1;
   }
 
-  private static int afterNested(byte[] bytes, int from) {
+  private static int skipContainer(byte[] bytes, int from) {
     int depth = 0;
-    int at = from;
+    int position = from;
     do {
-      switch (bytes[at]) {
-        case '"' -> at = afterString(bytes, at) - 1;
+      switch (bytes[position]) {
+        case '"' -> position = skipString(bytes, position) - 1;
         case '{', '[' -> depth++;
         case '}', ']' -> depth--;
         default -> {
-          // any other byte between the brackets
+          // Other bytes do not affect the depth.
         }
       }
-      at++;
+      position++;
     } while (depth > 0);
-    return at;
+    return position;
   }
 
-  /** Returns the position behind a number or a literal. */
-  private static int afterScalar(byte[] bytes, int from, int to) {
-    int at = from;
-    while (at < to && bytes[at] > ' ' && bytes[at] != ',' && bytes[at] != '}' && bytes[at] != ']') {
-      at++;
+  /** Returns the position after a number or literal. */
+  private static int skipScalar(byte[] bytes, int from, int to) {
+    int position = from;
+    while (position < to
+        && bytes[position] > ' '
+        && bytes[position] != ','
+        && bytes[position] != '}'
+        && bytes[position] != ']') {
+      position++;
     }
-    return at;
+    return position;
   }
 }

@@ -7,69 +7,70 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The names of the fields that a request may have. For some other fields it has a hint: they go
- * with another body, another answer or another parameter. Immutable.
+ * The field names that a request may contain. Also holds error hints for fields that are valid only
+ * with another body type, response format or parameter. Immutable.
  */
 public final class KnownFields {
   private final Set<String> names;
-  private final Map<String, String> elsewhere;
-  private final String hint;
+  private final Map<String, String> fieldHints;
+  private final String generalHint;
 
-  private KnownFields(Set<String> names, Map<String, String> elsewhere, String hint) {
+  private KnownFields(Set<String> names, Map<String, String> fieldHints, String generalHint) {
     this.names = names;
-    this.elsewhere = elsewhere;
-    this.hint = hint;
+    this.fieldHints = fieldHints;
+    this.generalHint = generalHint;
   }
 
-  /** Returns these names, without hints about other fields. */
+  /** Returns an instance that allows the given names and has no hints. */
   public static KnownFields of(Set<String> names) {
     return new KnownFields(Set.copyOf(names), Map.of(), "");
   }
 
-  /** Returns the names of this object and {@code more}. */
-  public KnownFields and(Set<String> more) {
-    Set<String> all = new TreeSet<>(names);
-    all.addAll(more);
-    return new KnownFields(Set.copyOf(all), elsewhere, hint);
+  /** Returns a copy that also allows {@code extraNames}. */
+  public KnownFields and(Set<String> extraNames) {
+    Set<String> union = new TreeSet<>(names);
+    union.addAll(extraNames);
+    return new KnownFields(Set.copyOf(union), fieldHints, generalHint);
   }
 
   /**
-   * Returns the same names with a hint about another field.
+   * Returns a copy with a specific error message for a field that is not allowed.
    *
-   * @param needs the end of a sentence that begins with the field's name and says where the field
-   *     belongs
+   * @param fieldHint the text that follows the field's name in the message, such as "must be sent
+   *     in the body"
    */
-  public KnownFields elsewhere(String name, String needs) {
-    Map<String, String> more = new HashMap<>(elsewhere);
-    more.put(name, needs);
-    return new KnownFields(names, Map.copyOf(more), hint);
+  public KnownFields withFieldHint(String name, String fieldHint) {
+    Map<String, String> hints = new HashMap<>(fieldHints);
+    hints.put(name, fieldHint);
+    return new KnownFields(names, Map.copyOf(hints), generalHint);
   }
 
-  /** Returns the same names with a sentence that ends the refusal of an unknown field. */
-  public KnownFields hint(String sentence) {
-    return new KnownFields(names, elsewhere, " " + sentence);
+  /** Returns a copy that appends a sentence to the error message for unknown fields. */
+  public KnownFields withGeneralHint(String sentence) {
+    return new KnownFields(names, fieldHints, " " + sentence);
   }
 
-  public boolean has(String name) {
+  public boolean contains(String name) {
     return names.contains(name);
   }
 
   /**
-   * Returns the exception for a field that is not one of these.
+   * Returns an exception for a field that is not allowed.
    *
-   * @param path the path of the object that holds the field, with the separator before the field's
-   *     name
+   * @param path the path of the enclosing object, including the trailing separator; empty at the
+   *     top level
    */
-  public InvalidJsonException unknown(String path, String name) {
-    String shown = path + ServiceError.abbreviate(name);
-    String needs = elsewhere.get(name);
-    if (needs != null) {
-      return InvalidJsonException.field(shown, "\"" + shown + "\" " + needs + ".");
+  public InvalidJsonException unknownField(String path, String name) {
+    String displayName = path + ServiceError.abbreviate(name);
+    String fieldHint = fieldHints.get(name);
+    if (fieldHint != null) {
+      return InvalidJsonException.field(displayName, "\"" + displayName + "\" " + fieldHint + ".");
     }
-    String known =
+    String allowedFields =
         names.isEmpty()
-            ? " No fields are known here."
-            : " Known here: " + String.join(", ", new TreeSet<>(names)) + ".";
-    return InvalidJsonException.field(shown, "Unknown field \"" + shown + "\"." + known + hint);
+            ? " This request takes no fields."
+            : " Allowed fields: " + String.join(", ", new TreeSet<>(names)) + ".";
+    return InvalidJsonException.field(
+        displayName, "Unknown field \"" + displayName + "\"." + allowedFields + generalHint);
   }
 }

@@ -4,51 +4,53 @@ import java.io.InputStream;
 import java.util.HexFormat;
 
 /**
- * A JSON text in whose names the escape of U+FFFD stands for each half of a surrogate pair that is
- * alone. RFC 8259 allows such names, but the parser refuses them. Every byte keeps its position, so
- * values are still cut from the text as it came. One owner at a time.
+ * An input stream over JSON that replaces each escaped unpaired surrogate in a field name with the
+ * escape for U+FFFD. RFC 8259 allows such names, but Jackson rejects them. Byte positions are
+ * preserved, so values can still be sliced from the original input. Not thread-safe.
  */
 final class SanitizedNames extends InputStream {
   private static final byte[] REPLACEMENT = Ascii.bytes("\\ufffd");
 
   private final byte[] bytes;
   private final int to;
-  private int at;
+  private int position;
 
-  /** The position behind the string that was begun last. */
+  /** The end (exclusive) of the most recent string. */
   private int stringEnd;
 
   private boolean isName;
 
-  /** The position behind the escape, or the pair of them, that was begun last. */
+  /** The end (exclusive) of the most recent escape or escaped surrogate pair. */
   private int escapeEnd;
 
   private boolean isReplaced;
 
-  /** Reads {@code bytes[from, to)}, which need not be valid. */
+  /** Creates a stream over {@code bytes[from, to)}, which need not be valid JSON. */
   SanitizedNames(byte[] bytes, int from, int to) {
     this.bytes = bytes;
-    this.at = from;
+    this.position = from;
     this.to = to;
   }
 
-  /** Returns whether the text may have an escaped surrogate anywhere. Few texts do. */
+  /** Returns whether the input may contain an escaped surrogate, which is rare. */
   static boolean mayBeNeeded(byte[] bytes, int from, int to) {
     for (int i = from; i < to; i++) {
-      if (bytes[i] == '\\' && Character.isSurrogate(unitAt(bytes, i, to))) {
+      if (bytes[i] == '\\' && Character.isSurrogate(escapedCharAt(bytes, i, to))) {
         return true;
       }
     }
     return false;
   }
 
-  /** Returns what an escape of four hexadecimal digits stands for; 0 if there is none. */
-  private static char unitAt(byte[] bytes, int at, int to) {
-    if (to - at < REPLACEMENT.length || bytes[at] != '\\' || bytes[at + 1] != 'u') {
+  /** Decodes the Unicode escape at the given position. Returns 0 if there is none. */
+  private static char escapedCharAt(byte[] bytes, int position, int to) {
+    if (to - position < REPLACEMENT.length
+        || bytes[position] != '\\'
+        || bytes[position + 1] != 'u') {
       return 0;
     }
     int unit = 0;
-    for (int i = at + 2; i < at + REPLACEMENT.length; i++) {
+    for (int i = position + 2; i < position + REPLACEMENT.length; i++) {
       if (!HexFormat.isHexDigit(bytes[i])) {
         return 0;
       }
@@ -59,44 +61,46 @@ final class SanitizedNames extends InputStream {
 
   @Override
   public int read() {
-    return at < to ? Byte.toUnsignedInt(next()) : -1;
+    return position < to ? Byte.toUnsignedInt(nextByte()) : -1;
   }
 
   @Override
-  public int read(byte[] into, int from, int most) {
-    int count = Math.min(most, to - at);
+  public int read(byte[] buffer, int from, int length) {
+    int count = Math.min(length, to - position);
     for (int i = 0; i < count; i++) {
-      into[from + i] = next();
+      buffer[from + i] = nextByte();
     }
-    return count == 0 && most > 0 ? -1 : count;
+    return count == 0 && length > 0 ? -1 : count;
   }
 
-  private byte next() {
-    if (at >= stringEnd && bytes[at] == '"') {
+  private byte nextByte() {
+    if (position >= stringEnd && bytes[position] == '"') {
       beginString();
-    } else if (isName && at < stringEnd && at >= escapeEnd && bytes[at] == '\\') {
+    } else if (isName && position < stringEnd && position >= escapeEnd && bytes[position] == '\\') {
       beginEscape();
     }
-    boolean replaces = isReplaced && at < escapeEnd;
-    byte next = replaces ? REPLACEMENT[REPLACEMENT.length - (escapeEnd - at)] : bytes[at];
-    at++;
+    boolean inReplacement = isReplaced && position < escapeEnd;
+    byte next =
+        inReplacement ? REPLACEMENT[REPLACEMENT.length - (escapeEnd - position)] : bytes[position];
+    position++;
     return next;
   }
 
   private void beginString() {
-    int end = at + 1;
+    int end = position + 1;
     while (end < to && bytes[end] != '"') {
       end += bytes[end] == '\\' ? 2 : 1;
     }
     stringEnd = end + 1;
-    int after = Json.afterSpace(bytes, stringEnd, to);
-    isName = after < to && bytes[after] == ':';
+    int nextToken = Json.skipWhitespace(bytes, stringEnd, to);
+    isName = nextToken < to && bytes[nextToken] == ':';
   }
 
   private void beginEscape() {
-    char unit = unitAt(bytes, at, to);
-    boolean isPair = Character.isSurrogatePair(unit, unitAt(bytes, at + REPLACEMENT.length, to));
+    char unit = escapedCharAt(bytes, position, to);
+    boolean isPair =
+        Character.isSurrogatePair(unit, escapedCharAt(bytes, position + REPLACEMENT.length, to));
     isReplaced = Character.isSurrogate(unit) && !isPair;
-    escapeEnd = at + (isPair ? 2 * REPLACEMENT.length : isReplaced ? REPLACEMENT.length : 2);
+    escapeEnd = position + (isPair ? 2 * REPLACEMENT.length : isReplaced ? REPLACEMENT.length : 2);
   }
 }

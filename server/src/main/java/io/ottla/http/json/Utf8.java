@@ -5,7 +5,10 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
-/** Checks UTF-8 bytes (RFC 3629: no overlong forms, no surrogates, nothing above U+10FFFF). */
+/**
+ * Strict UTF-8 validation and encoding (RFC 3629: no overlong encodings, no surrogates, nothing
+ * above U+10FFFF).
+ */
 public final class Utf8 {
   private static final VarHandle LONGS =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
@@ -32,7 +35,7 @@ public final class Utf8 {
     return true;
   }
 
-  /** Returns the size of the sequence of two to four bytes at {@code i}; 0 if it is not valid. */
+  /** Returns the length of the multi-byte sequence at {@code i}, or 0 if it is invalid. */
   private static int sequenceSizeBytes(byte[] bytes, int i, int to) {
     int lead = bytes[i] & 0xff;
     int size = lead < 0xc2 ? 0 : lead < 0xe0 ? 2 : lead < 0xf0 ? 3 : lead < 0xf5 ? 4 : 0;
@@ -40,19 +43,19 @@ public final class Utf8 {
       return 0;
     }
     int second = bytes[i + 1] & 0xff;
-    int lowest =
+    int minSecond =
         switch (lead) {
           case 0xe0 -> 0xa0;
           case 0xf0 -> 0x90;
           default -> 0x80;
         };
-    int highest =
+    int maxSecond =
         switch (lead) {
           case 0xed -> 0x9f;
           case 0xf4 -> 0x8f;
           default -> 0xbf;
         };
-    if (second < lowest || second > highest) {
+    if (second < minSecond || second > maxSecond) {
       return 0;
     }
     for (int k = 2; k < size; k++) {
@@ -64,19 +67,22 @@ public final class Utf8 {
   }
 
   /**
-   * Returns the UTF-8 bytes of a text. Refuses a text with half a surrogate pair, which has no such
-   * bytes.
+   * Encodes text as UTF-8.
+   *
+   * @param field the name of the request field, for error messages
+   * @throws InvalidJsonException if the text contains an unpaired surrogate
    */
-  public static byte[] bytes(String text, String name) throws InvalidJsonException {
+  public static byte[] encode(String text, String field) throws InvalidJsonException {
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
       if (Character.isSurrogate(c)) {
-        boolean pair =
+        boolean isPair =
             Character.isHighSurrogate(c)
                 && i + 1 < text.length()
                 && Character.isLowSurrogate(text.charAt(i + 1));
-        if (!pair) {
-          throw InvalidJsonException.field(name, "\"" + name + "\" holds half a surrogate pair.");
+        if (!isPair) {
+          throw InvalidJsonException.field(
+              field, "\"" + field + "\" contains an unpaired surrogate.");
         }
         i++;
       }

@@ -1,6 +1,6 @@
 /**
- * JSON text: scanning, building and reading it, and the refusal of malformed text. This package
- * depends on no route and no event.
+ * Scans, parses and writes JSON, and reports errors for malformed input. This package does not
+ * depend on routes or events.
  */
 @NullMarked
 package io.ottla.http.json;

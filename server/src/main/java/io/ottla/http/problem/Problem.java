@@ -12,12 +12,15 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * A problem document (RFC 9457) with the contract's own members. Immutable.
+ * An HTTP error as a problem details document (RFC 9457), with Ottla's extension members.
+ * Immutable.
  *
- * @param code a stable name for programs
- * @param detail one sentence for a person
- * @param appended whether events may have been appended; empty if that is not told
- * @param attributes more members, in order: numbers, strings, booleans, lists and maps of them
+ * @param code a stable, machine-readable error code
+ * @param retriable whether the same request may succeed later
+ * @param detail a human-readable explanation
+ * @param appended whether events may have been appended; empty to omit the member
+ * @param attributes additional members in output order: numbers, strings, booleans, and lists and
+ *     maps of these
  */
 public record Problem(
     int status,
@@ -26,51 +29,54 @@ public record Problem(
     String detail,
     Optional<Appended> appended,
     Map<String, Object> attributes) {
-  /** The answer to requests that come while the server stops. */
+  /** The error for requests received during shutdown. */
   public static final Problem STOPPING =
       new Problem(503, "not_ready", true, "The server is stopping.", Map.of());
 
   private static final String NOT_APPENDED = ",\"appended\":false";
-  private static final String PERHAPS_APPENDED = ",\"appended\":\"unknown\"";
+  private static final String APPENDED_UNKNOWN = ",\"appended\":\"unknown\"";
   private static final String RETRY_AFTER = "retry_after_seconds";
-  private static final long PATIENT_SECONDS = 60;
+  private static final long NON_RETRIABLE_RETRY_AFTER_SECONDS = 60;
 
-  /** The name of an attribute that stays in this process. */
-  private static final String OTHER_NODE = "";
+  /** The key of the internal attribute that holds the forwarding target. It is never serialized. */
+  private static final String FORWARD_TO = "";
 
-  /** Creates a problem that says nothing about appended events. */
+  /** Creates a problem without the {@code appended} member. */
   public Problem(
       int status, String code, boolean retriable, String detail, Map<String, Object> attributes) {
     this(status, code, retriable, detail, Optional.empty(), attributes);
   }
 
-  /** Returns a problem without more members, which a retry does not solve. */
+  /** Returns a non-retriable problem without additional members. */
   public static Problem of(int status, String code, String detail) {
     return new Problem(status, code, false, detail, Map.of());
   }
 
-  /** Returns the problem for the refusal of a use case. */
-  public static Problem of(ServiceError refusal) {
+  /** Converts a service error to a problem. */
+  public static Problem of(ServiceError error) {
     Map<String, Object> members = new LinkedHashMap<>();
-    refusal.attributes().forEach(fact -> add(members, fact));
+    error.attributes().forEach(errorDetail -> addDetail(members, errorDetail));
     return new Problem(
-        statusOf(refusal.code()),
-        nameOf(refusal.code()),
-        refusal.code().retriable(),
-        refusal.detail(),
-        refusal.appended(),
+        statusOf(error.code()),
+        nameOf(error.code()),
+        error.code().retriable(),
+        error.detail(),
+        error.appended(),
         members);
   }
 
-  /** Returns the name of a refusal's code in the contract. */
+  /** Returns the name of an error code in the HTTP API. */
   public static String nameOf(ErrorCode code) {
     return code.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Adds the fact as a member. A new fact does not compile until it has a name. */
-  private static void add(Map<String, Object> members, ErrorDetail fact) {
-    switch (fact) {
-      case ErrorDetail.ForwardToNode other -> members.put(OTHER_NODE, other);
+  /**
+   * Adds an error detail as a member. The switch is exhaustive, so that a new detail type must be
+   * given a name here.
+   */
+  private static void addDetail(Map<String, Object> members, ErrorDetail errorDetail) {
+    switch (errorDetail) {
+      case ErrorDetail.ForwardToNode other -> members.put(FORWARD_TO, other);
       case ErrorDetail.Field(String name) -> members.put("field", name);
       case ErrorDetail.Index(int index) -> members.put("index", index);
       case ErrorDetail.Id(String id) -> members.put("id", id);
@@ -83,37 +89,36 @@ public record Problem(
     }
   }
 
-  /** Returns this problem with one more member. */
+  /** Returns a copy with an additional member. */
   public Problem with(String name, Object value) {
-    Map<String, Object> more = new LinkedHashMap<>(attributes);
-    more.put(name, value);
-    return new Problem(status, code, retriable, detail, appended, more);
+    Map<String, Object> copy = new LinkedHashMap<>(attributes);
+    copy.put(name, value);
+    return new Problem(status, code, retriable, detail, appended, copy);
   }
 
   /**
-   * Returns this problem with {@code known} as its statement about events, unless it already has
-   * one.
+   * Returns this problem with {@code appended} set to {@code outcome}, unless it is already set.
    */
-  public Problem withAppendedUnlessSaid(Appended known) {
+  public Problem withDefaultAppended(Appended outcome) {
     return appended.isPresent()
         ? this
-        : new Problem(status, code, retriable, detail, Optional.of(known), attributes);
+        : new Problem(status, code, retriable, detail, Optional.of(outcome), attributes);
   }
 
-  /** Returns whether events of the request are committed, or may be, although it failed. */
+  /** Returns whether some events were or may have been committed although the request failed. */
   public boolean mayHaveAppended() {
     return appended.equals(Optional.of(Appended.UNKNOWN))
         || (attributes.get("count") instanceof Number count && count.longValue() > 0);
   }
 
-  /** The number of seconds in {@code Retry-After}; 0 if this header is not sent. */
+  /** Returns the value of the {@code Retry-After} header in seconds, or 0 to omit the header. */
   public long retryAfterSeconds() {
     if (attributes.get(RETRY_AFTER) instanceof Number seconds) {
       return Math.max(1, seconds.longValue());
     }
     return switch (status) {
       case 503 -> 1;
-      case 429 -> retriable ? 1 : PATIENT_SECONDS;
+      case 429 -> retriable ? 1 : NON_RETRIABLE_RETRY_AFTER_SECONDS;
       default -> 0;
     };
   }
@@ -129,47 +134,48 @@ public record Problem(
     out.raw(retriable ? ",\"retriable\":true" : ",\"retriable\":false");
     attributes.forEach(
         (name, value) -> {
-          if (!name.equals(OTHER_NODE)) {
+          if (!name.equals(FORWARD_TO)) {
             out.raw(',').string(name).raw(':');
-            write(out, value);
+            writeValue(out, value);
           }
         });
-    appended.ifPresent(known -> out.raw(known == Appended.NO ? NOT_APPENDED : PERHAPS_APPENDED));
+    appended.ifPresent(
+        outcome -> out.raw(outcome == Appended.NO ? NOT_APPENDED : APPENDED_UNKNOWN));
     return out.raw('}');
   }
 
-  /** Returns the node that must answer in place of this problem. */
-  public Optional<ErrorDetail.ForwardToNode> otherNode() {
-    return Optional.ofNullable((ErrorDetail.ForwardToNode) attributes.get(OTHER_NODE));
+  /** Returns the node to which the request must be forwarded instead of failing, if any. */
+  public Optional<ErrorDetail.ForwardToNode> forwardTo() {
+    return Optional.ofNullable((ErrorDetail.ForwardToNode) attributes.get(FORWARD_TO));
   }
 
   private String title() {
-    String words = code.replace('_', ' ');
-    return words.isEmpty() ? words : Character.toUpperCase(words.charAt(0)) + words.substring(1);
+    String title = code.replace('_', ' ');
+    return title.isEmpty() ? title : Character.toUpperCase(title.charAt(0)) + title.substring(1);
   }
 
-  private static void write(JsonBuffer out, Object value) {
+  private static void writeValue(JsonBuffer out, Object value) {
     switch (value) {
       case null -> out.raw("null");
       case Double number -> out.number(number);
       case Number number -> out.number(number.longValue());
-      case Boolean truth -> out.raw(truth ? "true" : "false");
+      case Boolean flag -> out.raw(flag ? "true" : "false");
       case List<?> elements -> {
         out.raw('[');
         for (int i = 0; i < elements.size(); i++) {
           if (i > 0) {
             out.raw(',');
           }
-          write(out, elements.get(i));
+          writeValue(out, elements.get(i));
         }
         out.raw(']');
       }
       case Map<?, ?> members -> {
-        String comma = "{";
+        String prefix = "{";
         for (Map.Entry<?, ?> member : members.entrySet()) {
-          out.raw(comma).string(String.valueOf(member.getKey())).raw(':');
-          write(out, member.getValue());
-          comma = ",";
+          out.raw(prefix).string(String.valueOf(member.getKey())).raw(':');
+          writeValue(out, member.getValue());
+          prefix = ",";
         }
         out.raw(members.isEmpty() ? "{}" : "}");
       }
@@ -177,7 +183,10 @@ public record Problem(
     }
   }
 
-  /** Returns the status of a refusal. A new code does not compile until it has a status. */
+  /**
+   * Maps an error code to its HTTP status. The switch is exhaustive, so that a new code must be
+   * given a status here.
+   */
   static int statusOf(ErrorCode code) {
     return switch (code) {
       case INVALID_REQUEST, CLUSTER_REQUIRED -> 400;

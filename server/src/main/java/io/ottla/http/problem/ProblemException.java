@@ -3,31 +3,38 @@ package io.ottla.http.problem;
 import io.ottla.platform.result.Appended;
 import java.util.Map;
 
-/** Signals that a request is answered with a problem. Carries no stack trace. */
+/** Thrown to fail a request with an error response. Has no stack trace. */
 public final class ProblemException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final transient Problem problem;
 
-  /** Creates an exception that is answered with {@code problem}. */
+  /** Creates an exception whose response is {@code problem}. */
   public ProblemException(Problem problem) {
     super(problem.detail(), null, false, false);
     this.problem = problem;
   }
 
-  /** Returns the exception for a request for which no memory is left. */
+  /** Returns a retriable 503 error for a request that cannot reserve memory. */
   public static ProblemException overloaded() {
     return new ProblemException(
         new Problem(
-            503, "overloaded", true, "Too many bytes of requests are in flight.", Map.of()));
+            503,
+            "overloaded",
+            true,
+            "The server is overloaded: too many request bytes are in flight.",
+            Map.of()));
   }
 
-  /** Returns the same exception, with the statement that no event was or will be appended. */
+  /**
+   * Returns a copy which reports that no event was or will be appended, unless {@code appended} is
+   * already set.
+   */
   public ProblemException notAppended() {
-    return new ProblemException(problem.withAppendedUnlessSaid(Appended.NO));
+    return new ProblemException(problem.withDefaultAppended(Appended.NO));
   }
 
-  /** The problem that is the answer. */
+  /** Returns the problem to send to the client. */
   public Problem problem() {
     return problem;
   }

@@ -1,6 +1,6 @@
 /**
- * Problem documents (RFC 9457), which tell refusals and errors over HTTP. Every other package of
- * this layer may use them.
+ * Problem details (RFC 9457), the format of HTTP error responses. Any package of the HTTP layer may
+ * use them.
  */
 @NullMarked
 package io.ottla.http.problem;

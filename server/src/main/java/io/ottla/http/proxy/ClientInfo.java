@@ -17,31 +17,31 @@ import java.security.cert.X509Certificate;
 import java.util.Optional;
 
 /**
- * Who the client of a passed connection is, as the node says that it connected to. Immutable.
+ * The original client of a forwarded connection, as reported by the forwarding node. Immutable.
  *
- * <h2>Bytes</h2>
+ * <h2>Wire format</h2>
  *
  * <pre>{@code
  * address u8 length and bytes | port u16 | secure u8 | certificates u8, each i32 length and bytes
  * }</pre>
  */
 @SuppressWarnings("ArrayRecordComponent")
-record ClientInfo(InetSocketAddress end, boolean isSecure, Certificate[] certificates)
+record ClientInfo(InetSocketAddress remoteAddress, boolean isSecure, Certificate[] certificates)
     implements PeerInfo {
-  private static final int MOST_CERTIFICATE_BYTES = 64 * 1024;
+  private static final int MAX_CERTIFICATE_BYTES = 64 * 1024;
 
   static ClientInfo of(PeerInfo client, boolean isSecure) throws IOException {
     if (!(client.address() instanceof InetSocketAddress address)) {
-      throw new IOException("the client has no address");
+      throw new IOException("client has no IP address");
     }
     return new ClientInfo(address, isSecure, client.tlsCertificates().orElse(new Certificate[0]));
   }
 
   void write(DataOutputStream out) throws IOException {
-    byte[] bytes = end.getAddress().getAddress();
+    byte[] bytes = remoteAddress.getAddress().getAddress();
     out.writeByte(bytes.length);
     out.write(bytes);
-    out.writeShort(end.getPort());
+    out.writeShort(remoteAddress.getPort());
     out.writeBoolean(isSecure);
     out.writeByte(certificates.length);
     for (Certificate certificate : certificates) {
@@ -50,7 +50,7 @@ record ClientInfo(InetSocketAddress end, boolean isSecure, Certificate[] certifi
         out.writeInt(encoded.length);
         out.write(encoded);
       } catch (CertificateEncodingException e) {
-        throw new IOException("the client's certificate cannot be passed on", e);
+        throw new IOException("cannot encode the client certificate for forwarding", e);
       }
     }
   }
@@ -63,8 +63,8 @@ record ClientInfo(InetSocketAddress end, boolean isSecure, Certificate[] certifi
     Certificate[] certificates = new Certificate[in.readUnsignedByte()];
     for (int i = 0; i < certificates.length; i++) {
       int length = in.readInt();
-      if (length < 0 || length > MOST_CERTIFICATE_BYTES) {
-        throw new IOException("a certificate of " + length + " bytes");
+      if (length < 0 || length > MAX_CERTIFICATE_BYTES) {
+        throw new IOException("invalid certificate length: " + length + " bytes");
       }
       byte[] encoded = new byte[length];
       in.readFully(encoded);
@@ -73,7 +73,7 @@ record ClientInfo(InetSocketAddress end, boolean isSecure, Certificate[] certifi
             CertificateFactory.getInstance("X.509")
                 .generateCertificate(new ByteArrayInputStream(encoded));
       } catch (CertificateException e) {
-        throw new IOException("not a certificate", e);
+        throw new IOException("invalid client certificate", e);
       }
     }
     return new ClientInfo(
@@ -82,23 +82,23 @@ record ClientInfo(InetSocketAddress end, boolean isSecure, Certificate[] certifi
 
   @Override
   public SocketAddress address() {
-    return end;
+    return remoteAddress;
   }
 
   @Override
   public String host() {
-    return end.getHostString();
+    return remoteAddress.getHostString();
   }
 
   @Override
   public int port() {
-    return end.getPort();
+    return remoteAddress.getPort();
   }
 
   @Override
   public Optional<Principal> tlsPrincipal() {
-    return certificates.length > 0 && certificates[0] instanceof X509Certificate own
-        ? Optional.of(own.getSubjectX500Principal())
+    return certificates.length > 0 && certificates[0] instanceof X509Certificate leaf
+        ? Optional.of(leaf.getSubjectX500Principal())
         : Optional.empty();
   }
 

@@ -15,11 +15,11 @@ import java.net.Socket;
 import java.util.concurrent.ExecutorService;
 
 /**
- * A connection that another node passes on. It looks as if the client had connected to this node.
- * One owner.
+ * A connection forwarded by another node. It exposes the original client's address and
+ * certificates, as if the client had connected directly. Not thread-safe.
  */
 public final class ForwardedConnection implements ConnectionContext {
-  private static final String NAME = "passed";
+  private static final String SOCKET_ID = "passed";
 
   private final HelidonSocket socket;
   private final DataReader reader;
@@ -27,13 +27,15 @@ public final class ForwardedConnection implements ConnectionContext {
   private final ClientInfo client;
 
   private ForwardedConnection(Socket socket, ClientInfo client) {
-    this.socket = PlainSocket.server(socket, NAME, NAME);
+    this.socket = PlainSocket.server(socket, SOCKET_ID, SOCKET_ID);
     this.reader = DataReader.create(this.socket);
     this.writer = SocketWriter.create(this.socket);
     this.client = client;
   }
 
-  /** Reads who the client is. */
+  /**
+   * Wraps a socket from another node, blocking until its {@link ClientInfo} preamble has been read.
+   */
   public static ForwardedConnection accept(Socket socket) throws IOException {
     return new ForwardedConnection(
         socket, ClientInfo.read(new DataInputStream(socket.getInputStream())));
@@ -71,26 +73,26 @@ public final class ForwardedConnection implements ConnectionContext {
 
   @Override
   public String socketId() {
-    return NAME;
+    return SOCKET_ID;
   }
 
   @Override
   public String childSocketId() {
-    return NAME;
+    return SOCKET_ID;
   }
 
   @Override
   public ListenerContext listenerContext() {
-    throw new UnsupportedOperationException("no listener has accepted this connection");
+    throw new UnsupportedOperationException("a forwarded connection has no listener");
   }
 
   @Override
   public ExecutorService executor() {
-    throw new UnsupportedOperationException("no listener has accepted this connection");
+    throw new UnsupportedOperationException("a forwarded connection has no listener");
   }
 
   @Override
   public Router router() {
-    throw new UnsupportedOperationException("no listener has accepted this connection");
+    throw new UnsupportedOperationException("a forwarded connection has no listener");
   }
 }

@@ -3,26 +3,26 @@ package io.ottla.http.proxy;
 import io.ottla.platform.metrics.Histogram;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counts the requests that were passed on to the leading node. Thread-safe. */
+/** Latency and failure statistics for requests forwarded to other nodes. Thread-safe. */
 public final class ForwardedRequestCounter {
-  private final Histogram nanos = Histogram.ofNanos();
-  private final LongAdder unanswered = new LongAdder();
+  private final Histogram latencyNanos = Histogram.ofNanos();
+  private final LongAdder failures = new LongAdder();
 
-  /** The times until the leading node began to answer, in nanoseconds. */
-  public Histogram nanos() {
-    return nanos;
+  /** Returns the histogram of the time until response headers were received, in nanoseconds. */
+  public Histogram latencyNanos() {
+    return latencyNanos;
   }
 
-  void answered(long startNanos) {
-    nanos.addSince(startNanos);
+  void recordResponse(long startNanos) {
+    latencyNanos.addSince(startNanos);
   }
 
-  void notAnswered() {
-    unanswered.increment();
+  void recordFailure() {
+    failures.increment();
   }
 
-  /** The number of requests that no node has answered. */
-  public long unanswered() {
-    return unanswered.sum();
+  /** Returns the number of requests that could not be forwarded or received no response. */
+  public long failures() {
+    return failures.sum();
   }
 }

@@ -7,17 +7,19 @@ import java.util.OptionalLong;
 import java.util.function.Supplier;
 
 /**
- * Where a request goes, and what is known of it by now. Immutable.
+ * The destination of a forwarded request, and the results of any local processing so far.
+ * Immutable.
  *
- * @param node returns the node that must answer now; empty while there is none
- * @param body the whole body if it has been read here, without its encodings
- * @param consumer the consumer that was registered for the request
+ * @param node supplies the id of the node currently responsible for the request, or empty while
+ *     there is none
+ * @param body the complete decoded body, if this node has already read it
+ * @param consumerId the consumer already registered for the request, if any
  */
 public record ForwardingTarget(
-    Supplier<OptionalInt> node, Optional<ByteBuffer> body, OptionalLong consumer) {
+    Supplier<OptionalInt> node, Optional<ByteBuffer> body, OptionalLong consumerId) {
   /**
-   * The header that names the consumer. It counts only between nodes, and is never copied from a
-   * client.
+   * The header that carries the registered consumer id. It is honored only between nodes and is
+   * never copied from a client request.
    */
-  public static final String CONSUMER = "Ottla-Registered-Consumer";
+  public static final String CONSUMER_HEADER = "Ottla-Registered-Consumer";
 }

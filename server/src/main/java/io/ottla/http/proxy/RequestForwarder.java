@@ -9,8 +9,8 @@ import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.DisconnectDetector;
 import io.ottla.http.wire.response.ForwardedResponse;
-import io.ottla.http.wire.response.SlowClients;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.platform.result.Appended;
 import java.io.IOException;
@@ -29,146 +29,156 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes requests on to the node that must answer them, and copies its answers. That is the leading
- * node for administrators, and the coordinator's node for consumers. Thread-safe.
+ * Forwards requests to the node responsible for them and copies the responses back. Administrative
+ * requests go to the controller, and consumer requests go to the group coordinator's node.
+ * Thread-safe.
  *
- * <p>Always true: a request is sent to another node again only if the first one says that it has
- * done nothing, or if it only reads. Otherwise the client is told that the outcome is unknown.
+ * <p>Invariant: a request is resent only if it is read-only or the first node reports that it did
+ * not process it. Otherwise the client receives an error stating that the outcome is unknown.
  */
 public final class RequestForwarder implements AutoCloseable {
-  /** The name of the service that takes passed connections. */
+  /** The name of the inter-node service that accepts forwarded connections. */
   public static final String SERVICE = "http";
 
   private static final Logger LOG = LoggerFactory.getLogger(RequestForwarder.class);
 
-  /** The longest wait for a leading node: longer than an election. */
-  private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(5);
+  /** The maximum time to wait for a target node. Long enough to cover an election. */
+  private static final long LEADER_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The most nodes to which the connection of one client has connections of its own. */
-  private static final int MOST_UPSTREAMS = 3;
+  /** The maximum number of upstream connections per client connection. */
+  private static final int MAX_UPSTREAMS = 3;
 
-  private static final long PAUSE_MILLIS = 20;
-  private static final Duration LOOK_EVERY = Duration.ofMillis(100);
-  private static final Duration PROOF_LIMIT = Duration.ofSeconds(2);
+  private static final long RETRY_BACKOFF_MS = 20;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(100);
+  private static final Duration CONFIRMATION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Up to this size, a body is kept until its request is answered, and may be sent again. */
-  private static final int KEPT_BYTES = 64 * 1024;
+  /** Bodies up to this size are buffered until the response arrives, so that they can be resent. */
+  private static final int MAX_BUFFERED_BODY_BYTES = 64 * 1024;
 
   private final Nodes nodes;
-  private final SlowClients slowClients;
+  private final SlowClientMonitor slowClients;
   private final ForwardedRequestCounter counts;
   private final Map<ConnectionContext, Map<Integer, Upstream>> upstreams =
       new ConcurrentHashMap<>();
-  private final RecurringTask watch = new RecurringTask("relay-watch", LOOK_EVERY, this::look);
+  private final RecurringTask monitor =
+      new RecurringTask("relay-watch", CHECK_INTERVAL, this::closeStaleUpstreams);
 
-  private RequestForwarder(Nodes nodes, SlowClients slowClients, ForwardedRequestCounter counts) {
+  private RequestForwarder(
+      Nodes nodes, SlowClientMonitor slowClients, ForwardedRequestCounter counts) {
     this.nodes = nodes;
     this.slowClients = slowClients;
     this.counts = counts;
   }
 
-  /** Begins to look after connections to the leading node, and counts what they carry. */
+  /** Creates a forwarder and starts the thread that closes stale upstream connections. */
   public static RequestForwarder start(
-      Nodes nodes, SlowClients slowClients, ForwardedRequestCounter counts) {
-    RequestForwarder relay = new RequestForwarder(nodes, slowClients, counts);
-    relay.watch.start(Thread.ofPlatform().daemon());
-    return relay;
+      Nodes nodes, SlowClientMonitor slowClients, ForwardedRequestCounter counts) {
+    RequestForwarder forwarder = new RequestForwarder(nodes, slowClients, counts);
+    forwarder.monitor.start(Thread.ofPlatform().daemon());
+    return forwarder;
   }
 
   /**
-   * Ends connections to a node that no longer leads. It gets a moment to answer, but may be cut off
-   * and never do so.
+   * Closes connections to nodes that lost leadership. Such a node gets a grace period to respond,
+   * but may be partitioned and never do so.
    */
-  private void look() {
+  private void closeStaleUpstreams() {
     upstreams.values().stream()
-        .flatMap(own -> own.values().stream())
-        .filter(Upstream::hasHadTime)
+        .flatMap(byNode -> byNode.values().stream())
+        .filter(Upstream::isStale)
         .forEach(Upstream::close);
   }
 
-  /** Returns the way to the leading node. */
-  public ForwardingTarget toLeadingNode() {
+  /** Returns a target that resolves to the current controller. */
+  public ForwardingTarget controllerTarget() {
     return new ForwardingTarget(
         nodes.quorum()::controllerId, Optional.empty(), OptionalLong.empty());
   }
 
-  /** Returns whether this node leads, so that it answers itself. */
-  public boolean leadsHere() {
+  /**
+   * Returns whether this node is the controller according to its local state, which may be stale.
+   */
+  public boolean isController() {
     return nodes.quorum().isLeading();
   }
 
-  /** Returns whether it is proven that this node led when this was called. */
-  public boolean stillLeads() throws InterruptedException {
-    return nodes.quorum().confirmLeadership(PROOF_LIMIT);
+  /**
+   * Returns whether a quorum confirms that this node was the controller at the time of the call.
+   * Blocks for up to two seconds.
+   */
+  public boolean confirmLeadership() throws InterruptedException {
+    return nodes.quorum().confirmLeadership(CONFIRMATION_TIMEOUT);
   }
 
-  /** Returns the problem of a request that this node cannot answer, as it does not lead. */
-  public static Problem notLeading() {
+  /** Returns the retriable error for a request that no leader is available to handle. */
+  public static Problem noLeader() {
     return new Problem(
         503,
         "no_leader",
         true,
-        "No node can answer this at the moment: a leader is being elected.",
+        "No node can handle this request right now: a leader election is in progress.",
         Map.of("retry_after_seconds", 1));
   }
 
   /**
-   * Passes a request on, and copies the answer.
+   * Forwards a request and copies the response to the client. Blocks until the response ends.
    *
-   * @return whether the client's connection may have another request
-   * @throws ProblemException if no node has answered. Nothing was written to the client then
+   * @return whether the client's connection can be kept alive
+   * @throws ProblemException if no node responded, in which case nothing was written to the client
    */
-  public boolean pass(
+  public boolean forward(
       RequestHead head,
       StreamingRequestBody body,
-      ForwardingTarget passage,
-      WatchedClient client,
-      DisconnectDetector clientWatch)
+      ForwardingTarget target,
+      MonitoredClient client,
+      DisconnectDetector disconnectDetector)
       throws ProblemException, InterruptedException {
-    byte @Nullable [] kept =
-        passage.body().isPresent()
-            ? Arrays.copyOf(passage.body().get().array(), passage.body().get().limit())
-            : keep(body, client);
+    byte @Nullable [] bufferedBody =
+        target.body().isPresent()
+            ? Arrays.copyOf(target.body().get().array(), target.body().get().limit())
+            : tryBufferBody(body, client);
     long startNanos = System.nanoTime();
     AtomicReference<@Nullable Upstream> current = new AtomicReference<>();
-    if (kept != null) {
-      clientWatch.start(() -> closeIfAny(current.get()));
+    if (bufferedBody != null) {
+      disconnectDetector.start(() -> closeIfPresent(current.get()));
     }
     while (true) {
-      Upstream upstream = connect(client, passage.node(), startNanos);
-      upstream.carry(passage);
+      Upstream upstream = connect(client, target.node(), startNanos);
+      upstream.setTarget(target);
       current.set(upstream);
       boolean sent = false;
       try {
         if (upstream.isAlive()) {
           sent = true;
-          Optional<ForwardedResponse> answer = exchange(head, body, kept, upstream);
-          if (answer.isPresent()) {
-            counts.answered(startNanos);
-            nodes.members().urlOf(upstream.node()).ifPresent(answer.get()::nameNode);
-            return copy(answer.get(), head, body, client, upstream);
+          Optional<ForwardedResponse> response = exchange(head, body, bufferedBody, upstream);
+          if (response.isPresent()) {
+            counts.recordResponse(startNanos);
+            nodes.members().urlOf(upstream.node()).ifPresent(response.get()::addNodeHeader);
+            return copyResponse(response.get(), head, body, client, upstream);
           }
         }
-        forget(client, upstream);
-        pause(startNanos);
+        closeUpstream(client, upstream);
+        backOffOrFail(startNanos);
       } catch (IOException e) {
-        forget(client, upstream);
-        LOG.debug("the leading node has not answered: node={}", upstream.node(), e);
-        boolean mayRepeat = kept != null && (!sent || isRead(head));
-        if (!mayRepeat || !awaitOther(passage.node(), upstream.node(), startNanos)) {
-          counts.notAnswered();
-          throw unanswered(client, sent);
+        closeUpstream(client, upstream);
+        LOG.debug("forwarded request received no response: node={}", upstream.node(), e);
+        boolean canRetry = bufferedBody != null && (!sent || isReadOnly(head));
+        if (!canRetry || !awaitTargetChange(target.node(), upstream.node(), startNanos)) {
+          counts.recordFailure();
+          throw outcomeUnknown(client, sent);
         }
       }
     }
   }
 
   /**
-   * Returns whether a request only reads. A consumer's poll does more: it makes a member, or ends
-   * the member's other poll and moves its position. A copy that was given up may still do so later.
-   * A browser's stream is opened again all the same, as the browser gives up after an error.
+   * Returns whether a request is read-only and thus safe to resend.
+   *
+   * <p>A consumer poll is not: it creates a member, or supersedes the member's previous poll and
+   * advances its position, and an abandoned attempt may still do so later. Server-sent event
+   * streams are resent regardless, because browsers do not reconnect after an error.
    */
-  private static boolean isRead(RequestHead head) {
+  private static boolean isReadOnly(RequestHead head) {
     boolean mayBePoll =
         head.target().path().equals("/events")
             && !("&" + head.target().query()).contains("&partition=")
@@ -176,179 +186,192 @@ public final class RequestForwarder implements AutoCloseable {
     return (head.method().equals("GET") && !mayBePoll) || head.isHead();
   }
 
-  /** Waits until another node leads. Returns false if none does in time. */
-  private static boolean awaitOther(Supplier<OptionalInt> node, int former, long startNanos)
-      throws InterruptedException {
-    while (isPatient(startNanos)) {
-      OptionalInt leading = node.get();
-      if (leading.isPresent() && leading.getAsInt() != former) {
+  /** Waits until the target resolves to a different node. Returns false on timeout. */
+  private static boolean awaitTargetChange(
+      Supplier<OptionalInt> node, int previousNode, long startNanos) throws InterruptedException {
+    while (hasTimeLeft(startNanos)) {
+      OptionalInt currentNode = node.get();
+      if (currentNode.isPresent() && currentNode.getAsInt() != previousNode) {
         return true;
       }
-      TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+      TimeUnit.MILLISECONDS.sleep(RETRY_BACKOFF_MS);
     }
     return false;
   }
 
-  private static void closeIfAny(@Nullable Upstream upstream) {
+  private static void closeIfPresent(@Nullable Upstream upstream) {
     if (upstream != null) {
       upstream.close();
     }
   }
 
-  /** Sends a request. Returns empty if the node has done nothing, and another one can be asked. */
+  /**
+   * Sends a request and reads the response headers. Returns empty if the node did not process the
+   * request and it can be resent.
+   */
   private static Optional<ForwardedResponse> exchange(
-      RequestHead head, StreamingRequestBody body, byte @Nullable [] kept, Upstream upstream)
-      throws IOException {
-    upstream.sendHead(head);
-    if (kept == null) {
-      Thread.ofVirtual().name("body-pump").start(() -> pump(body, upstream));
-    } else {
-      upstream.send(kept, kept.length);
-      upstream.flush();
-    }
-    ForwardedResponse answer = new ForwardedResponse(upstream.in());
-    return answer.isNotLeading() && kept != null ? Optional.empty() : Optional.of(answer);
-  }
-
-  /** Copies an answer. If it ends too early, so does the client's connection. */
-  private boolean copy(
-      ForwardedResponse answer,
       RequestHead head,
       StreamingRequestBody body,
-      WatchedClient client,
-      Upstream upstream) {
-    boolean goesOn;
-    try {
-      goesOn = answer.copyTo(slowClients, client, head.isHead()) && body.isWhole();
-    } catch (IOException e) {
-      throw new CloseConnectionException("The leading node is gone.", e);
+      byte @Nullable [] bufferedBody,
+      Upstream upstream)
+      throws IOException {
+    upstream.sendHeaders(head);
+    if (bufferedBody == null) {
+      Thread.ofVirtual().name("body-pump").start(() -> streamBody(body, upstream));
+    } else {
+      upstream.send(bufferedBody, bufferedBody.length);
+      upstream.flush();
     }
-    upstream.answered();
-    if (!goesOn) {
-      forget(client, upstream);
-    }
-    return goesOn;
+    ForwardedResponse response = new ForwardedResponse(upstream.in());
+    return response.isNotLeader() && bufferedBody != null
+        ? Optional.empty()
+        : Optional.of(response);
   }
 
-  private static ProblemException unanswered(WatchedClient client, boolean sent) {
+  /**
+   * Copies a response to the client. If the response is truncated, the client's connection is
+   * closed.
+   */
+  private boolean copyResponse(
+      ForwardedResponse response,
+      RequestHead head,
+      StreamingRequestBody body,
+      MonitoredClient client,
+      Upstream upstream) {
+    boolean keepAlive;
+    try {
+      keepAlive = response.copyTo(slowClients, client, head.isHead()) && body.isComplete();
+    } catch (IOException e) {
+      throw new CloseConnectionException("The upstream node disconnected.", e);
+    }
+    upstream.markUsed();
+    if (!keepAlive) {
+      closeUpstream(client, upstream);
+    }
+    return keepAlive;
+  }
+
+  private static ProblemException outcomeUnknown(MonitoredClient client, boolean sent) {
     Problem problem =
         new Problem(
             503,
             "not_committed",
             true,
-            "The node that has the request did not answer: what became of the request is not"
-                + " known.",
+            "The request was forwarded to another node, which did not respond. Its outcome is"
+                + " unknown.",
             Map.of());
     return new ProblemException(
-        client.produces()
-            ? problem.withAppendedUnlessSaid(sent ? Appended.UNKNOWN : Appended.NO)
+        client.isProduce()
+            ? problem.withDefaultAppended(sent ? Appended.UNKNOWN : Appended.NO)
             : problem);
   }
 
-  private static boolean isPatient(long startNanos) {
-    return System.nanoTime() - startNanos < PATIENCE_NANOS;
+  private static boolean hasTimeLeft(long startNanos) {
+    return System.nanoTime() - startNanos < LEADER_TIMEOUT_NANOS;
   }
 
-  /** Returns a body that is small and has arrived; null if it has to be sent as it comes. */
-  private static byte @Nullable [] keep(StreamingRequestBody body, WatchedClient client)
+  /**
+   * Returns the body if it is small and has been fully received, or null if it must be streamed.
+   */
+  private static byte @Nullable [] tryBufferBody(StreamingRequestBody body, MonitoredClient client)
       throws ProblemException {
     if (!body.exists()) {
       return new byte[0];
     }
-    long promised = body.promisedBytes();
-    if (promised < 0
-        || promised > KEPT_BYTES
-        || client.connection().dataReader().available() < promised) {
+    long contentLength = body.contentLength();
+    if (contentLength < 0
+        || contentLength > MAX_BUFFERED_BODY_BYTES
+        || client.connection().dataReader().available() < contentLength) {
       return null;
     }
-    byte[] kept = new byte[(int) promised];
+    byte[] bufferedBody = new byte[(int) contentLength];
     int length = 0;
-    while (length < kept.length) {
-      length += body.read(kept, length, kept.length - length);
+    while (length < bufferedBody.length) {
+      length += body.read(bufferedBody, length, bufferedBody.length - length);
     }
-    return kept;
+    return bufferedBody;
   }
 
-  private static void pump(StreamingRequestBody body, Upstream upstream) {
-    byte[] piece = new byte[16 * 1024];
-    boolean isChunked = body.promisedBytes() < 0;
+  private static void streamBody(StreamingRequestBody body, Upstream upstream) {
+    byte[] buffer = new byte[16 * 1024];
+    boolean isChunked = body.contentLength() < 0;
     try {
-      int read = body.read(piece, 0, piece.length);
+      int read = body.read(buffer, 0, buffer.length);
       while (read >= 0) {
         if (read > 0 && isChunked) {
-          upstream.sendChunk(piece, read);
+          upstream.sendChunk(buffer, read);
         } else {
-          upstream.send(piece, read);
+          upstream.send(buffer, read);
         }
         upstream.flush();
-        read = body.read(piece, 0, piece.length);
+        read = body.read(buffer, 0, buffer.length);
       }
       if (isChunked) {
-        upstream.sendChunk(piece, 0);
+        upstream.sendChunk(buffer, 0);
         upstream.flush();
       }
     } catch (IOException e) {
-      LOG.debug("the leading node takes no more of a body", e);
+      LOG.debug("upstream node stopped accepting the request body", e);
     } catch (ProblemException e) {
-      upstream.close(); // the client is gone, or its body is not well-formed
+      upstream.close(); // the client disconnected or sent a malformed body
     }
   }
 
-  /** Returns a connection to the node that must answer, and waits for one if necessary. */
-  private Upstream connect(WatchedClient client, Supplier<OptionalInt> node, long startNanos)
+  /** Returns a connection to the target node, waiting for one to become available if necessary. */
+  private Upstream connect(MonitoredClient client, Supplier<OptionalInt> node, long startNanos)
       throws ProblemException, InterruptedException {
     ConnectionContext connection = client.connection();
-    Map<Integer, Upstream> own =
+    Map<Integer, Upstream> byNode =
         upstreams.computeIfAbsent(connection, _ -> new ConcurrentHashMap<>());
     while (true) {
-      OptionalInt wanted = node.get();
-      try { // this node itself may be the one by now, and is then asked like any other
-        if (wanted.isPresent()) {
-          int id = wanted.getAsInt();
-          if (!own.containsKey(id)) {
-            own.values().stream()
-                .skip(MOST_UPSTREAMS - 1)
+      OptionalInt targetNode = node.get();
+      try { // The target may now be this node, which is contacted like any other.
+        if (targetNode.isPresent()) {
+          int id = targetNode.getAsInt();
+          if (!byNode.containsKey(id)) {
+            byNode.values().stream()
+                .skip(MAX_UPSTREAMS - 1)
                 .toList()
-                .forEach(spare -> forget(client, spare));
-            own.put(
+                .forEach(excess -> closeUpstream(client, excess));
+            byNode.put(
                 id,
                 Upstream.open(
                     nodes.transport(),
                     id,
                     ClientInfo.of(connection.remotePeer(), connection.isSecure())));
           }
-          return own.get(id);
+          return byNode.get(id);
         }
       } catch (IOException e) {
-        LOG.debug("a node cannot be reached: node={}", wanted, e);
+        LOG.debug("cannot connect to node: node={}", targetNode, e);
       }
-      pause(startNanos);
+      backOffOrFail(startNanos);
     }
   }
 
-  private void pause(long startNanos) throws ProblemException, InterruptedException {
-    if (!isPatient(startNanos)) {
-      counts.notAnswered();
-      throw new ProblemException(notLeading());
+  private void backOffOrFail(long startNanos) throws ProblemException, InterruptedException {
+    if (!hasTimeLeft(startNanos)) {
+      counts.recordFailure();
+      throw new ProblemException(noLeader());
     }
-    TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
+    TimeUnit.MILLISECONDS.sleep(RETRY_BACKOFF_MS);
   }
 
-  private void forget(WatchedClient client, Upstream upstream) {
+  private void closeUpstream(MonitoredClient client, Upstream upstream) {
     Optional.ofNullable(upstreams.get(client.connection()))
-        .ifPresent(own -> own.remove(upstream.node(), upstream));
+        .ifPresent(byNode -> byNode.remove(upstream.node(), upstream));
     upstream.close();
   }
 
-  /** Called when a client's connection has ended. */
-  public void ended(ConnectionContext connection) {
+  /** Closes the upstream connections of a client connection that has ended. */
+  public void onConnectionClosed(ConnectionContext connection) {
     Optional.ofNullable(upstreams.remove(connection))
-        .ifPresent(own -> own.values().forEach(Upstream::close));
+        .ifPresent(byNode -> byNode.values().forEach(Upstream::close));
   }
 
   @Override
   public void close() {
-    watch.close();
-    upstreams.keySet().forEach(this::ended);
+    monitor.close();
+    upstreams.keySet().forEach(this::onConnectionClosed);
   }
 }

@@ -19,28 +19,32 @@ import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The connection to the leading node for one client's connection. One owner, the client
- * connection's thread; any thread may close it.
+ * A connection to another node that carries the forwarded requests of one client connection. Used
+ * by that connection's thread; any thread may close it.
  */
 final class Upstream implements AutoCloseable {
 
-  private static final List<String> OWN_HEADERS = List.of("Expect", ForwardingTarget.CONSUMER);
+  private static final List<String> STRIPPED_HEADERS =
+      List.of("Expect", ForwardingTarget.CONSUMER_HEADER);
   private static final List<String> BODY_HEADERS =
       List.of("Content-Length", "Content-Encoding", "Transfer-Encoding");
   private static final long GRACE_NANOS = TimeUnit.MILLISECONDS.toNanos(700);
-  private static final long QUIET_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long PROBE_AFTER_IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final int node;
   private final PeerConnection connection;
   private final InputStream in;
   private final OutputStream out;
-  private long usedNanos = System.nanoTime();
+  private long lastUsedNanos = System.nanoTime();
   private volatile boolean closed;
-  private volatile ForwardingTarget passage =
+  private volatile ForwardingTarget target =
       new ForwardingTarget(OptionalInt::empty, Optional.empty(), OptionalLong.empty());
 
-  /** When the node was first seen not to lead any more; 0 before. Used by one watching thread. */
-  private long deposedNanos;
+  /**
+   * When the target was first seen to resolve to a different node, or 0 if it does not. Accessed
+   * only by the monitor thread.
+   */
+  private long staleSinceNanos;
 
   private Upstream(int node, PeerConnection connection, ClientInfo client) throws IOException {
     this.node = node;
@@ -62,20 +66,20 @@ final class Upstream implements AutoCloseable {
     }
   }
 
-  /** Says which request comes next. */
-  void carry(ForwardingTarget next) {
-    passage = next;
+  /** Sets the target of the next request. */
+  void setTarget(ForwardingTarget newTarget) {
+    target = newTarget;
   }
 
   /**
-   * Returns whether another node has had to answer the last request for a while. Only the relay's
-   * watch calls it.
+   * Returns whether a different node has been responsible for the latest request for longer than
+   * the grace period. Called only by the forwarder's monitor thread.
    */
-  boolean hasHadTime() {
+  boolean isStale() {
     long now = System.nanoTime();
-    boolean isDeposed = passage.node().get().orElse(node) != node;
-    deposedNanos = !isDeposed ? 0 : deposedNanos == 0 ? now : deposedNanos;
-    return isDeposed && now - deposedNanos > GRACE_NANOS;
+    boolean targetChanged = target.node().get().orElse(node) != node;
+    staleSinceNanos = !targetChanged ? 0 : staleSinceNanos == 0 ? now : staleSinceNanos;
+    return targetChanged && now - staleSinceNanos > GRACE_NANOS;
   }
 
   int node() {
@@ -87,16 +91,17 @@ final class Upstream implements AutoCloseable {
   }
 
   /**
-   * Returns whether a request can be sent. A node that has ended shows it only to those who read.
-   * The node sends nothing without a request.
+   * Returns whether the connection is usable. A close by the peer is only detected by reading, so
+   * an idle connection is probed. That is safe because the peer sends nothing between requests.
    */
   boolean isAlive() {
-    return !closed && (System.nanoTime() - usedNanos < QUIET_NANOS || connection.isAlive());
+    return !closed
+        && (System.nanoTime() - lastUsedNanos < PROBE_AFTER_IDLE_NANOS || connection.isAlive());
   }
 
-  /** Sends the head of a request. Its body, if any, has to follow. */
-  void sendHead(RequestHead head) throws IOException {
-    usedNanos = System.nanoTime();
+  /** Sends the request line and headers. The caller must then send the body, if any. */
+  void sendHeaders(RequestHead head) throws IOException {
+    lastUsedNanos = System.nanoTime();
     StringBuilder text = new StringBuilder(512);
     text.append(head.method()).append(' ').append(head.target().path());
     if (!head.target().query().isEmpty()) {
@@ -105,21 +110,22 @@ final class Upstream implements AutoCloseable {
     text.append(head.isHttp10() ? " HTTP/1.0\r\n" : " HTTP/1.1\r\n");
     for (Header header : head.headers().all()) {
       boolean isReplaced =
-          passage.body().isPresent()
+          target.body().isPresent()
               && BODY_HEADERS.stream().anyMatch(header.name()::equalsIgnoreCase);
-      if (!isReplaced && OWN_HEADERS.stream().noneMatch(header.name()::equalsIgnoreCase)) {
+      if (!isReplaced && STRIPPED_HEADERS.stream().noneMatch(header.name()::equalsIgnoreCase)) {
         for (String value : header.allValues()) {
           text.append(header.name()).append(": ").append(value).append("\r\n");
         }
       }
     }
-    passage
+    target
         .body()
         .filter(ByteBuffer::hasRemaining)
         .ifPresent(body -> text.append("Content-Length: ").append(body.remaining()).append("\r\n"));
-    passage
-        .consumer()
-        .ifPresent(id -> text.append(ForwardingTarget.CONSUMER + ": ").append(id).append("\r\n"));
+    target
+        .consumerId()
+        .ifPresent(
+            id -> text.append(ForwardingTarget.CONSUMER_HEADER + ": ").append(id).append("\r\n"));
     out.write(text.append("\r\n").toString().getBytes(ISO_8859_1));
   }
 
@@ -127,7 +133,7 @@ final class Upstream implements AutoCloseable {
     out.write(bytes, 0, length);
   }
 
-  /** Sends a chunk of a body whose length was not announced; the last one has no bytes. */
+  /** Sends one chunk in chunked transfer encoding. A length of 0 ends the body. */
   void sendChunk(byte[] bytes, int length) throws IOException {
     out.write((Integer.toHexString(length) + "\r\n").getBytes(ISO_8859_1));
     out.write(bytes, 0, length);
@@ -139,8 +145,8 @@ final class Upstream implements AutoCloseable {
     out.flush();
   }
 
-  void answered() {
-    usedNanos = System.nanoTime();
+  void markUsed() {
+    lastUsedNanos = System.nanoTime();
   }
 
   @Override

@@ -1,6 +1,7 @@
 /**
- * Passing requests on to the node that leads the deployment. A node that does not lead sends each
- * request to the leading node and copies its answer. There, the request is handled like any other.
+ * Forwards HTTP requests that this node cannot handle to the controller or to a group coordinator's
+ * node, and copies the responses back. The receiving node handles a forwarded request like any
+ * other.
  */
 @NullMarked
 package io.ottla.http.proxy;

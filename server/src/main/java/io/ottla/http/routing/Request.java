@@ -18,19 +18,17 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * One request. Used by its own thread.
+ * An HTTP request as passed to a handler. Confined to the request's thread.
  *
- * @param pathParameters the decoded parts of the path for which the route has {@code {…}}
- * @param query the decoded parameters of the query
- * @param body the array whose {@code [0, bodyLengthBytes)} are the body; empty if the handler reads
- *     the body itself
- * @param memory the memory that the request holds beside its body
- * @param principal who sends the request; anybody if the server or the route asks for no
- *     credentials
- * @param caller the client that waits for the answer; not to be used by a handler that reads the
- *     body itself
- * @param streams asked before the answer becomes a stream
- * @param address gives the client's IP address
+ * @param pathParameters the decoded path segments that match the route's {@code {…}} placeholders
+ * @param query the decoded query parameters
+ * @param body contains the body in {@code [0, bodyLengthBytes)}; empty for streaming handlers
+ * @param memory the request's memory reservations, excluding the body
+ * @param principal the authenticated sender; {@link Principal#ANONYMOUS} if the server or route
+ *     requires no credentials
+ * @param client detects a client disconnect; must not be used by streaming handlers
+ * @param streamLimit must be called before responding with an event stream
+ * @param address supplies the client's IP address
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Request(
@@ -41,11 +39,11 @@ public record Request(
     int bodyLengthBytes,
     RequestMemory memory,
     Principal principal,
-    WaitingClient caller,
-    StreamLimit streams,
+    WaitingClient client,
+    StreamLimit streamLimit,
     Supplier<Optional<String>> address) {
 
-  /** Creates a request that may hold any memory, and whose client waits whatever happens. */
+  /** Creates an anonymous request without memory limits, stream limits or disconnect detection. */
   public Request(
       List<String> pathParameters,
       Map<String, String> query,
@@ -65,30 +63,32 @@ public record Request(
         Optional::empty);
   }
 
-  /** Returns the path's parameter with index {@code n}. */
-  public String pathParameter(int n) {
-    return pathParameters.get(n);
+  /** Returns the path parameter at the given zero-based index. */
+  public String pathParameter(int index) {
+    return pathParameters.get(index);
   }
 
   /**
-   * Returns that parameter as a number; empty unless it is 1 to {@code mostDigits} digits, at most
-   * 18.
+   * Returns a path parameter as a number, or empty unless it consists of 1 to {@code maxDigits}
+   * digits.
+   *
+   * @param maxDigits at most 18
    */
-  public OptionalLong pathNumber(int n, int mostDigits) {
-    String text = pathParameter(n);
+  public OptionalLong pathNumber(int index, int maxDigits) {
+    String text = pathParameter(index);
     boolean isNumber =
         !text.isEmpty()
-            && text.length() <= mostDigits
+            && text.length() <= maxDigits
             && text.chars().allMatch(c -> c >= '0' && c <= '9');
     return isNumber ? OptionalLong.of(Long.parseLong(text)) : OptionalLong.empty();
   }
 
-  /** The rights of the caller, which use cases take as an argument. */
-  public Permissions rights() {
+  /** Returns the principal's permissions, to be passed to services. */
+  public Permissions permissions() {
     return principal.permissions();
   }
 
-  /** Returns the sender as a member of a group: its field {@code client_id}, and its address. */
+  /** Returns the sender's {@code client_id} and address, which describe it as a group member. */
   public MemberClient memberClient(Fields fields) throws InvalidJsonException {
     Optional<String> id = fields.text("client_id");
     if (id.isPresent() && !Names.isLabel(id.get())) {
@@ -97,41 +97,44 @@ public record Request(
     return new MemberClient(id, address.get());
   }
 
-  /** The {@code Accept} header; empty if there is none. */
+  /** Returns the {@code Accept} header, or an empty string if it is absent. */
   public String accept() {
     return headers.list("Accept");
   }
 
-  /** The {@code Last-Event-ID} header; empty if there is none. */
+  /** Returns the {@code Last-Event-ID} header, or an empty string if it is absent. */
   public String lastEventId() {
     return headers.first("Last-Event-ID").orElse("");
   }
 
-  /** Returns the fields of the query and the body. {@code known} are the names that may occur. */
-  public Fields fields(Set<String> known) throws InvalidJsonException {
-    return fields(KnownFields.of(known));
+  /**
+   * Parses the fields of the query string and the JSON body, rejecting names that are not in {@code
+   * knownFields}.
+   */
+  public Fields fields(Set<String> knownFields) throws InvalidJsonException {
+    return fields(KnownFields.of(knownFields));
   }
 
-  /** Returns the fields of the query and the body. */
-  public Fields fields(KnownFields known) throws InvalidJsonException {
-    return Fields.read(query, body, bodyLengthBytes, known);
+  /** Parses the fields of the query string and the JSON body, rejecting unknown names. */
+  public Fields fields(KnownFields knownFields) throws InvalidJsonException {
+    return Fields.read(query, body, bodyLengthBytes, knownFields);
   }
 
-  /** Returns the fields of the query alone. */
-  public Fields queryFields(KnownFields known) throws InvalidJsonException {
-    return Fields.read(query, body, 0, known);
+  /** Parses the fields of the query string only, rejecting unknown names. */
+  public Fields queryFields(KnownFields knownFields) throws InvalidJsonException {
+    return Fields.read(query, body, 0, knownFields);
   }
 
   /**
-   * The memory that one request holds beside its body. It is given back when the request is
-   * answered. Thread-safe.
+   * The memory reserved by a request in addition to its body. Released after the response is sent.
+   * Thread-safe.
    *
-   * @param request the memory for the objects that are made of its body
-   * @param answer the memory for the answer to its client
+   * @param request the reservation for objects parsed from the body
+   * @param response the reservation for the response
    */
-  public record RequestMemory(MemoryReservation request, MemoryReservation answer)
+  public record RequestMemory(MemoryReservation request, MemoryReservation response)
       implements AutoCloseable {
-    /** Returns memory without a limit, for a request that is alone. */
+    /** Returns reservations that are not limited by a shared pool. */
     public static RequestMemory unbounded() {
       return new RequestMemory(MemoryReservation.unbounded(), MemoryReservation.unbounded());
     }
@@ -139,7 +142,7 @@ public record Request(
     @Override
     public void close() {
       request.close();
-      answer.close();
+      response.close();
     }
   }
 }

@@ -8,20 +8,29 @@ import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
 
 /**
- * Answers the requests of one route: reads a request, calls one use case and writes its result.
- * Thread-safe.
+ * Handles the requests of one route: parses the request, calls a service and builds the response.
+ * Implementations must be thread-safe.
  */
 @FunctionalInterface
 public interface RequestHandler {
-  /** Answers one request. */
+  /**
+   * Handles a request whose body has been read completely. May block.
+   *
+   * @throws InvalidJsonException if the body or a parameter is invalid
+   * @throws ProblemException to respond with any other error
+   */
   Reply handle(Request request) throws InvalidJsonException, ProblemException, InterruptedException;
 
-  /** Returns the value of a use case's answer. A refusal becomes the answer to the request. */
-  static <T> T orProblem(ServiceResult<T> answer) throws ProblemException {
-    return switch (answer) {
+  /**
+   * Returns the value of a successful service result.
+   *
+   * @throws ProblemException if the result is an error
+   */
+  static <T> T orProblem(ServiceResult<T> result) throws ProblemException {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T>(ServiceError refusal) ->
-          throw new ProblemException(Problem.of(refusal));
+      case ServiceResult.Rejected<T>(ServiceError error) ->
+          throw new ProblemException(Problem.of(error));
     };
   }
 }

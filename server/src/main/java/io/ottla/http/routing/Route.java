@@ -2,9 +2,9 @@ package io.ottla.http.routing;
 
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.ProblemException;
-import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.security.authorization.Action;
 import io.ottla.security.authorization.Permissions;
 import java.time.Duration;
@@ -15,90 +15,99 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A line of the table of routes: a method, a path, and the handler for each type of body. Path
+ * An entry in the route table: a method, a path and a handler for each supported body type. Path
  * segments in braces are parameters.
  *
- * @param isSafe whether the route only reads (RFC 9110, 9.2.1), so that HEAD and links on pages may
- *     use it
- * @param isOfNode whether each node answers for itself, and passes such requests to no other node
- * @param permission what a caller needs; empty only in tests, where only administrators may then
- *     use the route
+ * @param isSafe whether the route is read-only (RFC 9110, 9.2.1), so that HEAD requests and links
+ *     from web pages may use it
+ * @param isLocal whether the receiving node runs the handler instead of forwarding the request to
+ *     the controller
+ * @param permission the required permission; empty only in tests, where it restricts the route to
+ *     administrators
  */
 public record Route(
     String method,
     List<String> segments,
-    Map<Media, Handling> handlings,
+    Map<MediaType, BodyHandler> handlers,
     boolean isSafe,
-    boolean isOfNode,
+    boolean isLocal,
     Optional<Permission> permission) {
-  /** The handler of a request, and the way in which the body is read. */
-  public sealed interface Handling {
+  /** A handler, together with the way it receives the request body. */
+  public sealed interface BodyHandler {
     /**
-     * A handler that is called when the body has been read whole.
+     * A handler that is called after the entire body has been read.
      *
-     * @param maxBodyBytes the size of the largest body that is read, decoded
+     * @param maxBodyBytes the maximum body size after decompression
      */
-    record OfWhole(RequestHandler handler, int maxBodyBytes) implements Handling {
-      /** The largest body that consists of fields. The longest are lists of offsets. */
-      private static final int MAX_FIELDS_BYTES = 1024 * 1024;
+    record Buffered(RequestHandler handler, int maxBodyBytes) implements BodyHandler {
+      /**
+       * The limit for bodies that contain only parameters. The largest of these are offset lists.
+       */
+      private static final int DEFAULT_MAX_BODY_BYTES = 1024 * 1024;
 
-      /** Creates the handling of bodies that consist of fields. */
-      OfWhole(RequestHandler handler) {
-        this(handler, MAX_FIELDS_BYTES);
+      /** Uses the default body size limit. */
+      Buffered(RequestHandler handler) {
+        this(handler, DEFAULT_MAX_BODY_BYTES);
       }
     }
 
-    /** A handler that reads the body itself. */
-    record OfArriving(StreamingRequestHandler handler) implements Handling {}
+    /** A handler that reads the body as it arrives. */
+    record Streaming(StreamingRequestHandler handler) implements BodyHandler {}
   }
 
-  /** Returns a route of {@code path}, such as {@code /topic/{name}}, whose bodies are JSON. */
+  /**
+   * Returns a route that accepts JSON bodies.
+   *
+   * @param path a path template, such as {@code /topic/{name}}
+   */
   public static Route of(String method, String path, RequestHandler handler) {
-    return of(method, path, Map.of(Media.JSON, new Handling.OfWhole(handler)));
+    return of(method, path, Map.of(MediaType.JSON, new BodyHandler.Buffered(handler)));
   }
 
-  /** Returns a route of {@code path} that takes several types of bodies. */
-  public static Route of(String method, String path, Map<Media, Handling> handlings) {
+  /** Returns a route with a handler for each accepted media type. */
+  public static Route of(String method, String path, Map<MediaType, BodyHandler> handlers) {
     return new Route(
         method,
         List.of(path.substring(1).split("/", -1)),
-        Map.copyOf(handlings),
+        Map.copyOf(handlers),
         method.equals("GET"),
         false,
         Optional.empty());
   }
 
-  /** Returns a route for {@code GET} whose answers are large, so that few are made at a time. */
+  /**
+   * Returns a {@code GET} route for large responses, which limits how many are built concurrently.
+   */
   public static Route listing(String path, RequestHandler handler) {
-    return of("GET", path, new Listing(handler));
+    return of("GET", path, new ListingHandler(handler));
   }
 
-  /** Returns the same route, for callers with this permission. */
-  public Route needs(Permission needed) {
-    return new Route(method, segments, handlings, isSafe, isOfNode, Optional.of(needed));
+  /** Returns a copy that requires the given permission. */
+  public Route requires(Permission required) {
+    return new Route(method, segments, handlers, isSafe, isLocal, Optional.of(required));
   }
 
-  /** Returns the same route, for callers with the right to this action. */
-  public Route needs(Action action) {
-    return needs(new Permission.Some(action));
+  /** Returns a copy that requires permission for the action on at least one resource. */
+  public Route requires(Action action) {
+    return requires(new Permission.AnyResource(action));
   }
 
-  /** Returns the same route, for callers without credentials, too. */
-  public Route forAnybody() {
-    return needs(new Permission.None());
+  /** Returns a copy that requires no authentication. */
+  public Route allowAnonymous() {
+    return requires(new Permission.None());
   }
 
-  /** Returns the same route, marked as one with effects although it is a GET. */
-  public Route withEffects() {
-    return new Route(method, segments, handlings, false, isOfNode, permission);
+  /** Returns a copy that is not treated as read-only, although it is a GET. */
+  public Route withSideEffects() {
+    return new Route(method, segments, handlers, false, isLocal, permission);
   }
 
-  /** Returns the same route, marked as one that each node answers for itself. */
-  public Route ofNode() {
-    return new Route(method, segments, handlings, isSafe, true, permission);
+  /** Returns a copy whose handler runs on the receiving node instead of the controller. */
+  public Route onAnyNode() {
+    return new Route(method, segments, handlers, isSafe, true, permission);
   }
 
-  /** Returns whether a path of these segments belongs to this route. */
+  /** Returns whether the given path segments match this route. */
   public boolean matches(List<String> path) {
     if (path.size() != segments.size()) {
       return false;
@@ -111,82 +120,88 @@ public record Route(
     return true;
   }
 
-  /** Returns whether the segment with index {@code n} is a parameter. */
-  public boolean isParameter(int n) {
-    return segments.get(n).startsWith("{");
+  /** Returns whether the segment at the given index is a parameter. */
+  public boolean isParameter(int index) {
+    return segments.get(index).startsWith("{");
   }
 
   /**
-   * Limits answers that are large, or whose size grows with the server's data. Few of them are made
-   * at a time. Each has its memory before the next is begun, so that waiting requests hold nothing.
-   * Thread-safe.
+   * Limits the concurrency of a handler whose responses are large or grow with the server's data. A
+   * response's memory is reserved before its permit is released, so that queued requests hold no
+   * response memory. Thread-safe.
    */
-  private static final class Listing implements RequestHandler {
-    private static final int AT_A_TIME = 2;
-    private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final class ListingHandler implements RequestHandler {
+    private static final int MAX_CONCURRENT = 2;
+    private static final Duration PERMIT_TIMEOUT = Duration.ofSeconds(30);
 
     private final RequestHandler handler;
-    private final Semaphore turns = new Semaphore(AT_A_TIME, true);
+    private final Semaphore permits = new Semaphore(MAX_CONCURRENT, true);
 
-    Listing(RequestHandler handler) {
+    ListingHandler(RequestHandler handler) {
       this.handler = handler;
     }
 
     @Override
     public Reply handle(Request request)
         throws InvalidJsonException, ProblemException, InterruptedException {
-      if (!turns.tryAcquire(PATIENCE.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!permits.tryAcquire(PERMIT_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         throw ProblemException.overloaded();
       }
       try {
         Reply reply = handler.handle(request);
-        boolean isHeld =
-            !(reply instanceof Reply.Whole whole)
+        boolean isReserved =
+            !(reply instanceof Reply.Buffered buffered)
                 || request
                     .memory()
-                    .answer()
-                    .reserve(whole.body().array().length, SlowClients.ROOM_PATIENCE);
-        if (!isHeld) {
+                    .response()
+                    .reserve(
+                        buffered.body().array().length, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT);
+        if (!isReserved) {
           throw ProblemException.overloaded();
         }
         return reply;
       } finally {
-        turns.release();
+        permits.release();
       }
     }
   }
 
-  /** What a caller needs to use a route at all. The use case checks the names of the request. */
+  /**
+   * The minimum permission required to call a route. Services additionally authorize the specific
+   * resources in the request.
+   */
   public sealed interface Permission {
 
-    /** Nothing: anybody may use the route, also without credentials. */
+    /** Requires no authentication. */
     record None() implements Permission {}
 
-    /** Credentials that count. The caller may have no rights at all. */
-    record Known() implements Permission {}
+    /** Requires valid credentials, but no particular permission. */
+    record Authenticated() implements Permission {}
 
-    /** The right to an action on anything. */
-    record Some(Action action) implements Permission {}
+    /** Requires permission for the action on at least one resource. */
+    record AnyResource(Action action) implements Permission {}
 
-    /** The right to an action on everything, as the answer is about everything. */
-    record All(Action action) implements Permission {}
+    /**
+     * Requires permission for the action on all resources, because the response covers all of them.
+     */
+    record AllResources(Action action) implements Permission {}
 
-    /** The text of this permission, for messages. */
+    /** Returns a description for error messages. */
     default String text() {
       return switch (this) {
         case None _ -> "nothing";
-        case Known _ -> "valid credentials";
-        case Some(Action action) -> action.text();
-        case All(Action action) -> action.text() + " everything";
+        case Authenticated _ -> "valid credentials";
+        case AnyResource(Action action) -> action.text();
+        case AllResources(Action action) -> action.text() + " on all resources";
       };
     }
 
-    /** Returns whether these rights are enough. */
-    default boolean isIn(Permissions rights) {
+    /** Returns whether the given permissions satisfy this requirement. */
+    default boolean isGrantedBy(Permissions permissions) {
       return switch (this) {
-        case None _, Known _ -> true;
-        case Some(Action action) -> rights.allows(action);
-        case All(Action action) -> rights.allowsEverywhere(action);
+        case None _, Authenticated _ -> true;
+        case AnyResource(Action action) -> permissions.allows(action);
+        case AllResources(Action action) -> permissions.allowsEverywhere(action);
       };
     }
   }

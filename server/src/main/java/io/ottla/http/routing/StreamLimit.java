@@ -2,16 +2,17 @@ package io.ottla.http.routing;
 
 import io.ottla.http.problem.ProblemException;
 
-/** The limit for streams, as the handler of one request sees it. */
+/** Lets a handler count its request against the server's limits on concurrent streams. */
 @FunctionalInterface
 public interface StreamLimit {
   /** No limit. */
   StreamLimit NONE = () -> {};
 
   /**
-   * Counts the request as a stream until it is over. Called at most once, before the stream opens.
+   * Counts the request as a stream until it completes. Must be called at most once, before the
+   * stream is opened.
    *
-   * @throws ProblemException if there are too many streams
+   * @throws ProblemException with status 429 if a limit has been reached
    */
   void beginStream() throws ProblemException;
 }

@@ -5,10 +5,14 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.response.Reply;
 
-/** Answers the requests of one route and reads their bodies itself, as they arrive. Thread-safe. */
+/**
+ * A route handler that reads the request body as it arrives. Implementations must be thread-safe.
+ */
 @FunctionalInterface
 public interface StreamingRequestHandler {
-  /** Answers one request. The body of {@code request} itself is empty. */
+  /**
+   * Handles a request. The content must be read from {@code body}; {@link Request#body} is empty.
+   */
   Reply handle(Request request, StreamingRequestBody body)
       throws InvalidJsonException, ProblemException, InterruptedException;
 }

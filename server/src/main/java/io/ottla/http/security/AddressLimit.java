@@ -5,37 +5,40 @@ import java.util.Collection;
 import java.util.Set;
 
 /**
- * The number of connections, or of other things, that one address may have at once. Immutable.
+ * A limit on the concurrent connections or streams of one client address. Immutable.
  *
- * @param most the limit
- * @param holdsForLoopback whether it also holds for this machine, all of whose programs may have
- *     one address
- * @param proxies addresses without a limit, as they have the connections of many clients
+ * @param max the limit, at least 1
+ * @param appliesToLoopback whether the limit applies to loopback addresses, which all local
+ *     programs use
+ * @param proxies addresses that are exempt because they carry the traffic of many clients
  */
-public record AddressLimit(int most, boolean holdsForLoopback, Set<InetAddress> proxies) {
+public record AddressLimit(int max, boolean appliesToLoopback, Set<InetAddress> proxies) {
   /** No limit. */
   public static final AddressLimit NONE = new AddressLimit(Integer.MAX_VALUE, false, Set.of());
 
-  /** Checks the limit. */
+  /** Validates the limit. */
   public AddressLimit {
-    if (most < 1) {
-      throw new IllegalArgumentException("an address may have at least 1, not " + most);
+    if (max < 1) {
+      throw new IllegalArgumentException("per-address limit must be at least 1, but was " + max);
     }
     proxies = Set.copyOf(proxies);
   }
 
-  /** Returns a limit that holds for all addresses but those of proxies. */
-  public static AddressLimit of(int most, Collection<InetAddress> proxies) {
-    return new AddressLimit(most, true, Set.copyOf(proxies));
+  /** Returns a limit that applies to all addresses except the proxies. */
+  public static AddressLimit of(int max, Collection<InetAddress> proxies) {
+    return new AddressLimit(max, true, Set.copyOf(proxies));
   }
 
-  /** Returns a limit of half of all, for addresses of other machines that are no proxies. */
-  public static AddressLimit halfOf(int all, Collection<InetAddress> proxies) {
-    return new AddressLimit(Math.max(1, all / 2), false, Set.copyOf(proxies));
+  /**
+   * Returns a limit of half of {@code total}, from which loopback addresses and the proxies are
+   * exempt.
+   */
+  public static AddressLimit halfOf(int total, Collection<InetAddress> proxies) {
+    return new AddressLimit(Math.max(1, total / 2), false, Set.copyOf(proxies));
   }
 
-  /** Returns whether the limit holds for this address. */
-  boolean holdsFor(InetAddress address) {
-    return !proxies.contains(address) && (holdsForLoopback || !address.isLoopbackAddress());
+  /** Returns whether the limit applies to the address. */
+  boolean appliesTo(InetAddress address) {
+    return !proxies.contains(address) && (appliesToLoopback || !address.isLoopbackAddress());
   }
 }

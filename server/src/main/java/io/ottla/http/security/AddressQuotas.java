@@ -9,53 +9,56 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts what the clients of each address have at once, and keeps each address within its share.
- * The addresses of an IPv6 network count together. Thread-safe.
+ * Enforces an {@link AddressLimit} by counting concurrent connections or streams per client
+ * address. IPv6 addresses are counted per subnet. Thread-safe.
  */
 public final class AddressQuotas {
-  private final String code;
-  private final String things;
+  private final String errorCode;
+  private final String resourceName;
   private final AddressLimit limit;
-  private final PerOwnerLimiter<ClientSubnet> shares = new PerOwnerLimiter<>();
+  private final PerOwnerLimiter<ClientSubnet> counts = new PerOwnerLimiter<>();
 
   /**
-   * Creates a count of nothing.
+   * Creates an instance with all counts at zero.
    *
-   * @param code the code of a refusal, such as {@code too_many_connections}
-   * @param things the name of what is counted, such as {@code connections}
+   * @param errorCode the error code if the quota is exceeded, such as {@code too_many_connections}
+   * @param resourceName the plural name of the resource, such as {@code connections}
    */
-  public AddressQuotas(String code, String things, AddressLimit limit) {
-    this.code = code;
-    this.things = things;
+  public AddressQuotas(String errorCode, String resourceName, AddressLimit limit) {
+    this.errorCode = errorCode;
+    this.resourceName = resourceName;
     this.limit = limit;
   }
 
   /**
-   * Counts one more of a client's.
+   * Tries to acquire one unit of the quota of the client's address. Does not block.
    *
-   * @return whether the client's address may have it. If so, {@link #leave} has to be called at its
-   *     end
+   * @return true on success, in which case the caller must later call {@link #release}
    */
-  public boolean enter(@Nullable SocketAddress client) {
+  public boolean tryAcquire(@Nullable SocketAddress client) {
     return !(client instanceof InetSocketAddress address)
-        || !limit.holdsFor(address.getAddress())
-        || shares.tryAcquire(ClientSubnet.of(address.getAddress()), limit.most());
+        || !limit.appliesTo(address.getAddress())
+        || counts.tryAcquire(ClientSubnet.of(address.getAddress()), limit.max());
   }
 
-  /** Counts one less of a client's. */
-  public void leave(@Nullable SocketAddress client) {
-    if (client instanceof InetSocketAddress address && limit.holdsFor(address.getAddress())) {
-      shares.release(ClientSubnet.of(address.getAddress()));
+  /** Releases a unit acquired with {@link #tryAcquire}. */
+  public void release(@Nullable SocketAddress client) {
+    if (client instanceof InetSocketAddress address && limit.appliesTo(address.getAddress())) {
+      counts.release(ClientSubnet.of(address.getAddress()));
     }
   }
 
-  /** The answer to a client whose address has its share already. */
-  public Problem refusal() {
+  /** Returns the 429 error for a client whose address has exhausted its quota. */
+  public Problem quotaExceeded() {
     return new Problem(
         429,
-        code,
+        errorCode,
         true,
-        "An address may have at most " + limit.most() + " " + things + " here.",
+        "The limit of "
+            + limit.max()
+            + " "
+            + resourceName
+            + " per client address has been reached.",
         Map.of());
   }
 }

@@ -6,7 +6,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.head.RequestHeaders;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.ClientCertificates;
@@ -31,112 +31,121 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lets callers in by their credentials. A thread of its own looks four times a second whether the
- * callers of all requests under way may stay. If not, it closes their connections, streams
- * included. Thread-safe.
+ * Authenticates HTTP requests and enforces per-principal request quotas. A background thread
+ * revalidates the credentials of all in-flight requests, including streams, every 250 ms, and
+ * closes the connection if they are no longer valid. Thread-safe.
  */
 public final class AuthenticationFilter implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(AuthenticationFilter.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
+  private static final Duration REVALIDATION_INTERVAL = Duration.ofMillis(250);
 
-  private final AuthenticatorChain entrance;
-  private final Map<WatchedClient, Inside> inside = new ConcurrentHashMap<>();
+  private final AuthenticatorChain authenticators;
+  private final Map<MonitoredClient, Session> sessions = new ConcurrentHashMap<>();
 
-  /** The requests under way of callers with limits, by the id of their credentials. */
-  private final PerOwnerLimiter<String> underWay = new PerOwnerLimiter<>();
+  /** The number of in-flight requests by credential id, for principals with a concurrency limit. */
+  private final PerOwnerLimiter<String> inFlight = new PerOwnerLimiter<>();
 
-  private final RecurringTask watch = new RecurringTask("admission", LOOK_EVERY, this::look);
+  private final RecurringTask revalidationTask =
+      new RecurringTask("admission", REVALIDATION_INTERVAL, this::revalidateSessions);
 
   /**
-   * A caller with a request under way.
+   * The authentication state of an in-flight request.
    *
-   * @param mayStay tells whether the caller's credentials still count
+   * @param isValid checks whether the credentials are still valid
    */
-  private record Inside(Principal caller, BooleanSupplier mayStay) {}
+  private record Session(Principal caller, BooleanSupplier isValid) {}
 
-  private AuthenticationFilter(AuthenticatorChain entrance) {
-    this.entrance = entrance;
+  private AuthenticationFilter(AuthenticatorChain authenticators) {
+    this.authenticators = authenticators;
   }
 
-  /** Begins to admit callers. */
-  public static AuthenticationFilter start(AuthenticatorChain entrance) {
-    AuthenticationFilter admission = new AuthenticationFilter(entrance);
-    if (!entrance.isOpen()) {
-      admission.watch.start(Thread.ofPlatform().daemon());
+  /** Creates a filter and, if authentication is enabled, starts its revalidation thread. */
+  public static AuthenticationFilter start(AuthenticatorChain authenticators) {
+    AuthenticationFilter filter = new AuthenticationFilter(authenticators);
+    if (!authenticators.isOpen()) {
+      filter.revalidationTask.start(Thread.ofPlatform().daemon());
     }
-    return admission;
+    return filter;
   }
 
-  /** Returns whether anybody may come in, without credentials. */
-  public boolean isOpen() {
-    return entrance.isOpen();
+  /** Returns whether authentication is disabled, so that no credentials are required. */
+  public boolean isDisabled() {
+    return authenticators.isOpen();
   }
 
   /**
-   * Returns the caller of a request. Must be followed by {@link #left} when the request is over. A
-   * token comes before the certificate of the connection. The answer to wrong credentials is
-   * delayed if its address has sent many of them.
+   * Authenticates a request. A token takes precedence over the client certificate. After repeated
+   * failures from one address, this method sleeps before it rejects the credentials.
    *
-   * @throws ProblemException with 401 if the credentials are missing or wrong, and with 429 if the
-   *     caller may have no more requests now
+   * <p>{@link #onRequestComplete} must be called when the request completes, even if this method
+   * throws.
+   *
+   * @throws ProblemException with status 401 if the credentials are missing or invalid, or 429 if
+   *     the principal has exceeded a quota
    */
-  public Principal admit(RequestHeaders headers, WatchedClient client)
+  public Principal authenticate(RequestHeaders headers, MonitoredClient client)
       throws ProblemException, InterruptedException {
     Optional<String> credentials = Credentials.of(headers);
-    Inside entering =
-        credentials.isPresent() ? withToken(credentials.get(), client) : withCertificate(client);
-    Principal caller = entering.caller();
-    OptionalLong most = caller.limits().concurrentRequests();
-    if (most.isPresent() && !underWay.tryAcquire(caller.credentialId(), most.getAsLong())) {
-      throw limited(
-          caller.name() + " may have at most " + most.getAsLong() + " requests at once.",
+    Session session =
+        credentials.isPresent()
+            ? authenticateToken(credentials.get(), client)
+            : authenticateCertificate(client);
+    Principal principal = session.caller();
+    OptionalLong maxConcurrent = principal.limits().concurrentRequests();
+    if (maxConcurrent.isPresent()
+        && !inFlight.tryAcquire(principal.credentialId(), maxConcurrent.getAsLong())) {
+      throw rateLimited(
+          principal.name()
+              + " has reached the limit of "
+              + maxConcurrent.getAsLong()
+              + " concurrent requests.",
           Duration.ofSeconds(1));
     }
-    inside.put(client, entering);
-    if (!caller.limits().equals(RateLimits.NONE)) {
-      QuotaTracker meter = entrance.quotaTrackerFor(caller);
-      Duration wait = meter.tryAcquireRequest();
-      if (!wait.isZero()) {
-        throw limited("The limits of " + caller.name() + " allow no more at this moment.", wait);
+    sessions.put(client, session);
+    if (!principal.limits().equals(RateLimits.NONE)) {
+      QuotaTracker quotaTracker = authenticators.quotaTrackerFor(principal);
+      Duration retryAfter = quotaTracker.tryAcquireRequest();
+      if (!retryAfter.isZero()) {
+        throw rateLimited("Rate limit exceeded for " + principal.name() + ".", retryAfter);
       }
-      client.measureBy(meter);
+      client.setQuotaTracker(quotaTracker);
     }
-    return caller;
+    return principal;
   }
 
-  private Inside withToken(String credentials, WatchedClient client)
+  private Session authenticateToken(String credentials, MonitoredClient client)
       throws ProblemException, InterruptedException {
-    Optional<Principal> known = entrance.authenticate(credentials);
-    if (known.isEmpty()) {
-      Thread.sleep(pause(client));
-      throw refused("The token is unknown, revoked or expired.");
+    Optional<Principal> principal = authenticators.authenticate(credentials);
+    if (principal.isEmpty()) {
+      Thread.sleep(failureDelay(client));
+      throw unauthenticated("The token is unknown, revoked or expired.");
     }
-    return new Inside(known.get(), () -> entrance.isStillValid(known.get()));
+    return new Session(principal.get(), () -> authenticators.isStillValid(principal.get()));
   }
 
-  private Inside withCertificate(WatchedClient client)
+  private Session authenticateCertificate(MonitoredClient client)
       throws ProblemException, InterruptedException {
     List<X509Certificate> chain = certificates(client);
     if (chain.isEmpty()) {
-      throw refused(
-          "This server needs a token: send it as \"Authorization: Bearer TOKEN\"."
-              + (entrance.acceptsCertificates()
-                  ? " Or connect with a certificate of an authority that it knows."
+      throw unauthenticated(
+          "Authentication is required. Send a token as \"Authorization: Bearer TOKEN\"."
+              + (authenticators.acceptsCertificates()
+                  ? " Alternatively, use a client certificate from a trusted CA."
                   : ""));
     }
-    Optional<Principal> known = entrance.authenticate(chain);
-    if (known.isEmpty()) {
-      Thread.sleep(pause(client));
-      throw refused(
+    Optional<Principal> principal = authenticators.authenticate(chain);
+    if (principal.isEmpty()) {
+      Thread.sleep(failureDelay(client));
+      throw unauthenticated(
           "The certificate of "
               + ClientCertificates.subject(chain.getFirst())
-              + " has expired, or this server no longer knows its authority.");
+              + " has expired, or its CA is no longer trusted.");
     }
-    return new Inside(known.get(), () -> entrance.authenticate(chain).equals(known));
+    return new Session(principal.get(), () -> authenticators.authenticate(chain).equals(principal));
   }
 
-  /** Returns the certificates with which the client has connected, its own first. */
-  private static List<X509Certificate> certificates(WatchedClient client) {
+  /** Returns the client's certificate chain, leaf first, or an empty list if it presented none. */
+  private static List<X509Certificate> certificates(MonitoredClient client) {
     return client.connection().remotePeer().tlsCertificates().stream()
         .flatMap(Arrays::stream)
         .filter(X509Certificate.class::isInstance)
@@ -144,51 +153,59 @@ public final class AuthenticationFilter implements AutoCloseable {
         .toList();
   }
 
-  private static ProblemException limited(String detail, Duration wait) {
+  private static ProblemException rateLimited(String detail, Duration retryAfter) {
     return new ProblemException(
         new Problem(
             429,
             "rate_limited",
             true,
             detail,
-            Map.of("retry_after_seconds", wait.plusMillis(999).toSeconds())));
+            Map.of("retry_after_seconds", retryAfter.plusMillis(999).toSeconds())));
   }
 
-  private Duration pause(WatchedClient client) {
-    return client.connection().remotePeer().address() instanceof InetSocketAddress from
-            && from.getAddress() != null
-        ? entrance.failedAttempts().recordFailure(from.getAddress())
+  private Duration failureDelay(MonitoredClient client) {
+    return client.connection().remotePeer().address() instanceof InetSocketAddress address
+            && address.getAddress() != null
+        ? authenticators.failedAttempts().recordFailure(address.getAddress())
         : Duration.ZERO;
   }
 
-  private static ProblemException refused(String detail) {
+  private static ProblemException unauthenticated(String detail) {
     return new ProblemException(Problem.of(401, "unauthenticated", detail));
   }
 
-  /** Returns the problem of a caller who lacks a permission. */
-  public static ProblemException forbidden(Principal caller, Permission needed) {
+  /** Returns the 403 error for a principal that lacks the required permission. */
+  public static ProblemException forbidden(Principal principal, Permission required) {
     return new ProblemException(
         Problem.of(
             403,
             "forbidden",
-            caller.permissions().equals(Permissions.NONE)
-                ? "This server knows " + caller.name() + ", but gives no rights to that name."
-                : "The rights of " + caller.name() + " do not include: " + needed.text() + "."));
+            principal.permissions().equals(Permissions.NONE)
+                ? principal.name() + " is authenticated but has no permissions."
+                : principal.name()
+                    + " does not have the required permission: "
+                    + required.text()
+                    + "."));
   }
 
-  /** Notes that a request is over. */
-  public void left(WatchedClient client) {
-    Inside leaving = inside.remove(client);
-    if (leaving != null && leaving.caller().limits().concurrentRequests().isPresent()) {
-      underWay.release(leaving.caller().credentialId());
+  /**
+   * Stops tracking a completed request and releases its concurrency quota. Does nothing if the
+   * request was not authenticated.
+   */
+  public void onRequestComplete(MonitoredClient client) {
+    Session session = sessions.remove(client);
+    if (session != null && session.caller().limits().concurrentRequests().isPresent()) {
+      inFlight.release(session.caller().credentialId());
     }
   }
 
-  private void look() {
-    inside.forEach(
-        (client, each) -> {
-          if (!each.mayStay().getAsBoolean()) {
-            LOG.info("connection closed, its caller may not stay: caller={}", each.caller().name());
+  private void revalidateSessions() {
+    sessions.forEach(
+        (client, session) -> {
+          if (!session.isValid().getAsBoolean()) {
+            LOG.info(
+                "closing connection because its credentials are no longer valid: caller={}",
+                session.caller().name());
             client.disconnect();
           }
         });
@@ -196,12 +213,12 @@ public final class AuthenticationFilter implements AutoCloseable {
 
   @Override
   public void close() {
-    watch.close();
+    revalidationTask.close();
   }
 
   /**
-   * Reads the credentials of a request (RFC 9110, 11.6.2). They stand behind {@code Bearer}, or are
-   * the password of {@code Basic}, whose user name does not count. Stateless.
+   * Extracts the token from the {@code Authorization} header (RFC 9110, 11.6.2). It is either the
+   * {@code Bearer} value or the {@code Basic} password; the user name is ignored.
    */
   private static final class Credentials {
     private static final String BEARER = "bearer ";
@@ -209,17 +226,19 @@ public final class AuthenticationFilter implements AutoCloseable {
 
     private Credentials() {}
 
-    /** Returns the credentials; empty if there are none that this server understands. */
+    /**
+     * Returns the token, or empty if the header is absent, malformed or uses an unsupported scheme.
+     */
     static Optional<String> of(RequestHeaders headers) {
-      return headers.first("Authorization").flatMap(Credentials::in);
+      return headers.first("Authorization").flatMap(Credentials::parse);
     }
 
-    private static Optional<String> in(String header) {
+    private static Optional<String> parse(String header) {
       String scheme = header.substring(0, header.indexOf(' ') + 1).toLowerCase(Locale.ROOT);
-      String rest = header.substring(scheme.length()).strip();
+      String value = header.substring(scheme.length()).strip();
       return switch (scheme) {
-        case BEARER -> Optional.of(rest);
-        case BASIC -> password(rest);
+        case BEARER -> Optional.of(value);
+        case BASIC -> password(value);
         default -> Optional.empty();
       };
     }

@@ -4,16 +4,16 @@ import io.ottla.http.wire.head.RequestHeaders;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The headers that let a page of an allowed origin read an answer (CORS). Stateless. */
+/** Builds the CORS headers that let a page from an allowed origin read a response. */
 public final class CrossOrigin {
   private static final String MAX_AGE_SECONDS = "600";
-  private static final String READABLE =
+  private static final String EXPOSED_HEADERS =
       "Ottla-Consumer-Id, Ottla-Cursor, Ottla-Next-Offset, Ottla-Topic-Id, Ottla-Beyond-End,"
           + " Ottla-Leader, Ottla-Node, X-Request-Id, Retry-After";
 
   private CrossOrigin() {}
 
-  /** Returns the headers for an answer to a page of this origin. */
+  /** Returns the CORS response headers. The caller must have checked that the origin is allowed. */
   public static Map<String, String> headers(String origin, RequestHeaders request) {
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("Access-Control-Allow-Origin", origin);
@@ -23,14 +23,14 @@ public final class CrossOrigin {
         .first("Access-Control-Request-Method")
         .ifPresentOrElse(
             method -> {
-              // The browser asks before it sends the request itself; the route decides later.
+              // Preflight request. The method is validated when the actual request is routed.
               headers.put("Access-Control-Allow-Methods", method);
               request
                   .first("Access-Control-Request-Headers")
                   .ifPresent(names -> headers.put("Access-Control-Allow-Headers", names));
               headers.put("Access-Control-Max-Age", MAX_AGE_SECONDS);
             },
-            () -> headers.put("Access-Control-Expose-Headers", READABLE));
+            () -> headers.put("Access-Control-Expose-Headers", EXPOSED_HEADERS));
     return headers;
   }
 }

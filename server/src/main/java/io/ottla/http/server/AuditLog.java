@@ -9,7 +9,7 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.wire.head.RequestHead;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authorization.Action;
 import java.time.Instant;
@@ -20,77 +20,81 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs who changed what: each request that needs an operator or administrator and changes
- * something, and each request that was refused because of its caller. The log has the fields of
- * changes, which hold no secrets. Other bodies may be events, and no answer is logged. The newest
- * entries are also kept in memory, whether the logger is on or off. Thread-safe.
+ * Logs every mutating request that requires operator or administrator permissions, and every
+ * request that fails authentication or authorization.
+ *
+ * <p>Bodies are logged only for such mutations, and only if they cannot contain secrets. Other
+ * bodies, which may contain events, and response bodies are never logged. Recent entries are also
+ * kept in memory, even if the logger is disabled. Thread-safe.
  */
 public final class AuditLog {
-  /** The name of the logger, which is on if it logs messages of level INFO. */
+  /** The logger name. Set its level to INFO to enable the audit log. */
   public static final String LOGGER = "audit";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
 
-  /** The statuses of requests that were refused because of their caller. */
-  private static final Set<Integer> DENIED = Set.of(401, 403);
+  /** The statuses of authentication and authorization failures. */
+  private static final Set<Integer> DENIED_STATUSES = Set.of(401, 403);
 
-  private static final Set<Action> OF_OPERATORS = Set.of(Action.OPERATE, Action.ADMINISTER);
+  private static final Set<Action> AUDITED_ACTIONS = Set.of(Action.OPERATE, Action.ADMINISTER);
 
   private final AuditEntries entries = new AuditEntries();
 
-  /** The newest entries. */
+  /** Returns the in-memory buffer of recent entries. */
   AuditEntries entries() {
     return entries;
   }
 
   /**
-   * Logs a request with its outcome, if it belongs here.
+   * Logs a request if it is an audited change or was denied.
    *
-   * @param route the route; null if none was found
-   * @param caller the caller; null if it is not known
-   * @param read the request as its handler saw it; null if it was refused before
-   * @param status the status of the answer
+   * @param route null if no route matched
+   * @param principal null if the request was not authenticated
+   * @param request null if the request was rejected before it reached its handler
+   * @param status the response status
    */
   void write(
       RequestHead head,
-      WatchedClient client,
+      MonitoredClient client,
       @Nullable Route route,
-      @Nullable Principal caller,
-      @Nullable Request read,
+      @Nullable Principal principal,
+      @Nullable Request request,
       int status) {
-    boolean isDenied = DENIED.contains(status);
+    boolean isDenied = DENIED_STATUSES.contains(status);
     if (isDenied || isChange(route)) {
       AuditEntry entry =
           new AuditEntry(
               Instant.now().truncatedTo(ChronoUnit.MILLIS),
               isDenied ? AuditKind.DENIED : AuditKind.CHANGED,
-              caller == null ? AccessLog.UNKNOWN : AccessLog.printable(caller.name()),
-              caller == null ? AccessLog.UNKNOWN : caller.credentialId(),
-              AccessLog.remote(client),
-              AccessLog.printable(head.method()),
-              AccessLog.printable(head.target().path()),
-              read != null && isChange(route) && !hasUrl(route) ? fields(read) : "",
+              principal == null ? AccessLog.UNKNOWN : AccessLog.sanitize(principal.name()),
+              principal == null ? AccessLog.UNKNOWN : principal.credentialId(),
+              AccessLog.remoteAddress(client),
+              AccessLog.sanitize(head.method()),
+              AccessLog.sanitize(head.target().path()),
+              request != null && isChange(route) && !isWebhookRoute(route)
+                  ? sanitizedBody(request)
+                  : "",
               status);
       entries.add(entry);
       log(entry);
     }
   }
 
-  /** Logs a change or a refusal of another protocol, whose texts may be the client's. */
+  /** Logs an entry from another protocol, after sanitizing its client-supplied values. */
   void write(AuditEntry entry) {
-    AuditEntry printable =
+    AuditEntry sanitized =
         new AuditEntry(
             entry.time(),
             entry.outcome(),
-            AccessLog.printable(entry.caller()),
+            AccessLog.sanitize(entry.caller()),
             entry.credential(),
             entry.remote(),
             entry.method(),
             entry.path(),
-            AccessLog.printable(entry.fields()),
+            AccessLog.sanitize(entry.fields()),
             entry.status());
-    entries.add(printable);
-    log(printable);
+    entries.add(sanitized);
+    log(sanitized);
   }
 
   private static void log(AuditEntry entry) {
@@ -105,20 +109,20 @@ public final class AuditLog {
         .log(entry.outcome().text());
   }
 
-  /** Returns whether the fields may have the URL of a webhook, which often is a secret. */
-  private static boolean hasUrl(@Nullable Route route) {
+  /** Returns whether the body may contain a webhook URL, which is often a secret. */
+  private static boolean isWebhookRoute(@Nullable Route route) {
     return route != null && route.segments().getFirst().equals("webhook");
   }
 
   private static boolean isChange(@Nullable Route route) {
     return route != null
         && !route.isSafe()
-        && route.permission().orElse(null) instanceof Permission.Some(Action action)
-        && OF_OPERATORS.contains(action);
+        && route.permission().orElse(null) instanceof Permission.AnyResource(Action action)
+        && AUDITED_ACTIONS.contains(action);
   }
 
-  /** Returns the JSON body of a request; an uploaded body is not read here, and thus empty. */
-  private static String fields(Request read) {
-    return AccessLog.printable(new String(read.body(), 0, read.bodyLengthBytes(), UTF_8));
+  /** Returns the request body for logging. Empty for streamed bodies, which are not buffered. */
+  private static String sanitizedBody(Request request) {
+    return AccessLog.sanitize(new String(request.body(), 0, request.bodyLengthBytes(), UTF_8));
   }
 }

@@ -14,19 +14,19 @@ import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Request.RequestMemory;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.routing.Route.Permission;
 import io.ottla.http.routing.StreamingRequestHandler;
 import io.ottla.http.security.AuthenticationFilter;
 import io.ottla.http.security.CrossOrigin;
-import io.ottla.http.server.NodeRole.Answerer;
+import io.ottla.http.server.NodeRouter.Destination;
 import io.ottla.http.server.RouteTable.Match;
 import io.ottla.http.wire.body.BodyReader;
-import io.ottla.http.wire.body.CountedInput;
 import io.ottla.http.wire.body.FramedBody;
+import io.ottla.http.wire.body.MeteredConnection;
 import io.ottla.http.wire.body.StreamingRequestBody;
 import io.ottla.http.wire.head.HostCheck;
-import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.head.RequestHeaders;
@@ -35,8 +35,8 @@ import io.ottla.http.wire.response.Gzip;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.ReplyHead;
 import io.ottla.http.wire.response.ReplyWriter;
-import io.ottla.http.wire.response.SlowClients;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
@@ -54,98 +54,100 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Handles every request: checks its origin, finds its route, reads its body, calls the handler and
- * writes the answer. Some handlers read the body themselves. Runs on the connection's virtual
- * thread.
+ * Processes each request: checks its origin, finds its route, authorizes it, reads the body, calls
+ * the handler and writes the response. Streaming handlers read the body themselves. Runs on the
+ * connection's virtual thread.
  *
- * <p>A connection whose request was not read to its end is closed after the answer. The rest of the
- * request could otherwise be taken for another one (request smuggling).
+ * <p>If a request was not read completely, the connection is closed after the response. The
+ * remaining bytes could otherwise be parsed as another request (request smuggling).
  */
 final class Dispatcher {
   private static final Logger LOG = LoggerFactory.getLogger(Dispatcher.class);
-  private static final Problem FAILED =
-      Problem.of(500, "internal_error", "The server failed; its log says why.");
+  private static final Problem INTERNAL_ERROR =
+      Problem.of(500, "internal_error", "Internal server error. See the server log for details.");
 
-  /** The permission for a route that names none. */
-  private static final Permission ADMINISTRATORS = new Permission.All(Action.ADMINISTER);
+  /** Restricts routes that declare no permission to administrators. */
+  private static final Permission DEFAULT_PERMISSION =
+      new Permission.AllResources(Action.ADMINISTER);
 
-  private final HostCheck hosts;
-  private final AuthenticationFilter admission;
-  private final SlowClients slowClients;
-  private final MemoryPool requests;
-  private final int mostBodyBytes;
+  private final HostCheck hostCheck;
+  private final AuthenticationFilter authFilter;
+  private final SlowClientMonitor slowClients;
+  private final MemoryPool requestPool;
+  private final int maxBodyBytes;
   private final OpenStreams streams;
-  private final StreamingRequestBody.BodyContext context;
+  private final StreamingRequestBody.BodyContext bodyContext;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final ServerCounts counts = new ServerCounts();
   private final AuditLog audit = new AuditLog();
 
-  private volatile String waitsFor = "it reads what it has";
-  private final RouteTable routesWhileStarting = Routes.whileStarting(() -> waitsFor);
+  private volatile String startupStatus = "loading local data";
+  private final RouteTable startupRoutes = Routes.whileStarting(() -> startupStatus);
 
-  /** The routes; null while there is nothing to serve. */
+  /** Null until startup has completed. */
   private volatile @Nullable RouteTable routes;
 
   private volatile boolean stopping;
 
-  private final NodeRole role;
+  private final NodeRouter router;
 
   /**
    * Creates a dispatcher for one listener.
    *
-   * @param requests the memory for requests that arrive or are being processed
-   * @param mostBodyBytes the size of the largest body that is read whole, if its route allows more
-   * @param streams the count of streams, which is empty
+   * @param requestPool the memory pool for requests that are being received or processed
+   * @param maxBodyBytes the server-wide size limit for buffered bodies; a route may have a lower
+   *     limit
+   * @param streams an empty stream registry
    */
   Dispatcher(
-      HostCheck hosts,
-      AuthenticationFilter admission,
-      SlowClients slowClients,
-      MemoryPool requests,
-      int mostBodyBytes,
+      HostCheck hostCheck,
+      AuthenticationFilter authFilter,
+      SlowClientMonitor slowClients,
+      MemoryPool requestPool,
+      int maxBodyBytes,
       OpenStreams streams) {
-    this.hosts = hosts;
-    this.admission = admission;
+    this.hostCheck = hostCheck;
+    this.authFilter = authFilter;
     this.slowClients = slowClients;
-    this.requests = requests;
-    this.mostBodyBytes = mostBodyBytes;
+    this.requestPool = requestPool;
+    this.maxBodyBytes = maxBodyBytes;
     this.streams = streams;
-    this.role = new NodeRole(hosts);
-    this.context =
+    this.router = new NodeRouter(hostCheck);
+    this.bodyContext =
         new StreamingRequestBody.BodyContext(
-            requests, slowClients.limits().silence(), () -> stopping);
+            requestPool, slowClients.limits().idleTimeout(), () -> stopping);
   }
 
   /**
-   * Serves these routes from now on. Until then, all requests but those to {@code /health} are
-   * refused, as the server is starting.
+   * Starts serving the given routes. Until then, all requests except those to {@code /health} are
+   * rejected with 503.
    */
-  void serve(RouteTable served) {
-    routes = served;
+  void serve(RouteTable table) {
+    routes = table;
   }
 
-  /** Says what the server waits for before it serves anything. */
-  void waitsFor(String what) {
-    waitsFor = what;
+  /** Sets the status that the readiness probe reports during startup. */
+  void setStartupStatus(String status) {
+    startupStatus = status;
   }
 
-  /** The node's role among others, which decides where requests are answered. */
-  NodeRole role() {
-    return role;
+  /** Returns the router that decides which node handles a request. */
+  NodeRouter router() {
+    return router;
   }
 
-  /** Refuses requests and ends streams from now on. */
-  void refuseFromNowOn() {
+  /** Ends all streams and rejects subsequent requests. */
+  void beginShutdown() {
     stopping = true;
-    streams.end();
+    streams.endAll();
   }
 
-  /** The number of requests that are being answered. */
+  /** Returns the number of requests being processed. */
   int inFlight() {
     return inFlight.get();
   }
 
-  /** The counts of this server's answers and connections. */
+  /** Returns the response and connection counters. */
   ServerCounts counts() {
     return counts;
   }
@@ -154,68 +156,72 @@ final class Dispatcher {
     return audit;
   }
 
-  /** The newest entries of this server's audit log. */
-  AuditEntries audited() {
+  /** Returns the recent audit log entries. */
+  AuditEntries auditEntries() {
     return audit.entries();
   }
 
-  /** The memory for requests. */
-  MemoryPool requests() {
-    return requests;
+  MemoryPool requestPool() {
+    return requestPool;
   }
 
-  /** The number of bytes that requests hold, their heads and events included. */
-  long bodiesBytes() {
-    return requests.reservedBytes();
+  /** Returns the bytes reserved by requests, including their headers and parsed events. */
+  long reservedRequestBytes() {
+    return requestPool.reservedBytes();
   }
 
   /**
-   * Answers a request.
+   * Processes a request and writes the response.
    *
-   * @param watch a watch that is not started yet; once it is started, the next request has to wait
-   *     for it
-   * @return whether the connection may have another request
+   * @param detector not yet started; if this call starts it, the caller must await it before
+   *     reading the next request
+   * @return whether the connection can be kept alive
    */
-  boolean handle(RequestHead request, WatchedClient client, DisconnectDetector watch) {
+  boolean handle(RequestHead request, MonitoredClient client, DisconnectDetector detector) {
     inFlight.incrementAndGet();
     var memory =
         new RequestMemory(
-            new MemoryReservation(requests), new MemoryReservation(slowClients.answers()));
+            new MemoryReservation(requestPool), new MemoryReservation(slowClients.responsePool()));
     try (memory;
-        StreamingRequestBody body = open(request, client);
-        BodyReader whole = new BodyReader(requests)) {
-      Exchange arriving = new Exchange(body, whole, watch);
-      Answerer answerer = role.answererOf(request, routes);
+        StreamingRequestBody body = openBody(request, client);
+        BodyReader reader = new BodyReader(requestPool)) {
+      Exchange exchange = new Exchange(body, reader, detector);
+      Destination destination = router.destinationOf(request, routes);
       Reply reply;
       try {
-        if (answerer == Answerer.OTHER_NODE) {
-          checkArrived(client);
-          return role.pass(request, body, client, watch, stopping);
+        if (destination == Destination.REMOTE_CONTROLLER) {
+          markReceived(client);
+          return router.forwardToController(request, body, client, detector, stopping);
         }
         reply =
-            answerer == Answerer.THIS_LEADER
-                ? answerAsLeader(request, client, arriving, memory)
-                : answerAsNode(request, client, arriving, memory);
-        ForwardingTarget passage =
-            reply.problem().flatMap(Problem::otherNode).map(arriving::passage).orElse(null);
-        if (passage != null) {
-          return role.passLate(request, body, passage, client, watch, stopping);
+            destination == Destination.LOCAL_CONTROLLER
+                ? handleAsController(request, client, exchange, memory)
+                : handleLocally(request, client, exchange, memory);
+        ForwardingTarget target =
+            reply
+                .problem()
+                .flatMap(Problem::forwardTo)
+                .map(exchange::forwardingTarget)
+                .orElse(null);
+        if (target != null) {
+          return router.forward(request, body, target, client, detector, stopping);
         }
       } catch (ProblemException e) {
-        reply = NodeRole.refusal(e.problem(), client);
+        reply = NodeRouter.errorReply(e.problem(), client);
       }
-      reply = identified(reply, request);
-      checkArrived(client);
-      counts.answered(arriving.route, reply);
-      audit.write(request, client, arriving.route, arriving.caller, arriving.read, reply.status());
+      reply = withRequestId(reply, request);
+      markReceived(client);
+      counts.recordResponse(exchange.route, reply);
+      audit.write(
+          request, client, exchange.route, exchange.principal, exchange.request, reply.status());
       return sendResponse(request, client, body, reply, memory);
     } catch (DataReader.InsufficientDataAvailableException e) {
-      throw new CloseConnectionException("The client is gone.", e);
+      throw new CloseConnectionException("The client disconnected.", e);
     } catch (InterruptedException e) {
       throw new CloseConnectionException("The server is stopping.", e);
     } finally {
-      streams.over(client);
-      admission.left(client);
+      streams.release(client);
+      authFilter.onRequestComplete(client);
       inFlight.decrementAndGet();
     }
   }
@@ -223,264 +229,281 @@ final class Dispatcher {
   /** Writes the response, and returns whether the connection can serve another request. */
   private boolean sendResponse(
       RequestHead request,
-      WatchedClient client,
+      MonitoredClient client,
       StreamingRequestBody body,
       Reply reply,
       RequestMemory memory)
       throws InterruptedException {
-    // A wait that was ended leaves the thread interrupted; writing would then close the socket.
+    // Clear any interrupt from a cancelled wait, or the write would close the socket.
     boolean interrupted = Thread.interrupted();
-    boolean closes = interrupted || stopping || !request.persists() || !body.isWhole();
+    boolean close = interrupted || stopping || !request.keepAlive() || !body.isComplete();
     ReplyWriter writer = new ReplyWriter(slowClients, client);
     switch (reply) {
-      case Reply.Whole there ->
+      case Reply.Buffered buffered ->
           writer.send(
-              Gzip.ifWanted(there, request.headers(), memory.answer()),
+              Gzip.maybeCompress(buffered, request.headers(), memory.response()),
               request.isHead(),
-              after(request, closes));
+              persistence(request, close));
       case Reply.Streamed streamed -> {
-        stream(streamed, request, writer, memory.answer());
+        writeStream(streamed, request, writer, memory.response());
         return false;
       }
     }
-    if (!body.isWhole()) {
-      body.drain(slowClients.limits().arrival());
+    if (!body.isComplete()) {
+      body.drain(slowClients.limits().requestTimeout());
     }
-    return !closes;
+    return !close;
   }
 
-  private Reply answerAsLeader(
-      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory)
+  private Reply handleAsController(
+      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory)
       throws InterruptedException {
-    role.renewViews();
-    return role.proven(request, answer(request, client, arriving, memory), client);
+    router.refreshMetadata();
+    return router.confirmOrReject(
+        request, checkOriginAndRoute(request, client, exchange, memory), client);
   }
 
-  private Reply answerAsNode(
-      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
+  private Reply handleLocally(
+      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
     Optional<String> consumer =
-        CountedInput.isPassed(client.connection())
-            ? request.headers().first(ForwardingTarget.CONSUMER)
+        MeteredConnection.isForwarded(client.connection())
+            ? request.headers().first(ForwardingTarget.CONSUMER_HEADER)
             : Optional.empty();
     return consumer.isEmpty()
-        ? answer(request, client, arriving, memory)
+        ? checkOriginAndRoute(request, client, exchange, memory)
         : ScopedValue.where(
                 ConsumerRegistration.FORWARDED_CONSUMER_ID, Long.valueOf(consumer.get()))
-            .call(() -> answer(request, client, arriving, memory));
+            .call(() -> checkOriginAndRoute(request, client, exchange, memory));
   }
 
-  private void stream(
+  private void writeStream(
       Reply.Streamed reply, RequestHead request, ReplyWriter writer, MemoryReservation memory) {
     StreamBody body = reply.body();
     streams.add(body);
-    counts.streams(1);
+    counts.addStreams(1);
     if (stopping) {
-      body.end(); // it may have come too late to be ended with the others
+      body.end(); // shutdown may have begun before this stream was registered
     }
     try {
       writer.stream(reply, request, memory);
     } finally {
-      counts.streams(-1);
+      counts.addStreams(-1);
       streams.remove(body);
     }
   }
 
-  /** Answers a request whose head cannot be read. The connection has to be closed afterwards. */
-  void refuse(Problem problem, WatchedClient client) {
+  /**
+   * Responds with an error to a request whose headers could not be read. The caller must close the
+   * connection afterwards.
+   */
+  void reject(Problem problem, MonitoredClient client) {
     inFlight.incrementAndGet();
     try {
-      checkArrived(client);
-      Reply.Whole reply = RequestErrors.problem(problem, client.produces(), false);
-      counts.answered(null, reply);
-      new ReplyWriter(slowClients, client).send(reply, false, ReplyHead.Persistence.CLOSES);
+      markReceived(client);
+      Reply.Buffered reply = RequestErrors.toReply(problem, client.isProduce(), false);
+      counts.recordResponse(null, reply);
+      new ReplyWriter(slowClients, client).send(reply, false, ReplyHead.Persistence.CLOSE);
     } finally {
       inFlight.decrementAndGet();
     }
   }
 
-  /** Returns the answer with the id that the client has given to the request, if any. */
-  private static Reply identified(Reply reply, RequestHead request) {
+  /** Echoes the request's {@code X-Request-Id}, if any, in the response. */
+  private static Reply withRequestId(Reply reply, RequestHead request) {
     return request
         .headers()
         .requestId()
-        .map(id -> reply.with(RequestHeaders.REQUEST_ID, id))
+        .map(id -> reply.withHeader(RequestHeaders.REQUEST_ID, id))
         .orElse(reply);
   }
 
-  private static ReplyHead.Persistence after(RequestHead request, boolean closes) {
-    if (closes) {
-      return ReplyHead.Persistence.CLOSES;
+  private static ReplyHead.Persistence persistence(RequestHead request, boolean close) {
+    if (close) {
+      return ReplyHead.Persistence.CLOSE;
     }
-    return request.isHttp10() ? ReplyHead.Persistence.STAYS_AS_ASKED : ReplyHead.Persistence.STAYS;
+    return request.isHttp10()
+        ? ReplyHead.Persistence.EXPLICIT_KEEP_ALIVE
+        : ReplyHead.Persistence.KEEP_ALIVE;
   }
 
-  private StreamingRequestBody open(RequestHead request, WatchedClient client) {
-    boolean waitsToBeAsked = request.headers().expectsContinue() && !request.isHttp10();
+  private StreamingRequestBody openBody(RequestHead request, MonitoredClient client) {
+    boolean expectsContinue = request.headers().expectsContinue() && !request.isHttp10();
     return new StreamingRequestBody(
         new FramedBody(
             client.connection().dataReader(),
             client.connection().dataWriter(),
-            request.bodyBytes(),
-            waitsToBeAsked),
-        context,
-        bytes -> client.meter().recordReceived(bytes));
+            request.contentLength(),
+            expectsContinue),
+        bodyContext,
+        bytes -> client.quotaTracker().recordReceived(bytes));
   }
 
   /**
-   * Claims the request for this thread. Throws if the request was given up, so that nothing more is
-   * done.
+   * Takes ownership of the request for this thread. Throws if it has already timed out, so that it
+   * is not processed further.
    */
-  private void checkArrived(WatchedClient client) {
-    if (!slowClients.arrived(client)) {
-      throw givenUp();
+  private void markReceived(MonitoredClient client) {
+    if (!slowClients.tryMarkReceived(client)) {
+      throw requestTimedOut();
     }
   }
 
-  private static CloseConnectionException givenUp() {
-    return new CloseConnectionException("The request did not arrive in time.");
+  private static CloseConnectionException requestTimedOut() {
+    return new CloseConnectionException("Timed out receiving the request.");
   }
 
-  /** A request that is being answered. Used by its own thread. */
+  /** The mutable state of an in-flight request. Confined to the request's thread. */
   private static final class Exchange {
     private final StreamingRequestBody body;
 
-    /** The reader for a body that is read whole. */
-    private final BodyReader whole;
+    /** Buffers the body for non-streaming handlers. */
+    private final BodyReader reader;
 
-    private final DisconnectDetector watch;
+    private final DisconnectDetector detector;
 
-    /** The route of the request; null until one is found. */
+    /** Null until a route has matched. */
     private @Nullable Route route;
 
-    /** The caller; null until it is known. */
-    private @Nullable Principal caller;
+    /** Null until the request is authenticated. */
+    private @Nullable Principal principal;
 
-    /** The request as its handler sees it; null until it has arrived. */
-    private @Nullable Request read;
+    /** The request passed to the handler; null until it has been received. */
+    private @Nullable Request request;
 
-    private Exchange(StreamingRequestBody body, BodyReader whole, DisconnectDetector watch) {
+    private Exchange(StreamingRequestBody body, BodyReader reader, DisconnectDetector detector) {
       this.body = body;
-      this.whole = whole;
-      this.watch = watch;
+      this.reader = reader;
+      this.detector = detector;
     }
 
-    /** Returns the way of a request whose body has been read. */
-    private ForwardingTarget passage(ErrorDetail.ForwardToNode other) {
+    /** Returns the forwarding target for a request whose body has already been read. */
+    private ForwardingTarget forwardingTarget(ErrorDetail.ForwardToNode other) {
       return new ForwardingTarget(
           other.node(),
-          Optional.of(ByteBuffer.wrap(whole.bytes(), 0, whole.lengthBytes())),
+          Optional.of(ByteBuffer.wrap(reader.bytes(), 0, reader.lengthBytes())),
           other.consumer());
     }
   }
 
-  /** Answers a request, unless it may come from a foreign web page. */
-  private Reply answer(
-      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
+  /**
+   * Rejects requests from disallowed origins and routes the others, adding CORS headers if needed.
+   */
+  private Reply checkOriginAndRoute(
+      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
     RequestHeaders headers = request.headers();
-    Optional<String> foreign;
+    Optional<String> corsOrigin;
     try {
-      foreign =
-          CountedInput.isPassed(client.connection())
-              ? hosts.foreignOrigin(request.host(), headers)
-              : hosts.check(request.host(), headers);
+      corsOrigin =
+          MeteredConnection.isForwarded(client.connection())
+              ? hostCheck.corsOrigin(request.host(), headers)
+              : hostCheck.check(request.host(), headers);
     } catch (ProblemException e) {
-      return RequestErrors.problem(e.problem(), client.produces(), false);
+      return RequestErrors.toReply(e.problem(), client.isProduce(), false);
     }
-    Reply reply = RequestErrors.forScripts(route(request, client, arriving, memory), headers);
-    return foreign.isEmpty() ? reply : reply.with(CrossOrigin.headers(foreign.get(), headers));
+    Reply reply =
+        RequestErrors.suppressLoginDialog(route(request, client, exchange, memory), headers);
+    return corsOrigin.isEmpty()
+        ? reply
+        : reply.withHeaders(CrossOrigin.headers(corsOrigin.get(), headers));
   }
 
   private Reply route(
-      RequestHead request, WatchedClient client, Exchange arriving, RequestMemory memory) {
+      RequestHead request, MonitoredClient client, Exchange exchange, RequestMemory memory) {
     RequestHeaders headers = request.headers();
-    StreamingRequestBody body = arriving.body;
-    BodyReader whole = arriving.whole;
-    boolean produces = client.produces();
-    boolean begun = false;
+    StreamingRequestBody body = exchange.body;
+    BodyReader reader = exchange.reader;
+    boolean isProduce = client.isProduce();
+    boolean started = false;
     try {
-      RouteTable served = routes;
-      Match match = (served == null ? routesWhileStarting : served).find(request);
-      if (match instanceof Match.OtherMethods(List<String> allow)
+      RouteTable table = routes;
+      Match match = (table == null ? startupRoutes : table).find(request);
+      if (match instanceof Match.MethodNotAllowed(List<String> allow)
           && request.method().equals(RouteTable.OPTIONS)) {
         return Reply.allow(allow);
       }
-      if (stopping || (served == null && match instanceof Match.Nothing)) {
+      if (stopping || (table == null && match instanceof Match.NotFound)) {
         throw RequestErrors.notServing(headers, stopping);
       }
-      Match.Found found = RequestErrors.found(match, request);
-      arriving.route = found.route();
+      Match.Found found = RequestErrors.requireRoute(match, request);
+      exchange.route = found.route();
       if (!found.route().isSafe()) {
-        hosts.checkMayChange(headers);
+        hostCheck.checkUnsafeRequest(headers);
       }
-      admit(found.route(), headers, client, arriving);
-      Map<String, String> query = PercentEncoding.query(request.target().query());
-      Handling handling = handling(found.route(), headers.all(), body);
-      if (handling instanceof Handling.OfWhole(RequestHandler _, int maxBytes) && body.exists()) {
-        whole.read(body, Math.min(maxBytes, mostBodyBytes));
+      authorize(found.route(), headers, client, exchange);
+      Map<String, String> query = PercentEncoding.parseQuery(request.target().query());
+      BodyHandler bodyHandler = selectHandler(found.route(), headers.all(), body);
+      if (bodyHandler instanceof BodyHandler.Buffered(RequestHandler _, int maxBytes)
+          && body.exists()) {
+        reader.read(body, Math.min(maxBytes, maxBodyBytes));
       }
-      checkArrived(client);
-      Request read =
+      markReceived(client);
+      Request parsed =
           new Request(
               found.parameters(),
               query,
               headers,
-              whole.bytes(),
-              whole.lengthBytes(),
+              reader.bytes(),
+              reader.lengthBytes(),
               memory,
-              arriving.caller == null ? Principal.ANONYMOUS : arriving.caller,
-              arriving.watch::start,
-              () -> streams.begin(client),
-              () -> Optional.of(AccessLog.remote(client)));
-      arriving.read = read;
-      begun = true;
-      return handle(handling, read, body);
+              exchange.principal == null ? Principal.ANONYMOUS : exchange.principal,
+              exchange.detector::start,
+              () -> streams.acquire(client),
+              () -> Optional.of(AccessLog.remoteAddress(client)));
+      exchange.request = parsed;
+      started = true;
+      return invoke(bodyHandler, parsed, body);
     } catch (ProblemException e) {
-      return RequestErrors.problem(e.problem(), produces, begun);
+      return RequestErrors.toReply(e.problem(), isProduce, started);
     } catch (InvalidJsonException e) {
-      return RequestErrors.problem(Problem.of(e.refusal()), produces, begun);
+      return RequestErrors.toReply(Problem.of(e.error()), isProduce, started);
     } catch (InterruptedException e) {
-      return RequestErrors.problem(Problem.STOPPING, produces, begun);
+      return RequestErrors.toReply(Problem.STOPPING, isProduce, started);
     } catch (CloseConnectionException | DataReader.InsufficientDataAvailableException e) {
       throw e;
     } catch (RuntimeException | Error e) {
-      LOG.error("request failed: path={}", RequestErrors.printable(request.target().path()), e);
-      return RequestErrors.problem(FAILED, produces, begun);
+      LOG.error("request failed: path={}", RequestErrors.sanitize(request.target().path()), e);
+      return RequestErrors.toReply(INTERNAL_ERROR, isProduce, started);
     }
   }
 
-  private static Reply handle(Handling handling, Request request, StreamingRequestBody body)
+  private static Reply invoke(BodyHandler bodyHandler, Request request, StreamingRequestBody body)
       throws ProblemException, InvalidJsonException, InterruptedException {
-    return switch (handling) {
-      case Handling.OfWhole(RequestHandler handler, int _) -> handler.handle(request);
-      case Handling.OfArriving(StreamingRequestHandler handler) -> handler.handle(request, body);
+    return switch (bodyHandler) {
+      case BodyHandler.Buffered(RequestHandler handler, int _) -> handler.handle(request);
+      case BodyHandler.Streaming(StreamingRequestHandler handler) -> handler.handle(request, body);
     };
   }
 
-  /** Authenticates the caller and checks its permission, unless the route is for anybody. */
-  private void admit(Route route, RequestHeaders headers, WatchedClient client, Exchange arriving)
+  /**
+   * Authenticates the request and checks the route's permission, unless anonymous access is
+   * allowed.
+   */
+  private void authorize(
+      Route route, RequestHeaders headers, MonitoredClient client, Exchange exchange)
       throws ProblemException, InterruptedException {
-    Permission needed = route.permission().orElse(ADMINISTRATORS);
-    if (needed instanceof Permission.None || admission.isOpen()) {
+    Permission required = route.permission().orElse(DEFAULT_PERMISSION);
+    if (required instanceof Permission.None || authFilter.isDisabled()) {
       return;
     }
-    Principal caller = admission.admit(headers, client);
-    arriving.caller = caller;
-    if (!needed.isIn(caller.permissions())) {
-      throw AuthenticationFilter.forbidden(caller, needed);
+    Principal principal = authFilter.authenticate(headers, client);
+    exchange.principal = principal;
+    if (!required.isGrantedBy(principal.permissions())) {
+      throw AuthenticationFilter.forbidden(principal, required);
     }
   }
 
-  /** Returns the handling for the type of the body, and prepares the body for decoding. */
-  private static Handling handling(Route route, Headers headers, StreamingRequestBody body)
+  /** Selects the handler for the body's media type and sets up decompression. */
+  private static BodyHandler selectHandler(Route route, Headers headers, StreamingRequestBody body)
       throws ProblemException {
-    Map<Media, Handling> handlings = route.handlings();
-    if (!body.exists() && handlings.size() == 1) {
-      return handlings.values().iterator().next();
+    Map<MediaType, BodyHandler> handlers = route.handlers();
+    if (!body.exists() && handlers.size() == 1) {
+      return handlers.values().iterator().next();
     }
-    Media media = Media.of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), handlings.keySet());
+    MediaType mediaType =
+        MediaType.of(headers.first(HeaderNames.CONTENT_TYPE).orElse(""), handlers.keySet());
     if (body.exists()) {
-      body.decode(StreamingRequestBody.codingOf(headers));
+      body.setEncoding(StreamingRequestBody.codingOf(headers));
     }
-    return handlings.get(media);
+    return handlers.get(mediaType);
   }
 }

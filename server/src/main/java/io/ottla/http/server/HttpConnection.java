@@ -6,13 +6,13 @@ import io.helidon.webserver.spi.ServerConnection;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.security.AddressQuotas;
-import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.wire.body.MeteredConnection;
 import io.ottla.http.wire.head.HeadReader;
 import io.ottla.http.wire.head.PercentEncoding;
 import io.ottla.http.wire.head.RequestHead;
 import io.ottla.http.wire.response.DisconnectDetector;
-import io.ottla.http.wire.response.SlowClients;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import java.io.UncheckedIOException;
 import java.net.SocketAddress;
 import java.time.Duration;
@@ -22,51 +22,52 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection, which has one request after the other. Helidon accepts it, runs {@link #handle}
- * on a virtual thread of its own and closes it afterwards. Any thread may {@link #close} it.
+ * An HTTP/1.x connection, which processes requests sequentially. Helidon accepts it, runs {@link
+ * #handle} on a dedicated virtual thread and closes it afterwards. Any thread may call {@link
+ * #close}.
  *
- * <p>An idle connection may be closed just when a request comes. {@link ConnectionState} decides
- * which of the two is first. So no request that has begun to be handled is interrupted because it
- * was late.
+ * <p>Closing an idle connection can race with a new request. An atomic transition of {@link
+ * ConnectionState} decides the race, so the idle timeout never interrupts a request whose
+ * processing has started.
  */
 final class HttpConnection implements ServerConnection {
-  private static final Duration LONGEST_SILENCE = Duration.ofMillis(100);
-  private static final Duration LONGEST_DROPPING = Duration.ofSeconds(5);
+  private static final Duration DRAIN_IDLE_TIMEOUT = Duration.ofMillis(100);
+  private static final Duration MAX_DRAIN_TIME = Duration.ofSeconds(5);
 
-  private final CountedInput context;
+  private final MeteredConnection context;
   private final Dispatcher dispatcher;
-  private final SlowClients slowClients;
-  private final AddressQuotas addresses;
+  private final SlowClientMonitor slowClients;
+  private final AddressQuotas addressQuotas;
   private final AtomicReference<ConnectionState> state =
       new AtomicReference<>(ConnectionState.IDLE);
 
   /**
-   * The watch on the last request's client, which may still read from the connection. Used by the
-   * connection's own thread only.
+   * The detector of the previous request, which may still be reading from the socket. Accessed only
+   * by the connection's thread.
    */
-  private @Nullable DisconnectDetector watch;
+  private @Nullable DisconnectDetector disconnectDetector;
 
   private volatile @Nullable Thread thread;
   private volatile long idleSinceNanos = System.nanoTime();
 
   private enum ConnectionState {
-    /** The connection waits for a request. */
+    /** Waiting for a request. */
     IDLE,
-    /** The connection has a request. */
+    /** Processing a request. */
     BUSY,
-    /** The connection takes no further request. */
+    /** No further requests are accepted. */
     ENDED
   }
 
   HttpConnection(
-      CountedInput context,
+      MeteredConnection context,
       Dispatcher dispatcher,
-      SlowClients slowClients,
-      AddressQuotas addresses) {
+      SlowClientMonitor slowClients,
+      AddressQuotas addressQuotas) {
     this.context = context;
     this.dispatcher = dispatcher;
     this.slowClients = slowClients;
-    this.addresses = addresses;
+    this.addressQuotas = addressQuotas;
   }
 
   @Override
@@ -74,122 +75,128 @@ final class HttpConnection implements ServerConnection {
     run();
   }
 
-  /** Answers all requests of the connection. */
+  /**
+   * Serves the connection until it ends, or rejects it if its address is over the connection quota.
+   */
   void run() {
     thread = Thread.currentThread();
     SocketAddress client = context.remotePeer().address();
-    if (addresses.enter(client)) {
+    if (addressQuotas.tryAcquire(client)) {
       try {
         serve();
       } finally {
-        addresses.leave(client);
+        addressQuotas.release(client);
       }
     } else {
       try {
-        refuseUnread(addresses.refusal());
+        rejectUnread(addressQuotas.quotaExceeded());
       } finally {
         context.close();
       }
     }
   }
 
-  /** Answers one request after the other, until the connection ends. */
+  /** Processes requests until the connection ends. */
   private void serve() {
-    dispatcher.counts().connections(1);
-    HeadReader heads = new HeadReader(context.dataReader());
+    dispatcher.counts().addConnections(1);
+    HeadReader headReader = new HeadReader(context.dataReader());
     try {
-      boolean goesOn = true;
-      while (goesOn && (watch == null || watch.awaitInput())) {
-        String line = heads.awaitLine();
-        goesOn =
-            state.compareAndSet(ConnectionState.IDLE, ConnectionState.BUSY) && answer(heads, line);
-        context.answered();
+      boolean keepAlive = true;
+      while (keepAlive && (disconnectDetector == null || disconnectDetector.awaitInput())) {
+        String requestLine = headReader.readRequestLine();
+        keepAlive =
+            state.compareAndSet(ConnectionState.IDLE, ConnectionState.BUSY)
+                && processRequest(headReader, requestLine);
+        context.onRequestComplete();
         idleSinceNanos = System.nanoTime();
-        goesOn &= state.compareAndSet(ConnectionState.BUSY, ConnectionState.IDLE);
+        keepAlive &= state.compareAndSet(ConnectionState.BUSY, ConnectionState.IDLE);
       }
     } catch (DataReader.InsufficientDataAvailableException e) {
       // The client has closed the connection.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-    } catch (CountedInput.NoMemoryException e) {
-      refuseUnread(ProblemException.overloaded().problem());
+    } catch (MeteredConnection.NoMemoryException e) {
+      rejectUnread(ProblemException.overloaded().problem());
     } finally {
-      dispatcher.counts().connections(-1);
-      dispatcher.role().ended(context);
+      dispatcher.counts().addConnections(-1);
+      dispatcher.router().onConnectionClosed(context);
       context.close();
     }
   }
 
-  private boolean answer(HeadReader heads, String line) {
-    WatchedClient client = slowClients.begin(context, ProducingPath.isIn(line));
+  private boolean processRequest(HeadReader headReader, String requestLine) {
+    MonitoredClient client =
+        slowClients.register(context, ProduceRequestMatcher.matches(requestLine));
     @Nullable RequestHead head = null;
     try {
-      head = heads.read(line);
-      context.headArrived();
-      watch = new DisconnectDetector(client);
-      return dispatcher.handle(head, client, watch);
-    } catch (CountedInput.NoMemoryException e) {
-      return refuse(ProblemException.overloaded().problem(), client);
+      head = headReader.read(requestLine);
+      context.onHeadersComplete();
+      disconnectDetector = new DisconnectDetector(client);
+      return dispatcher.handle(head, client, disconnectDetector);
+    } catch (MeteredConnection.NoMemoryException e) {
+      return reject(ProblemException.overloaded().problem(), client);
     } catch (ProblemException e) {
-      return refuse(e.problem(), client);
+      return reject(e.problem(), client);
     } finally {
-      if (!slowClients.arrived(client)) {
-        dispatcher.counts().gaveUp();
+      if (!slowClients.tryMarkReceived(client)) {
+        dispatcher.counts().recordTimeout();
       }
       AccessLog.write(head, client);
     }
   }
 
   /**
-   * Refuses a request whose first line was not read. It may be a publish, so the answer says that
-   * nothing was appended.
+   * Rejects a request without reading its request line. It may be a produce request, so the
+   * response states that nothing was appended.
    */
-  private void refuseUnread(Problem problem) {
-    WatchedClient client = slowClients.begin(context, true);
+  private void rejectUnread(Problem problem) {
+    MonitoredClient client = slowClients.register(context, true);
     try {
-      refuse(problem, client);
+      reject(problem, client);
     } finally {
-      slowClients.arrived(client);
+      slowClients.tryMarkReceived(client);
       AccessLog.write(null, client);
     }
   }
 
-  private boolean refuse(Problem problem, WatchedClient client) {
-    context.headArrived();
-    dispatcher.refuse(problem, client);
-    dropInput();
+  private boolean reject(Problem problem, MonitoredClient client) {
+    context.onHeadersComplete();
+    dispatcher.reject(problem, client);
+    drainInput();
     return false;
   }
 
   /**
-   * Takes in what is on its way, until nothing comes for a moment. A connection that is closed with
-   * unread input is reset, and its client may never see the answer (RFC 9112, 9.6).
+   * Discards input until the client pauses. Closing a socket with unread input resets the
+   * connection, and the client may never see the response (RFC 9112, 9.6).
    */
-  private void dropInput() {
-    AtomicLong dropped = new AtomicLong();
-    Thread dropping =
-        Thread.ofVirtual().name("input-dropping").start(() -> drop(context.dataReader(), dropped));
-    long beganNanos = System.nanoTime();
-    long before;
+  private void drainInput() {
+    AtomicLong drainedBytes = new AtomicLong();
+    Thread drainer =
+        Thread.ofVirtual()
+            .name("input-dropping")
+            .start(() -> drain(context.dataReader(), drainedBytes));
+    long startNanos = System.nanoTime();
+    long previousBytes;
     try {
       do {
-        before = dropped.get();
-        dropping.join(LONGEST_SILENCE);
-      } while (dropping.isAlive()
-          && dropped.get() > before
-          && System.nanoTime() - beganNanos < LONGEST_DROPPING.toNanos());
+        previousBytes = drainedBytes.get();
+        drainer.join(DRAIN_IDLE_TIMEOUT);
+      } while (drainer.isAlive()
+          && drainedBytes.get() > previousBytes
+          && System.nanoTime() - startNanos < MAX_DRAIN_TIME.toNanos());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private static void drop(DataReader input, AtomicLong dropped) {
+  private static void drain(DataReader input, AtomicLong drainedBytes) {
     try {
       while (true) {
-        dropped.addAndGet(input.readBuffer().available());
+        drainedBytes.addAndGet(input.readBuffer().available());
       }
     } catch (RuntimeException e) {
-      // The connection is closed, so that nothing more comes.
+      // The connection is closed, so there is nothing left to drain.
     }
   }
 
@@ -201,9 +208,9 @@ final class HttpConnection implements ServerConnection {
   }
 
   /**
-   * Ends the connection: at once if it is idle, else after its current request.
+   * Closes the connection immediately if it is idle, and otherwise after the current request.
    *
-   * @param interrupt whether the current request is interrupted
+   * @param interrupt whether to interrupt the current request
    */
   @Override
   public void close(boolean interrupt) {
@@ -211,7 +218,7 @@ final class HttpConnection implements ServerConnection {
       try {
         context.serverSocket().close();
       } catch (UncheckedIOException e) {
-        // The client has closed the connection already.
+        // The client has already closed the connection.
       }
     } else if (interrupt && thread != null) {
       thread.interrupt();
@@ -219,37 +226,40 @@ final class HttpConnection implements ServerConnection {
   }
 
   /**
-   * Recognizes requests that append events. Their failures have to say whether any event may have
-   * been appended.
+   * Detects requests that append events. Their error responses must state whether any event may
+   * have been appended.
    */
-  private static final class ProducingPath {
+  private static final class ProduceRequestMatcher {
     private static final String METHOD = "POST ";
-    private static final String PATH = "/events";
-    private static final String TRANSACTION = "/transaction";
+    private static final String EVENTS_PATH = "/events";
+    private static final String TRANSACTION_PATH = "/transaction";
 
-    private ProducingPath() {}
+    private ProduceRequestMatcher() {}
 
     /**
-     * Returns whether a request with this first line appends events, even if the request is not
-     * well-formed. Each byte of the line is one character.
+     * Returns whether the request line is that of a produce or transaction request, even a
+     * malformed one.
+     *
+     * @param requestLine the request line, decoded as ISO-8859-1
      */
-    static boolean isIn(String line) {
-      if (!line.startsWith(METHOD)) {
+    static boolean matches(String requestLine) {
+      if (!requestLine.startsWith(METHOD)) {
         return false;
       }
-      if (line.startsWith(PATH, METHOD.length())) {
+      if (requestLine.startsWith(EVENTS_PATH, METHOD.length())) {
         return true;
       }
-      // The path is encoded or has a host before it, which is rare enough for a slower check.
-      String target = line.substring(METHOD.length()).toLowerCase(Locale.ROOT);
-      int scheme = target.indexOf("://");
-      int path = scheme < 0 ? 0 : Math.max(0, target.indexOf('/', scheme + 3));
-      int end = path;
+      // Slow path, which also handles percent-encoded paths and absolute URLs.
+      String target = requestLine.substring(METHOD.length()).toLowerCase(Locale.ROOT);
+      int schemeEnd = target.indexOf("://");
+      int pathStart = schemeEnd < 0 ? 0 : Math.max(0, target.indexOf('/', schemeEnd + 3));
+      int end = pathStart;
       while (end < target.length() && " ?".indexOf(target.charAt(end)) < 0) {
         end++;
       }
-      String decoded = PercentEncoding.decode(target.substring(path, end), false);
-      return decoded != null && (decoded.startsWith(PATH) || decoded.startsWith(TRANSACTION));
+      String decoded = PercentEncoding.decode(target.substring(pathStart, end), false);
+      return decoded != null
+          && (decoded.startsWith(EVENTS_PATH) || decoded.startsWith(TRANSACTION_PATH));
     }
   }
 }

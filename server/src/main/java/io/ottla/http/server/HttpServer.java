@@ -15,12 +15,12 @@ import io.ottla.http.proxy.RequestForwarder;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
 import io.ottla.http.security.AuthenticationFilter;
-import io.ottla.http.security.tls.Handshakes;
+import io.ottla.http.security.tls.HandshakeMonitor;
 import io.ottla.http.wire.body.BodyReader;
-import io.ottla.http.wire.body.CountedInput;
+import io.ottla.http.wire.body.MeteredConnection;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.wire.head.HostCheck;
-import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.memory.MemoryBudget;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.security.authentication.AuthenticatorChain;
@@ -40,62 +40,65 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP server. Helidon's web server accepts connections and runs each as an {@link
- * HttpConnection}. All requests go to one {@link Dispatcher}, which has the routes. Thread-safe.
+ * The HTTP server. Helidon accepts connections and runs each as an {@link HttpConnection}. A single
+ * {@link Dispatcher} routes all requests. Thread-safe.
  */
 public final class HttpServer {
-  /** The time for which the server tries to get a lost port back. */
-  private static final Duration DEAF_AFTER = Duration.ofSeconds(30);
+  /** How long the server tries to rebind its port after the listener fails. */
+  private static final Duration REBIND_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The longest time that {@link #stop} waits for use cases. */
-  private static final Duration STOP_GRACE = Duration.ofSeconds(10);
+  /** How long {@link #stop} waits for running handlers. */
+  private static final Duration HANDLER_GRACE_PERIOD = Duration.ofSeconds(10);
 
-  /** The time that {@link #stop} gives to clients that have not sent, or not taken, everything. */
-  private static final Duration CLIENTS_GRACE = Duration.ofMillis(500);
+  /**
+   * How long {@link #stop} waits for clients that are still sending a request or reading a
+   * response.
+   */
+  private static final Duration CLIENT_GRACE_PERIOD = Duration.ofMillis(500);
 
-  /** The longest pause between two looks for idle connections. */
-  private static final Duration IDLE_CHECK = Duration.ofSeconds(30);
+  /** The maximum interval between checks for idle connections. */
+  private static final Duration MAX_IDLE_CHECK_INTERVAL = Duration.ofSeconds(30);
 
   private static final int BACKLOG = 4096;
 
   /**
-   * The size of a socket's send buffer. Without a bound it grows to megabytes, which a stream's
-   * reader may never see.
+   * The socket send buffer size. If unbounded, it grows to megabytes of data that a stream's client
+   * may never read.
    */
   private static final int SEND_BUFFER_BYTES = 128 * 1024;
 
   private final Listener listener;
   private final Dispatcher dispatcher;
-  private final AuthenticationFilter admission;
-  private final Optional<Handshakes> handshakes;
+  private final AuthenticationFilter authFilter;
+  private final Optional<HandshakeMonitor> handshakes;
   private final Security security;
-  private final SlowClients slowClients;
-  private final AddressQuotas ofOthers = connections(AddressLimit.NONE);
-  private volatile @Nullable RequestForwarder relay;
+  private final SlowClientMonitor slowClients;
+  private final AddressQuotas unlimitedQuotas = connectionQuotas(AddressLimit.NONE);
+  private volatile @Nullable RequestForwarder forwarder;
 
   /**
-   * The settings of a server.
+   * The server configuration.
    *
-   * @param host the name or address on which the server listens
-   * @param port the port; 0 for any free port
-   * @param maxConnections the number of connections that are served at once; others wait until some
-   *     are closed
-   * @param memory the memory that requests and answers may hold
-   * @param onDeaf called if the server cannot listen on its port any more, whatever it tries
-   * @param limits the limits of each client
-   * @param security who may reach the server, and how
+   * @param host the host name or address to bind
+   * @param port the port, or 0 for an ephemeral port
+   * @param maxConnections the maximum number of concurrent connections; further clients wait until
+   *     one closes
+   * @param memory the memory budget for requests and responses
+   * @param onListenerFailure called if the listener fails and the port cannot be rebound
+   * @param limits client quotas and timeouts
+   * @param security authentication, TLS and origin settings
    */
   public record Config(
       String host,
       int port,
       int maxConnections,
       MemoryBudget memory,
-      Runnable onDeaf,
+      Runnable onListenerFailure,
       ClientLimits limits,
       Security security) {
     /**
-     * Creates settings that fit the heap of this process. They ignore how many files the process
-     * may open.
+     * Creates a default configuration sized for this process's heap. It ignores the file descriptor
+     * limit.
      */
     public Config(String host, int port) {
       this(host, port, MemoryBudget.ofThisProcess());
@@ -108,82 +111,83 @@ public final class HttpServer {
           memory.connections(),
           memory,
           () -> {},
-          ClientLimits.USUAL,
+          ClientLimits.DEFAULT,
           Security.none(host));
     }
 
-    /** Checks the values. */
+    /** Validates the connection limit and the port. */
     public Config {
       if (maxConnections < 1) {
         throw new IllegalArgumentException("maxConnections=" + maxConnections);
       }
       if (port < 0 || port > 65_535) {
-        throw new IllegalArgumentException("port must be from 0 to 65535, not " + port);
+        throw new IllegalArgumentException("port must be between 0 and 65535, but was " + port);
       }
     }
 
-    /** Returns the same settings with this protection. */
-    public Config securedBy(Security other) {
-      return new Config(host, port, maxConnections, memory, onDeaf, limits, other);
+    /** Returns a copy with the given security settings. */
+    public Config withSecurity(Security newSecurity) {
+      return new Config(host, port, maxConnections, memory, onListenerFailure, limits, newSecurity);
     }
   }
 
   /**
-   * The protection of a server against strangers.
+   * The server's security settings.
    *
-   * @param entrance who may use the server
-   * @param tokens the tokens that administrators manage over HTTP; empty if there are none
-   * @param tls the certificates with which the server proves who it is; empty for plain HTTP
-   * @param sites the names of the server, and the web pages that may use it
+   * @param authenticators authenticates clients
+   * @param tokens the tokens that administrators manage over HTTP; empty to disable the token
+   *     routes
+   * @param tls the server's certificate and key; empty for plain HTTP
+   * @param origins the allowed host names and browser origins
    */
   public record Security(
-      AuthenticatorChain entrance,
+      AuthenticatorChain authenticators,
       Optional<Tokens> tokens,
       Optional<TlsIdentity> tls,
-      AllowedOrigins sites) {
-    /** Returns no protection but against web pages of other sites. */
+      AllowedOrigins origins) {
+    /** Returns settings without authentication or TLS. Cross-origin requests are still rejected. */
     public static Security none(String host) {
       return new Security(
           AuthenticatorChain.OPEN, Optional.empty(), Optional.empty(), AllowedOrigins.of(host));
     }
 
     /**
-     * Returns what strangers on other machines can do, in a sentence each. Returns nothing if the
-     * server is protected, or if no other machine can reach it.
+     * Returns warnings about missing TLS or authentication. The list is empty if both are enabled
+     * or the server listens only on loopback.
      */
     public List<String> warnings() {
       List<String> warnings = new ArrayList<>();
-      if (sites.isRemote() && tls.isEmpty()) {
-        warnings.add("INSECURE: without TLS, others on the network can read and change requests");
+      if (origins.isRemotelyReachable() && tls.isEmpty()) {
+        warnings.add("INSECURE: without TLS, anyone on the network can read and modify requests");
       }
-      if (sites.isRemote() && entrance.isOpen()) {
-        warnings.add("INSECURE: without authentication, everybody on the network may do anything");
+      if (origins.isRemotelyReachable() && authenticators.isOpen()) {
+        warnings.add("INSECURE: without authentication, anyone on the network has full access");
       }
       return warnings;
     }
   }
 
   /**
-   * The limits of each client.
+   * Quotas and timeouts for clients.
    *
-   * @param streams the number of streams that are served at once
-   * @param addressConnections the connections that one address may have at once
-   * @param addressStreams the streams that one address may have at once
-   * @param bodyBytes the size of the largest body that is read whole, decoded
-   * @param request the time in which a request has to arrive
-   * @param reader the time in which a piece of an answer has to be taken
-   * @param idle the time for which a connection may have no request, or an upload may be silent
+   * @param maxStreams the maximum number of concurrent streams across all clients
+   * @param connectionsPerAddress the limit on concurrent connections per address
+   * @param streamsPerAddress the limit on concurrent streams per address
+   * @param maxBodyBytes the maximum size of a buffered body after decompression
+   * @param requestTimeout the time allowed for receiving a request
+   * @param writeTimeout the time allowed for writing one chunk of a response
+   * @param idleTimeout how long a connection or an upload may be idle
    */
   public record ClientLimits(
-      int streams,
-      AddressLimit addressConnections,
-      AddressLimit addressStreams,
-      int bodyBytes,
-      Duration request,
-      Duration reader,
-      Duration idle) {
-    /** The limits of a server for which nothing else was chosen. */
-    public static final ClientLimits USUAL =
+      int maxStreams,
+      AddressLimit connectionsPerAddress,
+      AddressLimit streamsPerAddress,
+      int maxBodyBytes,
+      Duration requestTimeout,
+      Duration writeTimeout,
+      Duration idleTimeout) {
+    /** The default limits. */
+    public static final ClientLimits DEFAULT =
         new ClientLimits(
             Integer.MAX_VALUE,
             AddressLimit.NONE,
@@ -193,127 +197,136 @@ public final class HttpServer {
             Duration.ofSeconds(30),
             Duration.ofMinutes(5));
 
-    private Duration idleCheck() {
-      Duration quarter = idle.dividedBy(4);
-      return quarter.compareTo(IDLE_CHECK) < 0 ? quarter : IDLE_CHECK;
+    private Duration idleCheckInterval() {
+      Duration quarter = idleTimeout.dividedBy(4);
+      return quarter.compareTo(MAX_IDLE_CHECK_INTERVAL) < 0 ? quarter : MAX_IDLE_CHECK_INTERVAL;
     }
   }
 
   private HttpServer(
       Listener listener,
       Dispatcher dispatcher,
-      AuthenticationFilter admission,
-      Optional<Handshakes> handshakes,
+      AuthenticationFilter authFilter,
+      Optional<HandshakeMonitor> handshakes,
       Security security,
-      SlowClients slowClients) {
+      SlowClientMonitor slowClients) {
     this.listener = listener;
     this.dispatcher = dispatcher;
-    this.admission = admission;
+    this.authFilter = authFilter;
     this.handshakes = handshakes;
     this.security = security;
     this.slowClients = slowClients;
   }
 
   /**
-   * Starts to listen. Until {@link #serve} is called, all requests but those to {@code /health} are
-   * refused, as the server is starting. Throws {@link java.io.UncheckedIOException} if the port is
-   * taken.
+   * Binds the port and starts listening. Until {@link #serve} is called, all requests except those
+   * to {@code /health} are rejected with 503.
+   *
+   * @throws java.io.UncheckedIOException if the port cannot be bound
    */
   public static HttpServer start(Config config) {
-    return start(config, SlowClients.start(patience(config)));
+    return start(config, SlowClientMonitor.start(timeouts(config)));
   }
 
-  private static SlowClients.HttpTimeouts patience(Config config) {
+  private static SlowClientMonitor.HttpTimeouts timeouts(Config config) {
     ClientLimits limits = config.limits();
-    return new SlowClients.HttpTimeouts(
-        limits.request(), limits.reader(), limits.idle(), config.memory().responseBytes());
+    return new SlowClientMonitor.HttpTimeouts(
+        limits.requestTimeout(),
+        limits.writeTimeout(),
+        limits.idleTimeout(),
+        config.memory().responseBytes());
   }
 
-  /** Says what the server waits for. {@code /health/ready} tells it until {@link #serve}. */
-  public void waitsFor(String what) {
-    dispatcher.waitsFor(what);
+  /** Sets the startup status that {@code /health/ready} reports until {@link #serve} is called. */
+  public void setStartupStatus(String status) {
+    dispatcher.setStartupStatus(status);
   }
 
-  /** Answers requests with these use cases from now on. */
-  public void serve(Services useCases) {
-    dispatcher.role().watch(useCases::servedClusters);
-    useCases.nodes().ifPresent(this::serveWith);
+  /** Completes startup and begins serving all routes with the given services. */
+  public void serve(Services services) {
+    dispatcher.router().setClusters(services::servedClusters);
+    services.nodes().ifPresent(this::enableForwarding);
     dispatcher.serve(
         Routes.of(
-            useCases,
+            services,
             dispatcher.counts(),
-            dispatcher.audited(),
+            dispatcher.auditEntries(),
             security.tokens(),
             security.warnings(),
             url()));
   }
 
-  /** The address of this server, as the settings name it. */
+  /** Returns this server's base URL, built from the configured host and the bound port. */
   public String url() {
-    String host = security.sites().listenerHost();
+    String host = security.origins().listenerHost();
     return (security.tls().isPresent() ? "https://" : "http://")
         + (host.contains(":") ? "[" + host + "]" : host)
         + ":"
         + port();
   }
 
-  /** Shares the work with the other nodes: the one that leads answers all requests. */
-  void serveWith(Nodes nodes) {
-    RequestForwarder made =
-        RequestForwarder.start(nodes, slowClients, dispatcher.counts().passed());
-    relay = made;
-    dispatcher.role().passOnBy(made);
+  /** Starts forwarding requests to other nodes and accepting the requests that they forward. */
+  void enableForwarding(Nodes nodes) {
+    RequestForwarder newForwarder =
+        RequestForwarder.start(nodes, slowClients, dispatcher.counts().forwarded());
+    forwarder = newForwarder;
+    dispatcher.router().setForwarder(newForwarder);
 
-    nodes.transport().serve(RequestForwarder.SERVICE, this::servePassed);
+    nodes.transport().serve(RequestForwarder.SERVICE, this::serveForwarded);
   }
 
   /**
-   * Answers the requests of a client that is connected to another node. That node keeps the
-   * client's address within its share.
+   * Serves a connection forwarded by another node. That node enforces the per-address connection
+   * quota.
    */
-  private void servePassed(Socket socket) throws IOException {
-    CountedInput input =
-        new CountedInput(ForwardedConnection.accept(socket), dispatcher.requests(), true);
+  private void serveForwarded(Socket socket) throws IOException {
+    MeteredConnection input =
+        new MeteredConnection(ForwardedConnection.accept(socket), dispatcher.requestPool(), true);
     try {
-      new HttpConnection(input, dispatcher, slowClients, ofOthers).run();
+      new HttpConnection(input, dispatcher, slowClients, unlimitedQuotas).run();
     } catch (CloseConnectionException e) {
-      // The client is gone, or the node that it is connected to.
+      // The client or the forwarding node disconnected.
     }
   }
 
   static HttpServer start(Config config, RouteTable routes) {
-    return start(config, routes, patience(config));
+    return start(config, routes, timeouts(config));
   }
 
-  static HttpServer start(Config config, RouteTable routes, SlowClients.HttpTimeouts patience) {
-    return start(config, routes, SlowClients.start(patience));
+  static HttpServer start(
+      Config config, RouteTable routes, SlowClientMonitor.HttpTimeouts timeouts) {
+    return start(config, routes, SlowClientMonitor.start(timeouts));
   }
 
-  static HttpServer start(Config config, RouteTable routes, SlowClients slowClients) {
+  static HttpServer start(Config config, RouteTable routes, SlowClientMonitor slowClients) {
     HttpServer server = start(config, slowClients);
     server.dispatcher.serve(routes);
     return server;
   }
 
-  private static HttpServer start(Config config, SlowClients slowClients) {
-    MemoryPool requests = new MemoryPool(config.memory().requestBytes());
-    AuthenticationFilter admission = AuthenticationFilter.start(config.security().entrance());
+  private static HttpServer start(Config config, SlowClientMonitor slowClients) {
+    MemoryPool requestPool = new MemoryPool(config.memory().requestBytes());
+    AuthenticationFilter authFilter =
+        AuthenticationFilter.start(config.security().authenticators());
     ClientLimits limits = config.limits();
-    AddressQuotas addresses = connections(limits.addressConnections());
-    Optional<Handshakes> handshakes =
-        config.security().tls().map(_ -> Handshakes.start(addresses, limits.request()));
+    AddressQuotas addressQuotas = connectionQuotas(limits.connectionsPerAddress());
+    Optional<HandshakeMonitor> handshakes =
+        config
+            .security()
+            .tls()
+            .map(_ -> HandshakeMonitor.start(addressQuotas, limits.requestTimeout()));
     Dispatcher dispatcher =
         new Dispatcher(
-            new HostCheck(config.security().sites()),
-            admission,
+            new HostCheck(config.security().origins()),
+            authFilter,
             slowClients,
-            requests,
-            limits.bodyBytes(),
-            new OpenStreams(limits.streams(), limits.addressStreams()));
+            requestPool,
+            limits.maxBodyBytes(),
+            new OpenStreams(limits.maxStreams(), limits.streamsPerAddress()));
     config
         .security()
         .tls()
-        .ifPresent(tls -> dispatcher.counts().showCertificate("clients", tls::expiresAt));
+        .ifPresent(tls -> dispatcher.counts().registerCertificate("clients", tls::expiresAt));
     try {
       Listener listener =
           Listener.start(
@@ -324,40 +337,44 @@ public final class HttpServer {
                       config,
                       port,
                       new HttpSelector(
-                          dispatcher, slowClients, dispatcher.requests(), addresses, handshakes)),
-              DEAF_AFTER,
-              config.onDeaf(),
+                          dispatcher,
+                          slowClients,
+                          dispatcher.requestPool(),
+                          addressQuotas,
+                          handshakes)),
+              REBIND_TIMEOUT,
+              config.onListenerFailure(),
               () -> dispatcher.counts().connections() > 0);
       return new HttpServer(
-          listener, dispatcher, admission, handshakes, config.security(), slowClients);
+          listener, dispatcher, authFilter, handshakes, config.security(), slowClients);
     } catch (RuntimeException e) {
-      handshakes.ifPresent(Handshakes::close);
-      admission.close();
+      handshakes.ifPresent(HandshakeMonitor::close);
+      authFilter.close();
       slowClients.close();
       throw e;
     }
   }
 
-  private static AddressQuotas connections(AddressLimit limit) {
+  private static AddressQuotas connectionQuotas(AddressLimit limit) {
     return new AddressQuotas("too_many_connections", "connections", limit);
   }
 
-  private static WebServer build(Config config, int port, HttpSelector connections) {
+  private static WebServer build(Config config, int port, HttpSelector selector) {
     WebServerConfig.Builder builder = WebServer.builder();
-    connections
+    selector
         .handshakes()
-        .flatMap(handshakes -> config.security().tls().map(tls -> handshakes.guard(tls)))
+        .flatMap(handshakes -> config.security().tls().map(tls -> handshakes.createTls(tls)))
         .ifPresent(builder::tls);
     return builder
         .host(config.host())
         .port(port)
-        // The main program takes care of the end of the process.
+        // The main program handles process shutdown.
         .shutdownHook(false)
         .featuresDiscoverServices(false)
         .protocolsDiscoverServices(false)
         .backlog(BACKLOG)
         .maxTcpConnections(config.maxConnections())
-        // With NIO, a connection has a second buffer of 8 KiB, and is no faster.
+        // NIO needs a second 8 KiB buffer per connection and is no faster.
         .useNio(false)
         .connectionOptions(
             options ->
@@ -365,81 +382,84 @@ public final class HttpServer {
                     .tcpNoDelay(true)
                     .socketKeepAlive(true)
                     .socketSendBufferSize(SEND_BUFFER_BYTES))
-        .idleConnectionTimeout(config.limits().idle())
-        .idleConnectionPeriod(config.limits().idleCheck())
-        // The thread that makes an answer also writes it: a queue would only add a hop.
+        .idleConnectionTimeout(config.limits().idleTimeout())
+        .idleConnectionPeriod(config.limits().idleCheckInterval())
+        // Write responses on the request's thread; a queue would only add a thread handoff.
         .writeQueueLength(0)
         .shutdownGracePeriod(Duration.ofMillis(200))
-        .addConnectionSelector(connections)
+        .addConnectionSelector(selector)
         .build();
   }
 
-  /** The port on which the server listens. */
+  /** Returns the bound port. */
   public int port() {
     return listener.port();
   }
 
-  /** The memory that requests may hold, together with those of other protocols. */
-  public MemoryPool requests() {
-    return dispatcher.requests();
+  /** Returns the memory pool for requests, which is shared with other protocols. */
+  public MemoryPool requestPool() {
+    return dispatcher.requestPool();
   }
 
-  /** Shows the counts of Kafka's clients among the metrics. */
-  public void showKafka(Supplier<KafkaStats> numbers) {
-    dispatcher.counts().showKafka(numbers);
+  /** Includes the Kafka statistics in {@code /metrics}. */
+  public void registerKafkaStats(Supplier<KafkaStats> stats) {
+    dispatcher.counts().registerKafkaStats(stats);
   }
 
-  /** Shows among the metrics when the certificate for the other nodes ends. */
-  public void showPeerCertificate(Supplier<Instant> until) {
-    dispatcher.counts().showCertificate("peers", until);
+  /** Includes the expiry time of the inter-node certificate in {@code /metrics}. */
+  public void registerPeerCertificate(Supplier<Instant> expiry) {
+    dispatcher.counts().registerCertificate("peers", expiry);
   }
 
-  /** Adds a change or a refusal of another protocol to the audit log. */
+  /** Adds an entry from another protocol to the audit log. */
   public void audit(AuditEntry entry) {
     dispatcher.audit().write(entry);
   }
 
-  /** The number of requests that are being answered, streams included. */
-  public int requestsUnderWay() {
+  /** Returns the number of requests being processed, including streams. */
+  public int requestsInFlight() {
     return dispatcher.inFlight();
   }
 
-  /** The number of bytes that requests hold, beside those that every connection may hold. */
-  long bodiesBytes() {
-    return dispatcher.bodiesBytes();
+  /** Returns the bytes reserved by requests, excluding the fixed allowance per connection. */
+  long reservedRequestBytes() {
+    return dispatcher.reservedRequestBytes();
   }
 
   /**
-   * Refuses new requests with 503 and ends streams. Clients get a short time to send and take what
-   * is missing, and use cases get a longer one. Then every connection is closed. A request that
-   * comes too late never reaches a use case, so that no use case is interrupted by the closing.
+   * Shuts down gracefully, blocking until all connections are closed. New requests are rejected
+   * with 503 and streams are ended. Slow clients get 500 ms to finish sending or reading, and
+   * running handlers get 10 seconds. Late requests never reach a service, so closing their
+   * connections does not interrupt a service call.
    */
   public void stop() {
-    dispatcher.refuseFromNowOn();
-    long beganNanos = System.nanoTime();
-    while (dispatcher.inFlight() > 0 && System.nanoTime() - beganNanos < STOP_GRACE.toNanos()) {
-      if (System.nanoTime() - beganNanos > CLIENTS_GRACE.toNanos()) {
-        slowClients.hurry(CLIENTS_GRACE); // again and again, as clients may stall at any time
+    dispatcher.beginShutdown();
+    long startNanos = System.nanoTime();
+    while (dispatcher.inFlight() > 0
+        && System.nanoTime() - startNanos < HANDLER_GRACE_PERIOD.toNanos()) {
+      if (System.nanoTime() - startNanos > CLIENT_GRACE_PERIOD.toNanos()) {
+        // Repeat on every iteration, because a client can stall at any time.
+        slowClients.expireForShutdown(CLIENT_GRACE_PERIOD);
       }
       LockSupport.parkNanos(Duration.ofMillis(5).toNanos());
     }
     listener.close();
-    handshakes.ifPresent(Handshakes::close);
-    admission.close();
+    handshakes.ifPresent(HandshakeMonitor::close);
+    authFilter.close();
     slowClients.close();
-    RequestForwarder made = relay;
-    if (made != null) {
-      made.close();
+    RequestForwarder currentForwarder = forwarder;
+    if (currentForwarder != null) {
+      currentForwarder.close();
     }
   }
 
-  /** Tells Helidon that every connection is an {@link HttpConnection}. Immutable. */
+  /** Makes Helidon handle every connection as an {@link HttpConnection}. Immutable. */
   private record HttpSelector(
       Dispatcher dispatcher,
-      SlowClients slowClients,
-      MemoryPool requests,
-      AddressQuotas addresses,
-      Optional<Handshakes> handshakes)
+      SlowClientMonitor slowClients,
+      MemoryPool requestPool,
+      AddressQuotas addressQuotas,
+      Optional<HandshakeMonitor> handshakes)
       implements ServerConnectionSelector {
     @Override
     public int bytesToIdentifyConnection() {
@@ -458,9 +478,9 @@ public final class HttpServer {
 
     @Override
     public ServerConnection connection(ConnectionContext context) {
-      handshakes.ifPresent(Handshakes::completed);
+      handshakes.ifPresent(HandshakeMonitor::onHandshakeComplete);
       return new HttpConnection(
-          new CountedInput(context, requests), dispatcher, slowClients, addresses);
+          new MeteredConnection(context, requestPool), dispatcher, slowClients, addressQuotas);
     }
   }
 }

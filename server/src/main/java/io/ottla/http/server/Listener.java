@@ -16,142 +16,145 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs Helidon's web server, and starts another one if it ends by itself. If an accept fails, for
- * example without a free file descriptor, Helidon's listener ends for good and tells nobody.
- * Thread-safe.
+ * Runs the Helidon web server and replaces it if it stops unexpectedly. When an accept fails, for
+ * example for lack of file descriptors, Helidon's listener terminates permanently without any
+ * notification. Thread-safe.
  *
- * <p>A thread of its own connects to the port every second, and less often while the server has no
- * clients. Only a refused connection shows that nobody listens. A connection that gets no answer,
- * or no descriptor, shows nothing.
+ * <p>A monitor thread connects to the port every second, or less often while there are no clients.
+ * Only "connection refused" indicates that the listener is down. A timeout or a failure to open the
+ * socket is inconclusive.
  */
 final class Listener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Listener.class);
-  private static final Duration LOOK_EVERY = Duration.ofSeconds(1);
-  private static final Duration CLOSE_WITHIN = Duration.ofSeconds(2);
-  private static final int CONNECT_MILLIS = 500;
+  private static final Duration PROBE_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
+  private static final int CONNECT_TIMEOUT_MS = 500;
 
   private final String host;
   private final int port;
-  private final IntFunction<WebServer> serverAtPort;
-  private final Duration patience;
-  private final Runnable onDeaf;
-  private final IoScheduler watch = new IoScheduler("listener-watch");
-  private final IdleTracker needed = new IdleTracker();
+  private final IntFunction<WebServer> serverFactory;
+  private final Duration rebindTimeout;
+  private final Runnable onFailure;
+  private final IoScheduler monitor = new IoScheduler("listener-watch");
+  private final IdleTracker idleTracker = new IdleTracker();
 
-  /** The current web server. Only the watch replaces it. */
+  /** The current web server. Replaced only by the monitor thread. */
   private volatile WebServer server;
 
   private volatile boolean closed;
 
-  /** The time since which nobody listens; 0 while the server listens. Used by the watch only. */
-  private long deafSinceNanos;
+  /**
+   * When the listener was first found to be down, or 0 while it is up. Accessed only by the monitor
+   * thread.
+   */
+  private long downSinceNanos;
 
   private Listener(
       String host,
-      WebServer first,
-      IntFunction<WebServer> serverAtPort,
-      Duration patience,
-      Runnable onDeaf) {
+      WebServer initialServer,
+      IntFunction<WebServer> serverFactory,
+      Duration rebindTimeout,
+      Runnable onFailure) {
     this.host = host;
-    this.port = first.port();
-    this.server = first;
-    this.serverAtPort = serverAtPort;
-    this.patience = patience;
-    this.onDeaf = onDeaf;
+    this.port = initialServer.port();
+    this.server = initialServer;
+    this.serverFactory = serverFactory;
+    this.rebindTimeout = rebindTimeout;
+    this.onFailure = onFailure;
   }
 
   /**
-   * Starts to listen.
+   * Starts the web server and its monitor.
    *
-   * @param port the port; 0 for any free port
-   * @param serverAtPort makes a server that is not started
-   * @param patience the time for which a lost port is tried again
-   * @param onDeaf called after that time on the watch's thread, as the process may be unable to
-   *     start another one; called again only if it throws
-   * @throws UncheckedIOException if the port is taken
+   * @param port the port, or 0 for an ephemeral port
+   * @param serverFactory creates an unstarted server for a port
+   * @param rebindTimeout how long to keep trying to rebind the port after a failure
+   * @param onFailure called when that timeout expires, and again only if it throws. It runs on the
+   *     monitor thread, because the process may be unable to start new threads
+   * @throws UncheckedIOException if the port cannot be bound
    */
   static Listener start(
       String host,
       int port,
-      IntFunction<WebServer> serverAtPort,
-      Duration patience,
-      Runnable onDeaf,
+      IntFunction<WebServer> serverFactory,
+      Duration rebindTimeout,
+      Runnable onFailure,
       BooleanSupplier hasClients) {
-    WebServer first = serverAtPort.apply(port).start();
-    if (!first.isRunning()) {
+    WebServer initialServer = serverFactory.apply(port).start();
+    if (!initialServer.isRunning()) {
       throw new UncheckedIOException(
-          new BindException("port " + port + " of " + host + " cannot be listened on"));
+          new BindException("cannot listen on port " + port + " of " + host));
     }
-    Listener listener = new Listener(host, first, serverAtPort, patience, onDeaf);
-    listener.watch.schedulePeriodic(
-        LOOK_EVERY,
-        listener.needed,
-        () -> listener.look(hasClients.getAsBoolean()),
-        e -> LOG.error("the listener is not watched any more: port={}", listener.port, e));
+    Listener listener = new Listener(host, initialServer, serverFactory, rebindTimeout, onFailure);
+    listener.monitor.schedulePeriodic(
+        PROBE_INTERVAL,
+        listener.idleTracker,
+        () -> listener.checkPort(hasClients.getAsBoolean()),
+        e -> LOG.error("listener monitor stopped: port={}", listener.port, e));
     return listener;
   }
 
-  /** The port on which the server listens. */
+  /** Returns the bound port. */
   int port() {
     return port;
   }
 
-  private void look(boolean hasClients) {
+  private void checkPort(boolean hasClients) {
     if (hasClients) {
-      needed.markActive();
+      idleTracker.markActive();
     }
     try {
-      if (!isRefused()) {
-        deafSinceNanos = 0;
+      if (!isConnectionRefused()) {
+        downSinceNanos = 0;
       } else if (!closed) {
-        listenAgain();
+        restart();
       }
     } catch (RuntimeException | Error e) {
-      LOG.error("cannot listen yet: port={}", port, e);
+      LOG.error("failed to restart listener, will retry: port={}", port, e);
     }
   }
 
-  private boolean isRefused() {
+  private boolean isConnectionRefused() {
     try (Socket probe = new Socket()) {
-      probe.connect(new InetSocketAddress(host, port), CONNECT_MILLIS);
+      probe.connect(new InetSocketAddress(host, port), CONNECT_TIMEOUT_MS);
       return false;
     } catch (ConnectException e) {
       return true;
     } catch (IOException e) {
-      LOG.debug("listener cannot be tried: port={}", port, e);
+      LOG.debug("listener probe failed: port={}", port, e);
       return false;
     }
   }
 
-  private void listenAgain() {
-    needed.markActive();
+  private void restart() {
+    idleTracker.markActive();
     long nowNanos = System.nanoTime();
-    if (deafSinceNanos == 0) {
-      LOG.error("the listener has ended by itself, listening again: port={}", port);
-      deafSinceNanos = nowNanos;
-    } else if (nowNanos - deafSinceNanos > patience.toNanos()) {
-      LOG.error("the port cannot be listened on again: port={}", port);
-      onDeaf.run();
+    if (downSinceNanos == 0) {
+      LOG.error("listener stopped unexpectedly, restarting: port={}", port);
+      downSinceNanos = nowNanos;
+    } else if (nowNanos - downSinceNanos > rebindTimeout.toNanos()) {
+      LOG.error("giving up restarting the listener: port={}", port);
+      onFailure.run();
       closed = true;
       return;
     }
-    WebServer next = serverAtPort.apply(port).start();
-    if (next.isRunning()) {
-      server = next;
+    WebServer newServer = serverFactory.apply(port).start();
+    if (newServer.isRunning()) {
+      server = newServer;
       if (closed) {
-        next.stop(); // the close may have stopped waiting for this watch
+        newServer.stop(); // close() may have timed out waiting for this thread
       } else {
-        LOG.warn("listening again: port={}", port);
+        LOG.warn("listener restarted: port={}", port);
       }
     }
   }
 
-  /** Stops listening, and closes every connection. Waits at most two seconds for the watch. */
+  /** Stops listening and closes all connections. Waits up to two seconds for the monitor thread. */
   @Override
   public void close() {
     closed = true;
-    if (!watch.closeWithin(CLOSE_WITHIN)) {
-      LOG.warn("the listener's watch has not ended: port={}", port);
+    if (!monitor.closeWithin(CLOSE_TIMEOUT)) {
+      LOG.warn("listener monitor did not stop in time: port={}", port);
     }
     server.stop();
   }

@@ -4,7 +4,7 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.security.AddressLimit;
 import io.ottla.http.security.AddressQuotas;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.http.wire.response.StreamBody;
 import java.net.SocketAddress;
 import java.util.Map;
@@ -13,78 +13,78 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Semaphore;
 
 /**
- * The streams of a server. There may be only so many, in all and for each address. So those who
- * read streams leave connections to others. Thread-safe.
+ * Tracks a server's open streams and limits them, in total and per address, so that streams cannot
+ * use up all connections. Thread-safe.
  */
 final class OpenStreams {
-  private static final String TOO_MANY = "too_many_streams";
+  private static final String ERROR_CODE = "too_many_streams";
 
-  private final int most;
-  private final Semaphore free;
-  private final AddressQuotas addresses;
+  private final int maxStreams;
+  private final Semaphore permits;
+  private final AddressQuotas addressQuotas;
 
-  /** The addresses of the clients whose streams are counted. */
-  private final Map<WatchedClient, SocketAddress> clients = new ConcurrentHashMap<>();
+  /** The address of each client that holds a permit. */
+  private final Map<MonitoredClient, SocketAddress> clients = new ConcurrentHashMap<>();
 
   /** The streams that are being written. */
   private final Set<StreamBody> bodies = ConcurrentHashMap.newKeySet();
 
   /**
-   * Creates an instance without streams.
+   * Creates an empty registry.
    *
-   * @param most the number of streams of all addresses together
+   * @param maxStreams the limit across all addresses
    */
-  OpenStreams(int most, AddressLimit ofAddress) {
-    this.most = most;
-    this.free = new Semaphore(most);
-    this.addresses = new AddressQuotas(TOO_MANY, "streams", ofAddress);
+  OpenStreams(int maxStreams, AddressLimit addressLimit) {
+    this.maxStreams = maxStreams;
+    this.permits = new Semaphore(maxStreams);
+    this.addressQuotas = new AddressQuotas(ERROR_CODE, "streams", addressLimit);
   }
 
   /**
-   * Counts a stream that a client has asked for. {@link #over} has to be called at the end of the
-   * client's request.
+   * Acquires a stream permit for a client. {@link #release} must be called when the request
+   * completes.
    *
-   * @throws ProblemException with 429 if there are too many
+   * @throws ProblemException with status 429 if a limit has been reached
    */
-  void begin(WatchedClient client) throws ProblemException {
+  void acquire(MonitoredClient client) throws ProblemException {
     SocketAddress address = client.connection().remotePeer().address();
-    if (!addresses.enter(address)) {
-      throw new ProblemException(addresses.refusal());
+    if (!addressQuotas.tryAcquire(address)) {
+      throw new ProblemException(addressQuotas.quotaExceeded());
     }
-    if (!free.tryAcquire()) {
-      addresses.leave(address);
+    if (!permits.tryAcquire()) {
+      addressQuotas.release(address);
       throw new ProblemException(
           new Problem(
               429,
-              TOO_MANY,
+              ERROR_CODE,
               true,
-              "This server has " + most + " streams, and takes no more.",
+              "The server has reached its limit of " + maxStreams + " concurrent streams.",
               Map.of()));
     }
     clients.put(client, address);
   }
 
-  /** Notes that a client's request is over, whether it had a stream or not. */
-  void over(WatchedClient client) {
+  /** Releases the client's permit, if it holds one. */
+  void release(MonitoredClient client) {
     SocketAddress address = clients.remove(client);
     if (address != null) {
-      free.release();
-      addresses.leave(address);
+      permits.release();
+      addressQuotas.release(address);
     }
   }
 
-  /** Notes that a stream is about to be written. */
+  /** Registers a stream before it is written, so that {@link #endAll} can stop it. */
   void add(StreamBody body) {
     bodies.add(body);
   }
 
-  /** Notes that a stream is written to its end. */
+  /** Unregisters a finished stream. */
   void remove(StreamBody body) {
     bodies.remove(body);
   }
 
   /** Ends all streams. */
-  void end() {
+  void endAll() {
     bodies.forEach(StreamBody::end);
   }
 }

@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** The answers to requests that no handler can answer. Stateless. */
+/** Builds the error responses of the dispatcher. */
 final class RequestErrors {
   private static final int MAX_PRINTED_CHARS = 200;
   private static final Problem STARTING =
@@ -21,62 +21,63 @@ final class RequestErrors {
   private RequestErrors() {}
 
   /**
-   * Returns the answer for a problem. Nothing is appended before the handler has begun, nor when
-   * the handler refuses the request itself (4xx).
+   * Returns the response for a problem. For a produce request, {@code appended} defaults to false
+   * if the handler had not started or rejected the request with a 4xx status, and to unknown
+   * otherwise.
    */
-  static Reply.Whole problem(Problem problem, boolean produces, boolean begun) {
-    if (!produces) {
+  static Reply.Buffered toReply(Problem problem, boolean isProduce, boolean handlerStarted) {
+    if (!isProduce) {
       return Reply.problem(problem);
     }
-    boolean certainlyNot = !begun || problem.status() < 500;
-    return Reply.problem(
-        problem.withAppendedUnlessSaid(certainlyNot ? Appended.NO : Appended.UNKNOWN));
+    boolean notAppended = !handlerStarted || problem.status() < 500;
+    return Reply.problem(problem.withDefaultAppended(notAppended ? Appended.NO : Appended.UNKNOWN));
   }
 
   /**
-   * Returns the answer as a web page's script needs it. If {@code Basic} is offered, a browser asks
-   * for a password itself, and the script that would ask for a token waits.
+   * Omits the {@code Basic} challenge from a 401 response to a script. The browser would otherwise
+   * show its own login dialog and block the script that prompts for a token.
    */
-  static Reply forScripts(Reply reply, RequestHeaders headers) {
+  static Reply suppressLoginDialog(Reply reply, RequestHeaders headers) {
     return reply.status() == 401 && headers.first("X-Requested-With").isPresent()
-        ? reply.with("WWW-Authenticate", Reply.BEARER_CHALLENGE)
+        ? reply.withHeader("WWW-Authenticate", Reply.BEARER_CHALLENGE)
         : reply;
   }
 
-  static ProblemException notServing(RequestHeaders headers, boolean stops) {
+  static ProblemException notServing(RequestHeaders headers, boolean isStopping) {
     if (headers.list("Accept").contains("text/event-stream")) {
-      // After an error, a browser never opens the stream again; after a closed connection, it does.
+      // A browser reopens an event stream after a closed connection, but not after an error status.
       throw new CloseConnectionException("The server is starting or stopping.");
     }
-    return new ProblemException(stops ? Problem.STOPPING : STARTING);
+    return new ProblemException(isStopping ? Problem.STOPPING : STARTING);
   }
 
-  static Match.Found found(Match match, RequestHead request) throws ProblemException {
+  static Match.Found requireRoute(Match match, RequestHead request) throws ProblemException {
     return switch (match) {
       case Match.Found found -> found;
-      case Match.OtherMethods(List<String> allow) ->
+      case Match.MethodNotAllowed(List<String> allow) ->
           throw new ProblemException(
               Problem.of(
                       405,
                       "method_not_allowed",
-                      "This path has other methods; their names are in capital letters.")
+                      "This method is not allowed for this path. Use one listed in \"allow\""
+                          + " (case-sensitive).")
                   .with("allow", allow));
-      case Match.Nothing(Optional<String> meant) ->
+      case Match.NotFound(Optional<String> suggestion) ->
           throw new ProblemException(
               Problem.of(
                   404,
                   "route_not_found",
-                  "There is nothing at "
-                      + printable(request.target().path())
-                      + meant
+                  "No route matches "
+                      + sanitize(request.target().path())
+                      + suggestion
                           .map(path -> ". Did you mean " + path + "?")
-                          .orElse(". /docs lists all routes.")));
+                          .orElse(". See /docs for all routes.")));
     };
   }
 
-  static String printable(String path) {
-    String shown =
+  static String sanitize(String path) {
+    String truncated =
         path.length() > MAX_PRINTED_CHARS ? path.substring(0, MAX_PRINTED_CHARS) + "…" : path;
-    return shown.replaceAll("[^\\x20-\\x7e…]", "?");
+    return truncated.replaceAll("[^\\x20-\\x7e…]", "?");
   }
 }

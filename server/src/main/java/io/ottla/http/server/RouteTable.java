@@ -16,102 +16,105 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** The table of all routes, searched by method and path. Immutable. */
+/** Looks up routes by method and path. Immutable. */
 public final class RouteTable {
   static final String OPTIONS = "OPTIONS";
 
-  /** The path of the page for browsers. */
+  /** The path of the web console. */
   static final String CONSOLE = "/console";
 
   private final List<Route> routes;
 
-  /** The routes without parameters, by method and path. Most requests are for these. */
-  private final Map<String, Map<String, Route>> fixed = new HashMap<>();
+  /** Routes without path parameters, by method and path. This is the common case. */
+  private final Map<String, Map<String, Route>> staticRoutes = new HashMap<>();
 
   /** All routes by their first segment, which is never a parameter. */
-  private final Map<String, List<Route>> byNoun;
+  private final Map<String, List<Route>> byFirstSegment;
 
-  /** The result of a search. */
+  /** The result of a lookup. */
   sealed interface Match {
-    /** The route, and the values of its path parameters. */
+    /** The matching route and the values of its path parameters. */
     record Found(Route route, List<String> parameters) implements Match {}
 
-    /** The path is known, with other methods. */
-    record OtherMethods(List<String> allow) implements Match {}
+    /** The path exists but does not support the method. */
+    record MethodNotAllowed(List<String> allow) implements Match {}
 
     /**
-     * No route has this path.
+     * No route matches the path.
      *
-     * @param meant the path of a route that differs only by plurals or a last slash
+     * @param suggestion a route's path that differs only in plurals or a trailing slash
      */
-    record Nothing(Optional<String> meant) implements Match {}
+    record NotFound(Optional<String> suggestion) implements Match {}
   }
 
-  /** Creates a table of these routes. The first route that matches is taken. */
+  /** Creates a table of the given routes. The first matching route wins. */
   public RouteTable(List<Route> routes) {
     this.routes = List.copyOf(routes);
-    this.byNoun = routes.stream().collect(Collectors.groupingBy(one -> one.segments().getFirst()));
+    this.byFirstSegment =
+        routes.stream().collect(Collectors.groupingBy(route -> route.segments().getFirst()));
     for (Route route : routes) {
       boolean hasParameters = route.segments().stream().anyMatch(s -> s.startsWith("{"));
       if (!hasParameters) {
-        fixed
+        staticRoutes
             .computeIfAbsent(route.method(), method -> new HashMap<>())
             .put("/" + String.join("/", route.segments()), route);
       }
     }
   }
 
-  /** All routes, in the order given. */
+  /** Returns all routes in their original order. */
   List<Route> routes() {
     return routes;
   }
 
-  /** Returns the route of a request. A browser that asks for {@code /} gets the console. */
+  /**
+   * Looks up the route for a request. A request for {@code /} that accepts HTML gets the console.
+   */
   Match find(RequestHead request) throws ProblemException {
     String path = request.target().path();
-    boolean isForConsole = path.equals("/") && asksForPage(request);
+    boolean isForConsole = path.equals("/") && acceptsHtml(request);
     return find(request.method(), isForConsole ? CONSOLE : path);
   }
 
-  private static boolean asksForPage(RequestHead request) {
+  private static boolean acceptsHtml(RequestHead request) {
     return request.headers().list("Accept").toLowerCase(Locale.ROOT).contains("text/html");
   }
 
   /**
-   * Searches for a path as it came in, still percent-encoded. HEAD finds the GET of a safe route.
-   * OPTIONS finds the methods of the path, or those of all routes if it asks for the server as a
-   * whole.
+   * Looks up a percent-encoded path. HEAD matches the GET of a safe route. OPTIONS yields the
+   * path's allowed methods, or those of all routes if the path is {@code *} or {@code /}.
    */
   Match find(String method, String rawPath) throws ProblemException {
-    Map<String, Route> ofMethod = fixed.get(method);
-    Route route = ofMethod == null ? null : ofMethod.get(rawPath);
+    Map<String, Route> routesByPath = staticRoutes.get(method);
+    Route route = routesByPath == null ? null : routesByPath.get(rawPath);
     if (route != null) {
       return new Match.Found(route, List.of());
     }
     if (method.equals(OPTIONS) && (rawPath.equals("*") || rawPath.equals("/"))) {
-      return new Match.OtherMethods(methodsOf(routes));
+      return new Match.MethodNotAllowed(allowedMethods(routes));
     }
-    return search(method, segmentsOf(rawPath));
+    return search(method, decodeSegments(rawPath));
   }
 
   private Match search(String method, List<String> path) {
-    List<Route> ofNoun = byNoun.getOrDefault(path.isEmpty() ? "" : path.getFirst(), List.of());
-    List<Route> ofPath = ofNoun.stream().filter(route -> route.matches(path)).toList();
-    for (Route route : ofPath) {
+    List<Route> candidates =
+        byFirstSegment.getOrDefault(path.isEmpty() ? "" : path.getFirst(), List.of());
+    List<Route> pathMatches = candidates.stream().filter(route -> route.matches(path)).toList();
+    for (Route route : pathMatches) {
       if (route.method().equals(method) || (method.equals("HEAD") && route.isSafe())) {
         return new Match.Found(route, parameters(route, path));
       }
     }
-    return ofPath.isEmpty()
-        ? new Match.Nothing(meant(path))
-        : new Match.OtherMethods(methodsOf(ofPath));
+    return pathMatches.isEmpty()
+        ? new Match.NotFound(suggestPath(path))
+        : new Match.MethodNotAllowed(allowedMethods(pathMatches));
   }
 
-  private Optional<String> meant(List<String> path) {
-    List<String> given =
+  private Optional<String> suggestPath(List<String> path) {
+    List<String> trimmedPath =
         path.size() > 1 && path.getLast().isEmpty() ? path.subList(0, path.size() - 1) : path;
     return routes.stream()
-        .filter(route -> resembles(route, given))
+        .filter(route -> resembles(route, trimmedPath))
         .findFirst()
         .map(route -> "/" + String.join("/", route.segments()));
   }
@@ -125,11 +128,11 @@ public final class RouteTable {
                         || singular(route.segments().get(i)).equals(singular(path.get(i))));
   }
 
-  private static String singular(String noun) {
-    return noun.endsWith("s") ? noun.substring(0, noun.length() - 1) : noun;
+  private static String singular(String segment) {
+    return segment.endsWith("s") ? segment.substring(0, segment.length() - 1) : segment;
   }
 
-  private static List<String> methodsOf(List<Route> routes) {
+  private static List<String> allowedMethods(List<Route> routes) {
     TreeSet<String> methods = new TreeSet<>(Set.of(OPTIONS));
     for (Route route : routes) {
       methods.add(route.method());
@@ -150,7 +153,7 @@ public final class RouteTable {
     return parameters;
   }
 
-  private static List<String> segmentsOf(String rawPath) throws ProblemException {
+  private static List<String> decodeSegments(String rawPath) throws ProblemException {
     List<String> segments = new ArrayList<>();
     if (rawPath.startsWith("/")) {
       for (String segment : rawPath.substring(1).split("/", -1)) {

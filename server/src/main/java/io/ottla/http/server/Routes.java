@@ -37,69 +37,71 @@ import java.util.Optional;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** Joins the routes of all nouns into one table. */
+/** Assembles the routes of all resources into one table. */
 final class Routes {
 
   private Routes() {}
 
   /**
-   * Returns the routes that work before there is anything to serve.
+   * Returns the health routes, which are the only ones available during startup.
    *
-   * @param waitsFor says what the server does or waits for
+   * @param startupStatus supplies what the server is currently doing or waiting for
    */
-  static RouteTable whileStarting(Supplier<String> waitsFor) {
-    Supplier<List<String>> starting = () -> List.of("the server is starting: " + waitsFor.get());
-    return new RouteTable(new HealthRoutes(starting, starting, List::of).routes());
+  static RouteTable whileStarting(Supplier<String> startupStatus) {
+    Supplier<List<String>> reasons =
+        () -> List.of("the server is starting: " + startupStatus.get());
+    return new RouteTable(new HealthRoutes(reasons, reasons, List::of).routes());
   }
 
   /**
-   * Returns all routes. All callers use this one table.
+   * Returns the complete route table, which is the same for all principals.
    *
-   * @param counts the counts of the server that has these routes
-   * @param audited the newest entries of that server's audit log
-   * @param warnings what is wrong with that server's protection
-   * @param url where clients reach that server
+   * @param counts the server's counters
+   * @param auditEntries the server's recent audit log entries
+   * @param warnings security warnings for the readiness probe
+   * @param url the server's URL for clients
    */
   static RouteTable of(
-      Services use,
+      Services services,
       ServerCounts counts,
-      AuditEntries audited,
+      AuditEntries auditEntries,
       Optional<Tokens> tokens,
       List<String> warnings,
       String url) {
     List<Route> routes = new ArrayList<>();
-    routes.addAll(new ClusterRoutes(use).routes());
-    routes.addAll(new BackupRoutes(use).routes());
-    routes.addAll(new TopicRoutes(use).routes());
-    routes.addAll(new ProducerRoutes(use).routes());
-    routes.addAll(new EventRoutes(use).routes());
-    routes.addAll(new SearchRoutes(use).routes());
-    routes.addAll(new OffsetRoutes(use).routes());
-    routes.addAll(new TransactionRoutes(use).routes());
-    routes.addAll(new ConsumerRoutes(use).routes());
-    routes.addAll(new GroupRoutes(use).routes());
-    routes.addAll(new QueueRoutes(use).routes());
-    routes.addAll(new QueueEventRoutes(use).routes());
-    routes.addAll(new WebhookRoutes(use).routes());
-    routes.addAll(new HistoryRoutes(use).routes());
-    routes.addAll(new PageRoutes(use).routes());
-    routes.addAll(new NodeRoutes(use, url).routes());
+    routes.addAll(new ClusterRoutes(services).routes());
+    routes.addAll(new BackupRoutes(services).routes());
+    routes.addAll(new TopicRoutes(services).routes());
+    routes.addAll(new ProducerRoutes(services).routes());
+    routes.addAll(new EventRoutes(services).routes());
+    routes.addAll(new SearchRoutes(services).routes());
+    routes.addAll(new OffsetRoutes(services).routes());
+    routes.addAll(new TransactionRoutes(services).routes());
+    routes.addAll(new ConsumerRoutes(services).routes());
+    routes.addAll(new GroupRoutes(services).routes());
+    routes.addAll(new QueueRoutes(services).routes());
+    routes.addAll(new QueueEventRoutes(services).routes());
+    routes.addAll(new WebhookRoutes(services).routes());
+    routes.addAll(new HistoryRoutes(services).routes());
+    routes.addAll(new PageRoutes(services).routes());
+    routes.addAll(new NodeRoutes(services, url).routes());
     routes.addAll(
-        new CallerRoutes(audited, use.nodes().map(local -> local.members().id()).orElse(1))
+        new CallerRoutes(
+                auditEntries, services.nodes().map(local -> local.members().id()).orElse(1))
             .routes());
-    routes.addAll(health(use.readiness(), warnings).routes());
-    tokens.ifPresent(known -> routes.addAll(new TokenRoutes(known).routes()));
-    GetConsole console = new GetConsole(ConsoleFiles.ofClassPath());
-    routes.add(Route.of("GET", RouteTable.CONSOLE, console).forAnybody().ofNode());
-    routes.add(Route.of("GET", "/docs", console).forAnybody().ofNode());
-    routes.add(Route.listing("/console/{file}", console).forAnybody().ofNode());
+    routes.addAll(health(services.readiness(), warnings).routes());
+    tokens.ifPresent(tokenStore -> routes.addAll(new TokenRoutes(tokenStore).routes()));
+    GetConsole console = new GetConsole(ConsoleFiles.loadFromClassPath());
+    routes.add(Route.of("GET", RouteTable.CONSOLE, console).allowAnonymous().onAnyNode());
+    routes.add(Route.of("GET", "/docs", console).allowAnonymous().onAnyNode());
+    routes.add(Route.listing("/console/{file}", console).allowAnonymous().onAnyNode());
     routes.add(
-        Route.listing("/metrics", new GetMetrics(use, counts))
-            .needs(new Permission.All(DESCRIBE))
-            .ofNode());
+        Route.listing("/metrics", new GetMetrics(services, counts))
+            .requires(new Permission.AllResources(DESCRIBE))
+            .onAnyNode());
     for (Route route : routes) {
       if (route.permission().isEmpty()) {
-        throw new IllegalStateException("no permission is named for " + route);
+        throw new IllegalStateException("route declares no permission: " + route);
       }
     }
     return new RouteTable(routes);

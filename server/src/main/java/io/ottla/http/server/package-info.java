@@ -1,6 +1,6 @@
 /**
- * The listener, its connections, and the way from a request's path to its handler. {@link
- * io.ottla.http.server.Routes} lists every route. One virtual thread serves a request.
+ * The HTTP listener, connection handling and request dispatch. {@link io.ottla.http.server.Routes}
+ * lists all routes. Each request runs on its connection's virtual thread.
  */
 @NullMarked
 package io.ottla.http.server;

@@ -24,23 +24,23 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Four nodes and one cell, so that one node has no replica of anything. Each request goes to the
- * next node.
+ * Tests that any node can serve any request. There are four nodes and one cell, so one node has no
+ * replicas. Requests are sent round-robin.
  */
 @Timeout(180)
 class AnyNodeTest {
   @TempDir private static Path directory;
-  private static ServedNodes nodes;
-  private static final AtomicInteger turn = new AtomicInteger();
+  private static EmbeddedNodes nodes;
+  private static final AtomicInteger nextNode = new AtomicInteger();
 
   private final String name = "t-" + UUID.randomUUID();
 
   @BeforeAll
-  static void fourNodes() throws Exception {
+  static void startNodes() throws Exception {
     InstantSource clock = InstantSource.system();
-    nodes = ServedNodes.found(directory, clock, clock, clock);
+    nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
     nodes.createCluster("c1");
-    nodes.add(directory);
+    nodes.addNode(directory);
   }
 
   @AfterAll
@@ -56,12 +56,12 @@ class AnyNodeTest {
   }
 
   @Test
-  void whatOneNodeHasAckedTheNextOneShows() {
+  void writeAckedByOneNodeIsVisibleOnOthers() {
     for (int i = 0; i < 15; i++) {
       publish(i);
       JsonNode read = get("/events?topic=$&partition=" + i % 3 + "&offset=" + i / 3);
       assertThat(read.findValuesAsString("value")).containsExactly("" + i);
-      turn.getAndIncrement();
+      nextNode.getAndIncrement();
     }
     assertThat(get("/search?topic=$").findValuesAsString("value")).hasSize(15);
     send("PATCH", "/topic/$", "{'partitions':4}").ok(200);
@@ -74,19 +74,19 @@ class AnyNodeTest {
   }
 
   @Test
-  void aConsumerPollsAndCommitsAnywhere() {
-    JsonNode answer = get("/events?topic=$&auto_commit=false");
-    long id = answer.get("consumer_id").asLong();
+  void consumerPollsAndCommitsOnAnyNode() {
+    JsonNode response = get("/events?topic=$&auto_commit=false");
+    long id = response.get("consumer_id").asLong();
     for (int i = 0; i < 6; i++) {
-      String poll = "/events?topic=$&wait_ms=50000&cursor=" + answer.get("cursor").asString();
-      var waiting = CompletableFuture.supplyAsync(() -> get(poll), Thread::startVirtualThread);
+      String poll = "/events?topic=$&wait_ms=50000&cursor=" + response.get("cursor").asString();
+      var pending = CompletableFuture.supplyAsync(() -> get(poll), Thread::startVirtualThread);
       publish(i);
-      answer = waiting.join();
-      while (answer.get("events").isEmpty()) {
-        answer = get(poll); // its coordinator has changed
+      response = pending.join();
+      while (response.get("events").isEmpty()) {
+        response = get(poll); // the coordinator has changed
       }
-      assertThat(answer.findValuesAsString("value")).containsExactly("" + i);
-      send("POST", "/offset", "{'consumer_id':" + id + ",'cursor':" + answer.get("cursor") + "}")
+      assertThat(response.findValuesAsString("value")).containsExactly("" + i);
+      send("POST", "/offset", "{'consumer_id':" + id + ",'cursor':" + response.get("cursor") + "}")
           .ok(200);
     }
     assertThat(get("/offset?consumer_id=" + id).findValuesAsString("lag")).containsOnly("0");
@@ -94,11 +94,11 @@ class AnyNodeTest {
   }
 
   @Test
-  void aBrowsersStreamIsPassedOnToItsCoordinator() throws IOException {
+  void forwardsServerSentEventStreamToCoordinator() throws IOException {
     publish(77);
     for (int node : nodes.ids()) {
       await()
-          .atMost(ServedNodes.PATIENCE)
+          .atMost(EmbeddedNodes.TIMEOUT)
           .ignoreExceptions()
           .until(
               () -> {
@@ -118,30 +118,30 @@ class AnyNodeTest {
   }
 
   @Test
-  void aWorkerRepeatsItsRequestAtAnotherNode() {
+  void takeRetriedOnAnotherNodeReturnsSameEvents() {
     send("POST", "/queue", "{'name':'$','topics':['$']}");
     for (int i = 0; i < 6; i++) {
       String take = "{'id':'r" + i + "','wait_ms':50000}";
-      var waiting =
+      var pending =
           CompletableFuture.supplyAsync(
               () -> send("POST", "/queue/$/take", take), Thread::startVirtualThread);
       publish(i);
-      assertThat(waiting.join().ok(200).findValuesAsString("value")).containsExactly("" + i);
-      JsonNode again = send("POST", "/queue/$/take", take).ok(200);
-      assertThat(again.findValuesAsString("value")).containsExactly("" + i);
-      send("POST", "/queue/$/ack", "{'reject':" + again.get("lease") + "}").ok(200);
+      assertThat(pending.join().ok(200).findValuesAsString("value")).containsExactly("" + i);
+      JsonNode retry = send("POST", "/queue/$/take", take).ok(200);
+      assertThat(retry.findValuesAsString("value")).containsExactly("" + i);
+      send("POST", "/queue/$/ack", "{'reject':" + retry.get("lease") + "}").ok(200);
     }
     assertThat(get("/queue/$/dead").findValuesAsString("value")).hasSize(6);
   }
 
   @Test
-  void aDrainedNodeGivesUpItsBrokerAndItsVoteAndKeepsNoEvent() throws IOException {
+  void drainMovesBrokerAndVoterAndDeletesLocalData() throws IOException {
     IntStream.range(0, 3).forEach(this::publish);
     send("DELETE", "/node/1", null).problem(409, "node_in_use");
     send("POST", "/node/1/drain", "{}").ok(200);
     send("POST", "/node/2/drain", "{}").problem(422, "not_enough_nodes");
     await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () -> {
               assertThat(get("/node").findValuesAsString("voter"))
@@ -159,7 +159,7 @@ class AnyNodeTest {
                 .raft()
                 .orElseThrow()
                 .rebuildsStarted())
-        .as("it was moved, and not rebuilt")
+        .as("the broker was reassigned without a rebuild")
         .isZero();
     assertThat(get("/search?topic=$").findValuesAsString("value")).hasSize(3);
   }
@@ -178,11 +178,14 @@ class AnyNodeTest {
     return send("GET", path, null).ok(200);
   }
 
-  /** Asks the same node again while it says that a leader is being elected, as any client does. */
-  private Api.Answer send(String method, String path, String body) {
-    Api api = nodes.api(1 + turn.getAndIncrement() % 4);
+  /**
+   * Sends a request to the next node, and retries there on 503 as a client would during an
+   * election. In the path and body, {@code $} stands for the test's topic name.
+   */
+  private Api.Response send(String method, String path, String body) {
+    Api api = nodes.api(1 + nextNode.getAndIncrement() % 4);
     return await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .pollDelay(Duration.ZERO)
         .until(
             () ->
@@ -190,6 +193,6 @@ class AnyNodeTest {
                     method,
                     path.replace("$", name),
                     body == null ? null : body.replace('\'', '"').replace("$", name)),
-            answer -> answer.status() != 503);
+            response -> response.status() != 503);
   }
 }

@@ -16,7 +16,7 @@ import java.util.function.IntSupplier;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
-/** A plain HTTP client of the server: the JDK's, with Jackson's tree model. */
+/** A minimal HTTP client for API tests, built on the JDK client and Jackson's tree model. */
 final class Api {
   private static final ObjectMapper MAPPER = new ObjectMapper();
   private static final HttpClient CLIENT =
@@ -24,25 +24,28 @@ final class Api {
 
   private final IntSupplier port;
 
-  /** One answer. */
-  record Answer(int status, String contentType, String text) {
+  /** An HTTP response, with assertion helpers. */
+  record Response(int status, String contentType, String text) {
     JsonNode json() {
       return MAPPER.readTree(text);
     }
 
-    /** The body, if the status is that. */
-    JsonNode ok(int expected) {
-      assertThat(status).as(text).isEqualTo(expected);
+    /** Asserts the status and returns the JSON body. */
+    JsonNode ok(int expectedStatus) {
+      assertThat(status).as(text).isEqualTo(expectedStatus);
       return json();
     }
 
-    /** The problem document, if it is one of that status and code. */
-    JsonNode problem(int expected, String code) {
-      assertThat(status).as(text).isEqualTo(expected);
+    /**
+     * Asserts that the body is a well-formed problem document with the given status and code, and
+     * returns it.
+     */
+    JsonNode problem(int expectedStatus, String code) {
+      assertThat(status).as(text).isEqualTo(expectedStatus);
       assertThat(contentType).isEqualTo("application/problem+json");
       JsonNode problem = json();
       assertThat(problem.get("code").asString()).as(text).isEqualTo(code);
-      assertThat(problem.get("status").asInt()).isEqualTo(expected);
+      assertThat(problem.get("status").asInt()).isEqualTo(expectedStatus);
       assertThat(problem.get("retriable").isBoolean()).isTrue();
       assertThat(problem.get("detail").asString()).isNotEmpty().doesNotContain("Exception");
       assertThat(problem.get("title").asString()).isNotEmpty();
@@ -50,7 +53,10 @@ final class Api {
       return problem;
     }
 
-    /** The problem document, if it is a 400 that names the field. */
+    /**
+     * Asserts a 400 {@code invalid_request} error for the given field and returns the problem
+     * document.
+     */
     JsonNode invalid(String field) {
       JsonNode problem = problem(400, "invalid_request");
       assertThat(problem.path("field").asString("")).as(text).isEqualTo(field);
@@ -62,21 +68,21 @@ final class Api {
     this.port = port;
   }
 
-  Answer get(String path) {
+  Response get(String path) {
     return send("GET", path, null);
   }
 
-  /** With an {@code Accept} header. */
-  Answer getAs(String accept, String path) {
+  /** Sends a GET request with the given {@code Accept} header. */
+  Response getAs(String accept, String path) {
     return exchange(request("GET", path, null).header("Accept", accept));
   }
 
-  Answer post(String path, String body) {
+  Response post(String path, String body) {
     return send("POST", path, body);
   }
 
-  /** With headers, given as names and values in turn. */
-  Answer post(String path, byte[] body, String... headers) {
+  /** Sends a POST request with headers, given as alternating names and values. */
+  Response post(String path, byte[] body, String... headers) {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port.getAsInt() + path))
             .timeout(Duration.ofSeconds(60))
@@ -84,11 +90,11 @@ final class Api {
     return exchange(headers.length == 0 ? request : request.headers(headers));
   }
 
-  Answer delete(String path) {
+  Response delete(String path) {
     return send("DELETE", path, null);
   }
 
-  Answer send(String method, String path, String body) {
+  Response send(String method, String path, String body) {
     return exchange(request(method, path, body));
   }
 
@@ -105,10 +111,10 @@ final class Api {
     return request;
   }
 
-  private static Answer exchange(HttpRequest.Builder request) {
+  private static Response exchange(HttpRequest.Builder request) {
     try {
       HttpResponse<String> response = CLIENT.send(request.build(), BodyHandlers.ofString());
-      return new Answer(
+      return new Response(
           response.statusCode(),
           response.headers().firstValue("Content-Type").orElse(""),
           response.body());

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /cluster/{name}/backup} and {@code /restore}, end to end over a real deployment. */
+/** End-to-end tests of {@code /cluster/{name}/backup} and {@code /restore}. */
 class BackupsTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void publish() {
@@ -32,16 +32,16 @@ class BackupsTest {
       api.post("/events", "{\"topic\":\"liked\",\"key\":\"k%d\",\"value\":%d}".formatted(i, i))
           .ok(201);
     }
-    // Much more than a slow reader gets in the time of a test.
-    byte[] noise = new byte[60_000];
-    new Random(1).nextBytes(noise);
-    api.post("/events?topic=seen", noise, "Content-Type", "application/octet-stream").ok(201);
+    // Large enough that a throttled backup cannot finish during a test.
+    byte[] randomBytes = new byte[60_000];
+    new Random(1).nextBytes(randomBytes);
+    api.post("/events?topic=seen", randomBytes, "Content-Type", "application/octet-stream").ok(201);
     api.post("/offset", "{\"group\":\"g1\",\"topic\":\"liked\",\"to\":\"latest\"}").ok(200);
   }
 
   @Test
-  void aBackupBringsATopicBackWithItsOffsets() throws Exception {
-    HttpResponse<byte[]> backup = backup("/cluster/c1/backup?topics=liked");
+  void restoresTopicWithEventsAndCommittedOffsets() throws Exception {
+    HttpResponse<byte[]> backup = downloadBackup("/cluster/c1/backup?topics=liked");
 
     assertThat(backup.headers().firstValue("Content-Type")).contains("application/x-tar");
     assertThat(backup.headers().firstValue("Content-Disposition").orElseThrow())
@@ -60,7 +60,7 @@ class BackupsTest {
                   .toString()
                   .replace("\"topic\":\"liked\"", "\"topic\":\"again\""));
     }
-    assertThat(committed("again")).isEqualTo(committed("liked"));
+    assertThat(committedOffsets("again")).isEqualTo(committedOffsets("liked"));
     assertThat(restore("?as=copy", backup.body()).ok(201).get("groups").asInt()).isZero();
     assertThat(api.get("/group/g1").ok(200).toString()).doesNotContain("copy");
     restore("?topics=liked", backup.body()).problem(409, "topic_exists");
@@ -68,16 +68,21 @@ class BackupsTest {
     restore("?cluster=c2", Arrays.copyOf(backup.body(), 3000)).problem(422, "damaged_backup");
   }
 
-  private static String committed(String topic) {
-    StringBuilder committed = new StringBuilder();
-    for (JsonNode one : api.get("/offset?group=g1&topic=" + topic).ok(200).get("partitions")) {
-      committed.append(one.get("partition")).append('@').append(one.get("committed")).append(' ');
+  private static String committedOffsets(String topic) {
+    StringBuilder offsets = new StringBuilder();
+    for (JsonNode partition :
+        api.get("/offset?group=g1&topic=" + topic).ok(200).get("partitions")) {
+      offsets
+          .append(partition.get("partition"))
+          .append('@')
+          .append(partition.get("committed"))
+          .append(' ');
     }
-    return committed.toString();
+    return offsets.toString();
   }
 
   @Test
-  void refusesWhatIsNotThereAndWhatItDoesNotKnow() {
+  void rejectsUnknownResourcesAndInvalidParameters() {
     api.get("/cluster/c9/backup").problem(404, "cluster_not_found");
     api.get("/cluster/c1/backup?topics=liked,none").problem(404, "topic_not_found");
     api.get("/cluster/c1/backup?topics=__consumer_offsets").problem(403, "internal_topic");
@@ -90,21 +95,21 @@ class BackupsTest {
     restore("", new byte[0]).problem(422, "damaged_backup");
   }
 
-  /** Whoever reads slowly or leaves must not keep others from their backups. */
+  /** A client that abandons a slow backup must not block later backups. */
   @Test
-  void aReaderThatLeavesMakesRoomForTheNext() throws Exception {
-    try (InputStream slow =
+  void disconnectAllowsNextBackup() throws Exception {
+    try (InputStream throttledStream =
         send("/cluster/c1/backup?max_bytes_per_second=1024", BodyHandlers.ofInputStream()).body()) {
-      assertThat(slow.read()).isEqualTo('b');
+      assertThat(throttledStream.read()).isEqualTo('b');
       api.get("/cluster/c1/backup").problem(429, "backup_running");
     }
 
     await().until(() -> send("/cluster/c1/backup", BodyHandlers.ofByteArray()).statusCode() == 200);
   }
 
-  private static HttpResponse<byte[]> backup(String path) throws Exception {
+  private static HttpResponse<byte[]> downloadBackup(String path) throws Exception {
     HttpResponse<byte[]> response = send(path, BodyHandlers.ofByteArray());
-    while (response.statusCode() == 429) { // another test's
+    while (response.statusCode() == 429) { // another test's backup is still running
       response = send(path, BodyHandlers.ofByteArray());
     }
     assertThat(response.statusCode()).isEqualTo(200);
@@ -114,10 +119,10 @@ class BackupsTest {
   private static <T> HttpResponse<T> send(String path, HttpResponse.BodyHandler<T> handler)
       throws IOException, InterruptedException {
     HttpClient client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
-    return client.send(HttpRequest.newBuilder(URI.create(served.url() + path)).build(), handler);
+    return client.send(HttpRequest.newBuilder(URI.create(server.url() + path)).build(), handler);
   }
 
-  private static Api.Answer restore(String query, byte[] backup) {
+  private static Api.Response restore(String query, byte[] backup) {
     return api.post("/restore" + query, backup, "Content-Type", "application/x-tar");
   }
 }

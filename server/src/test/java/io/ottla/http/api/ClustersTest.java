@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.ottla.http.api.Api.Answer;
+import io.ottla.http.api.Api.Response;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -17,11 +17,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /cluster}, {@code /topic} and {@code /health}, end to end over a real deployment. */
+/** End-to-end tests of {@code /cluster}, {@code /topic} and {@code /health}. */
 class ClustersTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void createCluster() {
@@ -29,16 +29,16 @@ class ClustersTest {
   }
 
   @Test
-  void comparesTheReplicasOfACluster() {
+  void checkComparesReplicas() {
     api.post("/topic", "{\"name\":\"compared\",\"cluster\":\"c1\",\"partitions\":2}").ok(201);
     api.post("/events", "{\"topic\":\"compared\",\"value\":1}").ok(201);
 
-    // A follower makes the partitions a moment later.
+    // Followers may create the partitions slightly later than the leader.
     JsonNode check =
         await()
             .until(
                 () -> api.get("/cluster/c1/check?topic=compared").ok(200),
-                found -> found.get("complete").asBoolean());
+                response -> response.get("complete").asBoolean());
 
     assertThat(check.propertyNames()).containsExactly("cluster", "equal", "complete", "partitions");
     assertThat(check.get("equal").asBoolean()).isTrue();
@@ -62,7 +62,7 @@ class ClustersTest {
   }
 
   @Test
-  void makesAClusterOfThreeBrokersFromItsNameAlone() {
+  void createsThreeBrokerClusterByDefault() {
     JsonNode cluster = api.get("/cluster/c1").ok(200);
 
     assertThat(cluster.get("cluster_id").asString()).hasSize(36);
@@ -79,52 +79,53 @@ class ClustersTest {
     assertThat(broker.propertyNames()).containsExactly("id", "host", "port", "state", "directory");
     assertThat(broker.get("id").asInt()).isEqualTo(2);
     assertThat(broker.get("state").asString()).isEqualTo("running");
-    assertThat(served.directory().resolve(broker.get("directory").asString())).isDirectory();
+    assertThat(server.directory().resolve(broker.get("directory").asString())).isDirectory();
   }
 
   @Test
-  void showsWhatWasSetAside() throws IOException {
-    Path aside =
-        served.directory().resolve("c1/broker-2.set-aside-0001-20260102T030405Z-older-copy");
+  void listsQuarantinedDirectories() throws IOException {
+    Path quarantined =
+        server.directory().resolve("c1/broker-2.set-aside-0001-20260102T030405Z-older-copy");
     assertThat(api.get("/cluster/c1").ok(200).get("quarantined")).isEmpty();
-    Files.createDirectories(aside.resolve("topics"));
-    Files.write(aside.resolve("topics/some"), new byte[10]);
+    Files.createDirectories(quarantined.resolve("topics"));
+    Files.write(quarantined.resolve("topics/some"), new byte[10]);
 
-    JsonNode outline = api.get("/cluster/c1?view=summary").ok(200);
-    JsonNode shown = outline.get("quarantined");
+    JsonNode summary = api.get("/cluster/c1?view=summary").ok(200);
+    JsonNode entries = summary.get("quarantined");
 
-    assertThat(shown).hasSize(1);
-    assertThat(shown.get(0).get("path").asString()).isEqualTo(aside.toRealPath().toString());
-    assertThat(shown.get(0).get("since").asString()).isEqualTo("2026-01-02T03:04:05Z");
-    assertThat(shown.get(0).get("size_bytes").asLong()).isEqualTo(10);
-    assertThat(shown.get(0).get("reason").asString()).isEqualTo("older-copy");
-    Files.delete(aside.resolve("topics/some"));
-    Files.delete(aside.resolve("topics"));
-    Files.delete(aside);
+    assertThat(entries).hasSize(1);
+    assertThat(entries.get(0).get("path").asString())
+        .isEqualTo(quarantined.toRealPath().toString());
+    assertThat(entries.get(0).get("since").asString()).isEqualTo("2026-01-02T03:04:05Z");
+    assertThat(entries.get(0).get("size_bytes").asLong()).isEqualTo(10);
+    assertThat(entries.get(0).get("reason").asString()).isEqualTo("older-copy");
+    Files.delete(quarantined.resolve("topics/some"));
+    Files.delete(quarantined.resolve("topics"));
+    Files.delete(quarantined);
   }
 
   @Test
-  void makesAClusterAsItIsDescribedAndRemovesIt() throws IOException {
-    JsonNode made =
+  void createsAndDeletesClusterWithCustomSettings() throws IOException {
+    JsonNode created =
         api.post(
                 "/cluster",
                 "{\"name\":\"one\",\"num_brokers\":1,\"log_directory\":\"deep/er\",\"partitions\":2,"
                     + "\"retention_policies\":0.5}")
             .ok(201);
 
-    assertThat(made.get("replication_factor").asInt()).isEqualTo(1);
-    assertThat(made.get("tolerated_failures").asInt()).isZero();
-    assertThat(made.get("retention_policies").asDouble()).isEqualTo(0.5);
-    assertThat(served.directory().resolve("deep/er/broker-1")).isDirectory();
+    assertThat(created.get("replication_factor").asInt()).isEqualTo(1);
+    assertThat(created.get("tolerated_failures").asInt()).isZero();
+    assertThat(created.get("retention_policies").asDouble()).isEqualTo(0.5);
+    assertThat(server.directory().resolve("deep/er/broker-1")).isDirectory();
     JsonNode topic = api.post("/topic", "{\"name\":\"t\",\"cluster\":\"one\"}").ok(201);
     assertThat(topic.get("partitions")).hasSize(2);
     assertThat(topic.get("retention_policies").asDouble()).isEqualTo(0.5);
 
-    Answer removed = api.delete("/cluster/one");
+    Response removed = api.delete("/cluster/one");
 
     assertThat(removed.status()).isEqualTo(204);
     assertThat(removed.text()).isEmpty();
-    assertThat(served.directory().resolve("deep/er")).doesNotExist();
+    assertThat(server.directory().resolve("deep/er")).doesNotExist();
     api.get("/cluster/one").problem(404, "cluster_not_found");
     api.delete("/cluster/one").problem(404, "cluster_not_found");
   }
@@ -163,7 +164,7 @@ class ClustersTest {
         "log_directory      | {\"name\":\"x\",\"log_directory\":5}",
         "brokers            | {\"name\":\"x\",\"brokers\":3}"
       })
-  void createsNothingOfABadCluster(String field, String body) throws IOException {
+  void rejectsInvalidClusterWithoutCreatingFiles(String field, String body) throws IOException {
     List<Path> before = files();
 
     api.post("/cluster", body).invalid(field);
@@ -173,19 +174,19 @@ class ClustersTest {
   }
 
   @Test
-  void createsNothingThroughASymbolicLink() throws IOException {
+  void rejectsLogDirectoryThroughSymbolicLink() throws IOException {
     Path outside = Files.createTempDirectory("outside");
-    Files.createSymbolicLink(served.directory().resolve("link"), outside);
+    Files.createSymbolicLink(server.directory().resolve("link"), outside);
 
     api.post("/cluster", "{\"name\":\"x\",\"log_directory\":\"link/x\"}").invalid("log_directory");
 
     assertThat(outside).isEmptyDirectory();
-    Files.delete(served.directory().resolve("link"));
+    Files.delete(server.directory().resolve("link"));
     Files.delete(outside);
   }
 
   @Test
-  void refusesAClusterOrADirectoryThatExists() {
+  void rejectsDuplicateClusterOrLogDirectory() {
     api.post("/cluster", "{\"name\":\"c1\",\"log_directory\":\"elsewhere\"}")
         .problem(409, "cluster_exists");
     api.post("/cluster", "{\"name\":\"c2\",\"log_directory\":\"c1\"}")
@@ -195,29 +196,32 @@ class ClustersTest {
   }
 
   @Test
-  void stopsAndStartsABrokerThatLeadsAgainThen() {
+  void restartedBrokerRegainsLeadership() {
     String broker = "/cluster/c1/brokers/3";
     api.post("/topic", "{\"name\":\"led\",\"cluster\":\"c1\",\"partitions\":3}").ok(201);
     List<JsonNode> leaders = leaders("led");
 
-    Answer stopped = api.post(broker + "/stop", "{\"mode\":\"crash\"}");
-    Answer again = api.post(broker + "/stop", null);
-    JsonNode seen = api.get("/cluster/c1").ok(200).get("brokers").get(2);
-    Answer started = api.post(broker + "/start", null);
+    Response stopped = api.post(broker + "/stop", "{\"mode\":\"crash\"}");
+    Response stoppedAgain = api.post(broker + "/stop", null);
+    JsonNode described = api.get("/cluster/c1").ok(200).get("brokers").get(2);
+    Response started = api.post(broker + "/start", null);
 
     assertThat(stopped.text()).isEqualTo("{\"id\":3,\"state\":\"stopped\"}\n");
-    assertThat(again.text()).isEqualTo(stopped.text());
-    assertThat(seen.get("state").asString()).isEqualTo("stopped");
+    assertThat(stoppedAgain.text()).isEqualTo(stopped.text());
+    assertThat(described.get("state").asString()).isEqualTo("stopped");
     assertThat(started.text()).isEqualTo("{\"id\":3,\"state\":\"running\"}\n");
     assertThat(api.post(broker + "/start", "{}").text()).isEqualTo(started.text());
     assertThat(api.post(broker + "/stop", "{\"mode\":\"clean\"}").text()).isEqualTo(stopped.text());
     assertThat(api.post(broker + "/start", null).text()).isEqualTo(started.text());
     await().until(() -> leaders("led"), leaders::equals);
-    // A group has no leader while it goes back to this broker, and other groups may go later.
+    // A group is leaderless while leadership returns to this broker, and other groups may transfer
+    // later.
     await().untilAsserted(() -> api.get("/health/ready").ok(200));
   }
 
-  /** Of its partitions; null where there is none just then. */
+  /**
+   * Returns the leader of each partition, or a JSON null for a partition that currently has none.
+   */
   private static List<JsonNode> leaders(String topic) {
     return api.get("/topic/" + topic + "?cluster=c1").ok(200).get("partitions").values().stream()
         .map(partition -> partition.get("leader"))
@@ -225,7 +229,7 @@ class ClustersTest {
   }
 
   @Test
-  void refusesToStopWhatIsNotThere() {
+  void rejectsInvalidBrokerStopAndStartRequests() {
     api.post("/cluster/c1/brokers/1/stop", "{\"mode\":\"kick\"}").invalid("mode");
     api.post("/cluster/c1/brokers/1/stop", "{\"how\":\"clean\"}").invalid("how");
     api.post("/cluster/c1/brokers/x/stop", null).invalid("id");
@@ -235,8 +239,8 @@ class ClustersTest {
   }
 
   @Test
-  void makesShowsChangesAndRemovesATopic() {
-    JsonNode made =
+  void createsDescribesAltersAndDeletesTopic() {
+    JsonNode created =
         api.post(
                 "/topic",
                 "{\"name\":\"liked\",\"cluster\":\"c1\",\"partitions\":2,\"retention_policies\":-1,"
@@ -244,15 +248,15 @@ class ClustersTest {
                     + "\"cleanup_policy\":\"delete\",\"max_record_bytes\":3145728}")
             .ok(201);
     api.post("/events", "{\"topic\":\"liked\",\"partition\":1,\"value\":1}").ok(201);
-    JsonNode shown = api.get("/topic/liked?cluster=c1").ok(200);
+    JsonNode described = api.get("/topic/liked?cluster=c1").ok(200);
 
-    assertThat(made.get("topic_id").asString()).hasSize(36);
-    assertThat(made.get("cluster").asString()).isEqualTo("c1");
-    assertThat(made.get("retention_policies").asInt()).isEqualTo(-1);
-    assertThat(made.get("retention_bytes").asInt()).isEqualTo(1000000);
-    assertThat(made.get("compression").asString()).isEqualTo("zstd");
-    assertThat(shown.get("topic_id")).isEqualTo(made.get("topic_id"));
-    JsonNode partition = shown.get("partitions").get(1);
+    assertThat(created.get("topic_id").asString()).hasSize(36);
+    assertThat(created.get("cluster").asString()).isEqualTo("c1");
+    assertThat(created.get("retention_policies").asInt()).isEqualTo(-1);
+    assertThat(created.get("retention_bytes").asInt()).isEqualTo(1000000);
+    assertThat(created.get("compression").asString()).isEqualTo("zstd");
+    assertThat(described.get("topic_id")).isEqualTo(created.get("topic_id"));
+    JsonNode partition = described.get("partitions").get(1);
     assertThat(partition.get("leader").asInt()).isBetween(1, 3);
     assertThat(partition.get("replicas")).hasSize(3);
     assertThat(partition.get("start_offset").asInt()).isZero();
@@ -262,7 +266,7 @@ class ClustersTest {
     assertThat(api.get("/cluster/c1").ok(200).get("topics").toString()).contains("\"liked\"");
     assertThat(api.get("/topic?cluster=c1").ok(200).get("topics").toString()).contains("\"liked\"");
 
-    JsonNode changed =
+    JsonNode altered =
         api.send(
                 "PATCH",
                 "/topic/liked",
@@ -271,16 +275,17 @@ class ClustersTest {
             .ok(200);
     api.send("PATCH", "/topic/liked", "{\"partitions\":3}")
         .problem(422, "partitions_cannot_shrink");
-    JsonNode back = api.send("PATCH", "/topic/liked", "{\"cleanup_policy\":\"delete\"}").ok(200);
+    JsonNode reverted =
+        api.send("PATCH", "/topic/liked", "{\"cleanup_policy\":\"delete\"}").ok(200);
     api.send("PATCH", "/topic/liked", "{\"segment_bytes\":1}").invalid("segment_bytes");
 
-    assertThat(changed.get("partitions")).hasSize(4);
-    assertThat(changed.get("compression").asString()).isEqualTo("none");
-    assertThat(changed.get("max_record_bytes").asInt()).isEqualTo(9);
-    assertThat(changed.get("segment_bytes").asInt()).isEqualTo(65_536);
-    assertThat(changed.get("cleanup_policy").asString()).isEqualTo("compact,delete");
-    assertThat(back.get("cleanup_policy").asString()).isEqualTo("delete");
-    assertThat(changed.get("retention_bytes").asInt()).isEqualTo(1000000);
+    assertThat(altered.get("partitions")).hasSize(4);
+    assertThat(altered.get("compression").asString()).isEqualTo("none");
+    assertThat(altered.get("max_record_bytes").asInt()).isEqualTo(9);
+    assertThat(altered.get("segment_bytes").asInt()).isEqualTo(65_536);
+    assertThat(altered.get("cleanup_policy").asString()).isEqualTo("compact,delete");
+    assertThat(reverted.get("cleanup_policy").asString()).isEqualTo("delete");
+    assertThat(altered.get("retention_bytes").asInt()).isEqualTo(1000000);
 
     assertThat(api.delete("/topic/liked").status()).isEqualTo(204);
     api.get("/topic/liked").problem(404, "topic_not_found");
@@ -288,7 +293,7 @@ class ClustersTest {
   }
 
   @Test
-  void deletesTheOldestEventsOfATopic() {
+  void deletesOldestEventsOfTopic() {
     api.post("/topic", "{\"name\":\"worn\",\"partitions\":2,\"cluster\":\"c1\"}").ok(201);
     api.post("/topic", "{\"name\":\"kept\",\"cleanup_policy\":\"compact\",\"cluster\":\"c1\"}")
         .ok(201);
@@ -297,15 +302,15 @@ class ClustersTest {
             "{\"topic\":\"worn\",\"events\":[{\"partition\":1},{\"partition\":1},{\"partition\":1}]}")
         .ok(201);
 
-    JsonNode some = api.delete("/topic/worn/events?partition=1&before=2").ok(200);
-    JsonNode all = api.delete("/topic/worn/events").ok(200);
+    JsonNode partialDeletion = api.delete("/topic/worn/events?partition=1&before=2").ok(200);
+    JsonNode fullDeletion = api.delete("/topic/worn/events").ok(200);
 
-    assertThat(some.toString())
+    assertThat(partialDeletion.toString())
         .isEqualTo(
             "{\"topic\":\"worn\",\"partitions\":[{\"partition\":1,\"start_offset\":2,"
                 + "\"end_offset\":3}]}");
-    assertThat(all.get("partitions").get(0).get("start_offset").asInt()).isZero();
-    assertThat(all.get("partitions").get(1).get("start_offset").asInt()).isEqualTo(3);
+    assertThat(fullDeletion.get("partitions").get(0).get("start_offset").asInt()).isZero();
+    assertThat(fullDeletion.get("partitions").get(1).get("start_offset").asInt()).isEqualTo(3);
     api.delete("/topic/worn/events?partition=1&before=4").problem(422, "offset_beyond_end");
     api.delete("/topic/worn/events?partition=2").problem(422, "partition_out_of_range");
     api.delete("/topic/worn/events?before=1").invalid("before");
@@ -335,16 +340,16 @@ class ClustersTest {
         "400 | max_record_bytes   | {\"name\":\"x\",\"max_record_bytes\":0}",
         "400 | replicas           | {\"name\":\"x\",\"replicas\":3}"
       })
-  void createsNothingOfABadTopic(int status, String field, String body) {
-    Answer answer = api.post("/topic", body);
+  void rejectsInvalidTopicWithoutCreatingIt(int status, String field, String body) {
+    Response response = api.post("/topic", body);
 
-    assertThat(answer.status()).as(answer.text()).isEqualTo(status);
-    assertThat(answer.json().path("field").asString("")).isEqualTo(field);
+    assertThat(response.status()).as(response.text()).isEqualTo(status);
+    assertThat(response.json().path("field").asString("")).isEqualTo(field);
     api.get("/topic/x").problem(404, "topic_not_found");
   }
 
   @Test
-  void asksForTheClusterWhereItIsAmbiguous() {
+  void ambiguousRequestRequiresClusterName() {
     api.post("/cluster", "{\"name\":\"c3\",\"num_brokers\":1}").ok(201);
     api.post("/topic", "{\"name\":\"twice\",\"cluster\":\"c1\"}").ok(201);
     api.post("/topic", "{\"name\":\"twice\",\"cluster\":\"c3\"}").ok(201);
@@ -367,7 +372,7 @@ class ClustersTest {
   }
 
   @Test
-  void saysThatItLivesAndIsReady() {
+  void reportsLivenessAndReadiness() {
     assertThat(api.get("/health/live").ok(200).get("status").asString()).isEqualTo("live");
     assertThat(api.get("/health/ready").ok(200).get("status").asString()).isEqualTo("ready");
     assertThat(api.get("/health/ready?scope=node").ok(200).get("status").asString())
@@ -378,7 +383,7 @@ class ClustersTest {
   }
 
   private static List<Path> files() throws IOException {
-    try (Stream<Path> files = Files.list(served.directory())) {
+    try (Stream<Path> files = Files.list(server.directory())) {
       return files.sorted().toList();
     }
   }

@@ -29,12 +29,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of the console, as a browser gets them. */
+/** Tests how the static files of the web console are served. */
 class ConsoleTest {
   @RegisterExtension static final SharedDeployment DEPLOYMENT = new SharedDeployment();
 
-  private static final String BROWSER = "text/html,application/xhtml+xml,*/*;q=0.8";
-  private static final Pattern LOADED =
+  private static final String BROWSER_ACCEPT = "text/html,application/xhtml+xml,*/*;q=0.8";
+  private static final Pattern ASSET_REFERENCE =
       Pattern.compile("(?:src|href)=\"console/([^\"]+)\"|(?:from|import) ?\\(?'\\./([^']+)'");
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
 
@@ -51,31 +51,31 @@ class ConsoleTest {
   }
 
   @Test
-  void everyFileThatThePageLoadsIsServed() throws Exception {
-    Deque<String> next = new ArrayDeque<>(List.of("index.html"));
+  void servesEveryAssetThatPageReferences() throws Exception {
+    Deque<String> pending = new ArrayDeque<>(List.of("index.html"));
     Set<String> loaded = new HashSet<>();
-    while (!next.isEmpty()) {
-      String name = next.pop();
+    while (!pending.isEmpty()) {
+      String name = pending.pop();
       if (loaded.add(name)) {
-        HttpResponse<byte[]> answer = get("/console/" + name);
-        assertThat(answer.statusCode()).as(name).isEqualTo(200);
-        next.addAll(loadedBy(new String(answer.body(), StandardCharsets.UTF_8)));
+        HttpResponse<byte[]> response = get("/console/" + name);
+        assertThat(response.statusCode()).as(name).isEqualTo(200);
+        pending.addAll(referencedAssets(new String(response.body(), StandardCharsets.UTF_8)));
       }
     }
 
     assertThat(loaded).containsExactlyInAnyOrder("index.html", "bundle.js", "bundle.css");
   }
 
-  private static Set<String> loadedBy(String text) {
-    return LOADED
+  private static Set<String> referencedAssets(String text) {
+    return ASSET_REFERENCE
         .matcher(text)
         .results()
-        .map(found -> found.group(1) == null ? found.group(2) : found.group(1))
+        .map(match -> match.group(1) == null ? match.group(2) : match.group(1))
         .collect(toSet());
   }
 
   @Test
-  void aBrowserRunsThePageUnderItsPolicy(@TempDir Path directory) throws Exception {
+  void pageRendersInBrowserUnderContentSecurityPolicy(@TempDir Path directory) throws Exception {
     Optional<Path> browser = Chromium.find();
     assumeThat(browser).as("no Chromium or Chrome on the PATH").isPresent();
     try (Chromium chromium =
@@ -88,17 +88,17 @@ class ConsoleTest {
   }
 
   @Test
-  void aBrowserGetsThePageWhereOthersGetText() throws Exception {
+  void rootReturnsHtmlToBrowsersAndPlainTextOtherwise() throws Exception {
     HttpResponse<byte[]> page = get("/console");
 
     assertThat(page.headers().firstValue("Content-Type")).hasValue("text/html; charset=utf-8");
-    assertThat(get("/", "Accept", BROWSER).body()).isEqualTo(page.body());
+    assertThat(get("/", "Accept", BROWSER_ACCEPT).body()).isEqualTo(page.body());
     assertThat(get("/").headers().firstValue("Content-Type")).hasValue("text/plain; charset=utf-8");
   }
 
   @Test
-  void thePageMayRunOnlyScriptsOfTheServer() throws Exception {
-    HttpResponse<byte[]> page = get("/", "Accept", BROWSER);
+  void contentSecurityPolicyAllowsOnlySameOriginScripts() throws Exception {
+    HttpResponse<byte[]> page = get("/", "Accept", BROWSER_ACCEPT);
 
     assertThat(page.headers().firstValue("Content-Security-Policy").orElseThrow())
         .contains("default-src 'none'", "script-src 'self'", "frame-ancestors 'none'")
@@ -111,30 +111,31 @@ class ConsoleTest {
   }
 
   @Test
-  void aFileIsSentAgainOnlyIfItIsAnotherOne() throws Exception {
-    String tag = get("/console/bundle.js").headers().firstValue("ETag").orElseThrow();
+  void returnsNotModifiedForMatchingEtag() throws Exception {
+    String etag = get("/console/bundle.js").headers().firstValue("ETag").orElseThrow();
 
-    HttpResponse<byte[]> known = get("/console/bundle.js", "If-None-Match", "W/\"1\", " + tag);
-    HttpResponse<byte[]> other = get("/console/bundle.js", "If-None-Match", "\"1\"");
+    HttpResponse<byte[]> matching = get("/console/bundle.js", "If-None-Match", "W/\"1\", " + etag);
+    HttpResponse<byte[]> mismatching = get("/console/bundle.js", "If-None-Match", "\"1\"");
 
-    assertThat(known.statusCode()).isEqualTo(304);
-    assertThat(known.body()).isEmpty();
-    assertThat(known.headers().firstValue("ETag")).hasValue(tag);
-    assertThat(other.statusCode()).isEqualTo(200);
+    assertThat(matching.statusCode()).isEqualTo(304);
+    assertThat(matching.body()).isEmpty();
+    assertThat(matching.headers().firstValue("ETag")).hasValue(etag);
+    assertThat(mismatching.statusCode()).isEqualTo(200);
   }
 
   @Test
-  void aFileIsCompressedForWhoAsks() throws Exception {
-    HttpResponse<byte[]> zipped = get("/console/bundle.js", "Accept-Encoding", "gzip, deflate, br");
+  void compressesAssetIfClientAcceptsGzip() throws Exception {
+    HttpResponse<byte[]> compressed =
+        get("/console/bundle.js", "Accept-Encoding", "gzip, deflate, br");
 
-    assertThat(zipped.headers().firstValue("Content-Encoding")).hasValue("gzip");
-    assertThat(new GZIPInputStream(new ByteArrayInputStream(zipped.body())).readAllBytes())
+    assertThat(compressed.headers().firstValue("Content-Encoding")).hasValue("gzip");
+    assertThat(new GZIPInputStream(new ByteArrayInputStream(compressed.body())).readAllBytes())
         .isEqualTo(get("/console/bundle.js").body())
-        .hasSizeGreaterThan(zipped.body().length);
+        .hasSizeGreaterThan(compressed.body().length);
   }
 
   @Test
-  void noOtherFileIsServed() throws IOException {
+  void rejectsUnknownAssetsAndPathTraversal() throws IOException {
     Api api = DEPLOYMENT.api();
 
     api.get("/console/none.js").problem(404, "route_not_found");

@@ -15,11 +15,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /consumer}, end to end over a real deployment of two clusters. */
+/** End-to-end tests of {@code /consumer}, on a deployment with two clusters. */
 class ConsumersTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void createTopics() {
@@ -39,35 +39,40 @@ class ConsumersTest {
   }
 
   @Test
-  void makesAConsumerOfSeveralTopics() {
-    JsonNode made = make("{\"topics\":[\"seen\",\"likes\"]}");
-    long id = made.get("consumer_id").asLong();
+  void createsConsumerOfMultipleTopics() {
+    JsonNode created = createConsumer("{\"topics\":[\"seen\",\"likes\"]}");
+    long id = created.get("consumer_id").asLong();
 
-    assertThat(made.propertyNames())
+    assertThat(created.propertyNames())
         .containsExactly("consumer_id", "group", "generation", "assignment", "revoking");
-    assertThat(made.get("group").asString()).isEqualTo("consumer-" + id);
-    assertThat(made.get("generation").asInt()).isEqualTo(1);
-    assertThat(made.get("assignment")).hasSize(6);
-    assertThat(made.get("assignment").get(0).propertyNames()).containsExactly("topic", "partition");
+    assertThat(created.get("group").asString()).isEqualTo("consumer-" + id);
+    assertThat(created.get("generation").asInt()).isEqualTo(1);
+    assertThat(created.get("assignment")).hasSize(6);
+    assertThat(created.get("assignment").get(0).propertyNames())
+        .containsExactly("topic", "partition");
     assertThat(api.get("/events?consumer_id=" + id).ok(200).get("events")).hasSize(3);
   }
 
   @Test
-  void readsNothingOfPausedPartitionsAndKeepsThePositions() {
-    long id = make("{\"topics\":[\"likes\"],\"auto_commit\":false}").get("consumer_id").asLong();
+  void pollSkipsPausedPartitionsAndKeepsTheirPositions() {
+    long id =
+        createConsumer("{\"topics\":[\"likes\"],\"auto_commit\":false}")
+            .get("consumer_id")
+            .asLong();
     String poll = "{\"consumer_id\":" + id + ",\"paused\":[{\"topic\":\"likes\",\"partition\":0}]";
 
     JsonNode paused = api.send("GET", "/events", poll + "}").ok(200);
-    JsonNode still =
+    JsonNode stillPaused =
         api.send("GET", "/events", poll + ",\"cursor\":" + paused.get("cursor") + "}").ok(200);
     JsonNode resumed =
-        api.get("/events?consumer_id=" + id + "&cursor=" + still.get("cursor").asString()).ok(200);
+        api.get("/events?consumer_id=" + id + "&cursor=" + stillPaused.get("cursor").asString())
+            .ok(200);
 
     assertThat(paused.get("events"))
         .singleElement()
         .satisfies(event -> assertThat(event.get("partition").asInt()).isEqualTo(1));
     assertThat(paused.get("assignment")).hasSize(3);
-    assertThat(still.get("events")).isEmpty();
+    assertThat(stillPaused.get("events")).isEmpty();
     assertThat(resumed.get("events"))
         .extracting(event -> event.get("value").asInt())
         .containsExactly(1, 2);
@@ -76,16 +81,17 @@ class ConsumersTest {
   }
 
   @Test
-  void showsAConsumerAsItWasMade() {
+  void describeReturnsConsumerSettings() {
     long id =
-        make("{\"topics\":[\"both\"],\"cluster\":\"c2\",\"group\":\"shown\",\"from\":\"latest\","
-                + "\"session_timeout_ms\":1000,\"auto_commit\":false}")
+        createConsumer(
+                "{\"topics\":[\"both\"],\"cluster\":\"c2\",\"group\":\"shown\",\"from\":\"latest\","
+                    + "\"session_timeout_ms\":1000,\"auto_commit\":false}")
             .get("consumer_id")
             .asLong();
 
-    JsonNode seen = api.get("/consumer/" + id).ok(200);
+    JsonNode described = api.get("/consumer/" + id).ok(200);
 
-    assertThat(seen.propertyNames())
+    assertThat(described.propertyNames())
         .containsExactly(
             "consumer_id",
             "group",
@@ -99,63 +105,68 @@ class ConsumersTest {
             "assignment",
             "revoking",
             "created_at");
-    assertThat(seen.get("consumer_id").asLong()).isEqualTo(id).isGreaterThan(1L << 32);
-    assertThat(seen.get("cluster").asString()).isEqualTo("c2");
-    assertThat(seen.get("topics").get(0).asString()).isEqualTo("both");
-    assertThat(seen.get("from").asString()).isEqualTo("latest");
-    assertThat(seen.get("session_timeout_ms").asInt()).isEqualTo(1000);
-    assertThat(seen.get("auto_commit").asBoolean(true)).isFalse();
-    assertThat(seen.get("assignment")).hasSize(3);
-    assertThat(Instant.parse(seen.get("created_at").asString())).isBeforeOrEqualTo(Instant.now());
+    assertThat(described.get("consumer_id").asLong()).isEqualTo(id).isGreaterThan(1L << 32);
+    assertThat(described.get("cluster").asString()).isEqualTo("c2");
+    assertThat(described.get("topics").get(0).asString()).isEqualTo("both");
+    assertThat(described.get("from").asString()).isEqualTo("latest");
+    assertThat(described.get("session_timeout_ms").asInt()).isEqualTo(1000);
+    assertThat(described.get("auto_commit").asBoolean(true)).isFalse();
+    assertThat(described.get("assignment")).hasSize(3);
+    assertThat(Instant.parse(described.get("created_at").asString()))
+        .isBeforeOrEqualTo(Instant.now());
   }
 
   @Test
-  void listsConsumersWithTheOneThatAskedLastFirst() {
-    long first = make("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
-    long second = make("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
-    long asked = System.currentTimeMillis();
+  void listsMostRecentlyActiveConsumerFirst() {
+    long first =
+        createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
+    long second =
+        createConsumer("{\"topics\":[\"likes\"],\"group\":\"listed\"}").get("consumer_id").asLong();
+    long startMs = System.currentTimeMillis();
     Awaitility.await()
         .until(
             () -> {
               api.post("/consumer/" + first + "/heartbeat", "").ok(200);
-              JsonNode latest = listed("?group=listed&max_consumers=1");
+              JsonNode latest = listConsumers("?group=listed&max_consumers=1");
               return latest.size() == 1 && latest.get(0).get("consumer_id").asLong() == first;
             });
 
-    JsonNode both = listed("?cluster=c1&group=listed");
+    JsonNode consumers = listConsumers("?cluster=c1&group=listed");
 
-    assertThat(both)
-        .extracting(one -> one.get("consumer_id").asLong())
+    assertThat(consumers)
+        .extracting(consumer -> consumer.get("consumer_id").asLong())
         .containsExactly(first, second);
-    assertThat(Instant.parse(both.get(0).get("last_seen_at").asString()).toEpochMilli())
-        .isGreaterThanOrEqualTo(asked);
-    assertThat(both).extracting(one -> one.get("num_partitions").asInt()).contains(3);
-    assertThat(listed("?cluster=c2&group=listed")).isEmpty();
-    assertThat(listed("?max_consumers=10000").size()).isGreaterThan(1);
+    assertThat(Instant.parse(consumers.get(0).get("last_seen_at").asString()).toEpochMilli())
+        .isGreaterThanOrEqualTo(startMs);
+    assertThat(consumers)
+        .extracting(consumer -> consumer.get("num_partitions").asInt())
+        .contains(3);
+    assertThat(listConsumers("?cluster=c2&group=listed")).isEmpty();
+    assertThat(listConsumers("?max_consumers=10000").size()).isGreaterThan(1);
     api.get("/consumer?max_consumers=0").invalid("max_consumers");
     api.get("/consumer?max_consumers=10001").invalid("max_consumers");
     api.get("/consumer?cluster=c9").problem(404, "cluster_not_found");
   }
 
-  private static JsonNode listed(String query) {
+  private static JsonNode listConsumers(String query) {
     return api.get("/consumer" + query).ok(200).get("consumers");
   }
 
   @Test
-  void usesTheDefaultsAndKeepsATimeAsMilliseconds() {
-    long plain = make("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
-    long timed =
-        make("{\"topics\":[\"likes\"],\"from\":\"1970-01-01T00:00:01Z\"}")
+  void appliesDefaultsAndReturnsStartTimeInMilliseconds() {
+    long withDefaults = createConsumer("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
+    long withTimestamp =
+        createConsumer("{\"topics\":[\"likes\"],\"from\":\"1970-01-01T00:00:01Z\"}")
             .get("consumer_id")
             .asLong();
 
-    JsonNode seen = api.get("/consumer/" + plain).ok(200);
+    JsonNode described = api.get("/consumer/" + withDefaults).ok(200);
 
-    assertThat(seen.get("from").asString()).isEqualTo("earliest");
-    assertThat(seen.get("session_timeout_ms").asInt()).isEqualTo(45_000);
-    assertThat(seen.get("auto_commit").asBoolean()).isTrue();
-    assertThat(seen.get("active").asBoolean()).isTrue();
-    assertThat(api.get("/consumer/" + timed).ok(200).get("from").asLong()).isEqualTo(1000);
+    assertThat(described.get("from").asString()).isEqualTo("earliest");
+    assertThat(described.get("session_timeout_ms").asInt()).isEqualTo(45_000);
+    assertThat(described.get("auto_commit").asBoolean()).isTrue();
+    assertThat(described.get("active").asBoolean()).isTrue();
+    assertThat(api.get("/consumer/" + withTimestamp).ok(200).get("from").asLong()).isEqualTo(1000);
   }
 
   @ParameterizedTest
@@ -181,16 +192,17 @@ class ConsumersTest {
         "auto_commit        | {\"topics\":[\"likes\"],\"auto_commit\":\"yes\"}",
         "''                 | []"
       })
-  void namesTheFieldOfABadConsumer(String field, String body) {
-    Set<Long> before = consumers();
+  void reportsInvalidFieldOfCreateRequest(String field, String body) {
+    Set<Long> before = consumerIds();
 
     api.post("/consumer", body).invalid(field);
 
-    assertThat(before).containsAll(consumers()); // those of earlier tests expire meanwhile
+    // Not an equality check, because consumers of earlier tests may expire.
+    assertThat(before).containsAll(consumerIds());
   }
 
   @Test
-  void refusesMoreThanAHundredTopics() {
+  void rejectsMoreThan100Topics() {
     List<String> names = new ArrayList<>();
     for (int i = 0; i < 101; i++) {
       names.add("\"t" + i + "\"");
@@ -201,13 +213,13 @@ class ConsumersTest {
   }
 
   @Test
-  void refusesTopicsThatAreNotInOneCluster() {
+  void rejectsTopicsThatDoNotResolveToOneCluster() {
     JsonNode first =
         api.post("/consumer", "{\"topics\":[\"nope\"]}").problem(404, "topic_not_found");
     JsonNode second =
         api.post("/consumer", "{\"topics\":[\"likes\",\"elsewhere\"]}")
             .problem(404, "topic_not_found");
-    JsonNode unclear =
+    JsonNode ambiguous =
         api.post("/consumer", "{\"topics\":[\"both\"]}").problem(400, "cluster_required");
     api.post("/consumer", "{\"topics\":[\"both\"],\"cluster\":\"c9\"}")
         .problem(404, "cluster_not_found");
@@ -215,70 +227,74 @@ class ConsumersTest {
     assertThat(first.get("field").asString()).isEqualTo("topics");
     assertThat(first.get("index").asInt()).isZero();
     assertThat(second.get("index").asInt()).isEqualTo(1);
-    assertThat(unclear.get("candidates")).hasSize(2);
+    assertThat(ambiguous.get("candidates")).hasSize(2);
   }
 
   @Test
-  void deletesAConsumerAndGivesItsPartitionsToTheOthers() {
-    long leaver =
-        make("{\"topics\":[\"likes\"],\"group\":\"leaving\"}").get("consumer_id").asLong();
-    long stayer =
-        make("{\"topics\":[\"likes\"],\"group\":\"leaving\"}").get("consumer_id").asLong();
-    assertThat(api.get("/consumer/" + leaver).ok(200).get("revoking")).isNotEmpty();
+  void deletingConsumerReassignsItsPartitions() {
+    long deletedId =
+        createConsumer("{\"topics\":[\"likes\"],\"group\":\"leaving\"}")
+            .get("consumer_id")
+            .asLong();
+    long remainingId =
+        createConsumer("{\"topics\":[\"likes\"],\"group\":\"leaving\"}")
+            .get("consumer_id")
+            .asLong();
+    assertThat(api.get("/consumer/" + deletedId).ok(200).get("revoking")).isNotEmpty();
 
-    assertThat(api.delete("/consumer/" + leaver).status()).isEqualTo(204);
+    assertThat(api.delete("/consumer/" + deletedId).status()).isEqualTo(204);
 
-    JsonNode left = api.post("/consumer/" + stayer + "/heartbeat", "").ok(200);
-    assertThat(left.get("assignment")).hasSize(3);
-    assertThat(left.get("revoking")).isEmpty();
-    String gone = "/consumer/" + leaver;
-    api.delete(gone).problem(404, "consumer_not_found");
-    api.get(gone).problem(404, "consumer_not_found");
-    api.post(gone + "/heartbeat", "").problem(404, "consumer_not_found");
-    api.post(gone + "/seek", "{\"to\":\"latest\"}").problem(404, "consumer_not_found");
-    api.get("/events?consumer_id=" + leaver).problem(404, "consumer_not_found");
+    JsonNode heartbeat = api.post("/consumer/" + remainingId + "/heartbeat", "").ok(200);
+    assertThat(heartbeat.get("assignment")).hasSize(3);
+    assertThat(heartbeat.get("revoking")).isEmpty();
+    String deletedPath = "/consumer/" + deletedId;
+    api.delete(deletedPath).problem(404, "consumer_not_found");
+    api.get(deletedPath).problem(404, "consumer_not_found");
+    api.post(deletedPath + "/heartbeat", "").problem(404, "consumer_not_found");
+    api.post(deletedPath + "/seek", "{\"to\":\"latest\"}").problem(404, "consumer_not_found");
+    api.get("/events?consumer_id=" + deletedId).problem(404, "consumer_not_found");
   }
 
   @Test
-  void takesAHeartbeatWithAndWithoutABody() {
-    long id = make("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
+  void acceptsHeartbeatWithOrWithoutBody() {
+    long id = createConsumer("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
 
-    JsonNode beat = api.post("/consumer/" + id + "/heartbeat", "{}").ok(200);
+    JsonNode heartbeat = api.post("/consumer/" + id + "/heartbeat", "{}").ok(200);
 
-    assertThat(beat.propertyNames())
+    assertThat(heartbeat.propertyNames())
         .containsExactly("consumer_id", "group", "generation", "assignment", "revoking");
-    assertThat(beat.get("generation").asInt()).isEqualTo(1);
+    assertThat(heartbeat.get("generation").asInt()).isEqualTo(1);
     api.send("POST", "/consumer/" + id + "/heartbeat", null).ok(200);
     api.post("/consumer/" + id + "/heartbeat", "{\"now\":1}").invalid("now");
     api.post("/consumer/" + id + "/heartbeat?now=1", "").invalid("now");
   }
 
   @Test
-  void seeksToOffsetsAndPlaces() {
-    long id = make("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
-    String seek = "/consumer/" + id + "/seek";
-    String read = "/events?consumer_id=" + id;
-    assertThat(api.get(read).ok(200).get("events")).hasSize(3);
+  void seeksToOffsetTimestampEarliestAndLatest() {
+    long id = createConsumer("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
+    String seekPath = "/consumer/" + id + "/seek";
+    String pollPath = "/events?consumer_id=" + id;
+    assertThat(api.get(pollPath).ok(200).get("events")).hasSize(3);
 
-    JsonNode moved =
-        api.post(seek, "{\"offsets\":[{\"topic\":\"likes\",\"partition\":0,\"offset\":1}]}")
+    JsonNode seekResult =
+        api.post(seekPath, "{\"offsets\":[{\"topic\":\"likes\",\"partition\":0,\"offset\":1}]}")
             .ok(200);
-    assertThat(api.get(read).ok(200).get("events")).hasSize(1);
-    JsonNode earliest = api.post(seek, "{\"to\":\"earliest\"}").ok(200);
-    assertThat(api.get(read).ok(200).get("events")).hasSize(3);
-    api.post(seek, "{\"to\":0}").ok(200);
-    assertThat(api.get(read).ok(200).get("events")).hasSize(3);
-    api.post(seek, "{\"to\":\"1970-01-01T00:00:01Z\"}").ok(200);
-    api.post(seek, "{\"to\":\"latest\"}").ok(200);
-    assertThat(api.get(read).ok(200).get("events")).isEmpty();
-    api.post(seek, "{\"offsets\":[{\"partition\":1,\"offset\":0}]}").ok(200);
-    assertThat(api.get(read).ok(200).get("events")).hasSize(1);
+    assertThat(api.get(pollPath).ok(200).get("events")).hasSize(1);
+    JsonNode earliest = api.post(seekPath, "{\"to\":\"earliest\"}").ok(200);
+    assertThat(api.get(pollPath).ok(200).get("events")).hasSize(3);
+    api.post(seekPath, "{\"to\":0}").ok(200);
+    assertThat(api.get(pollPath).ok(200).get("events")).hasSize(3);
+    api.post(seekPath, "{\"to\":\"1970-01-01T00:00:01Z\"}").ok(200);
+    api.post(seekPath, "{\"to\":\"latest\"}").ok(200);
+    assertThat(api.get(pollPath).ok(200).get("events")).isEmpty();
+    api.post(seekPath, "{\"offsets\":[{\"partition\":1,\"offset\":0}]}").ok(200);
+    assertThat(api.get(pollPath).ok(200).get("events")).hasSize(1);
 
-    assertThat(moved.propertyNames()).containsExactly("consumer_id", "group", "positions");
-    assertThat(moved.get("positions")).hasSize(1);
-    assertThat(moved.get("positions").get(0).propertyNames())
+    assertThat(seekResult.propertyNames()).containsExactly("consumer_id", "group", "positions");
+    assertThat(seekResult.get("positions")).hasSize(1);
+    assertThat(seekResult.get("positions").get(0).propertyNames())
         .containsExactly("topic", "partition", "offset");
-    assertThat(moved.get("positions").get(0).get("offset").asInt()).isEqualTo(1);
+    assertThat(seekResult.get("positions").get(0).get("offset").asInt()).isEqualTo(1);
     assertThat(earliest.get("positions")).hasSize(3);
   }
 
@@ -303,33 +319,41 @@ class ConsumersTest {
         "partition            |"
             + " {\"offsets\":[{\"partition\":0,\"offset\":0},{\"partition\":0,\"offset\":1}]}"
       })
-  void namesTheFieldOfABadSeek(String field, String body) {
-    long id = make("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
+  void reportsInvalidFieldOfSeekRequest(String field, String body) {
+    long id = createConsumer("{\"topics\":[\"likes\"]}").get("consumer_id").asLong();
 
     api.post("/consumer/" + id + "/seek", body).invalid(field);
   }
 
   @Test
-  void refusesASeekToWhatIsNotThere() {
-    String one = "{\"offsets\":[{%s\"partition\":%d,\"offset\":%d}]}";
-    long id = make("{\"topics\":[\"likes\"],\"group\":\"seeking\"}").get("consumer_id").asLong();
-    long late = make("{\"topics\":[\"likes\"],\"group\":\"seeking\"}").get("consumer_id").asLong();
-    long broad = make("{\"topics\":[\"likes\",\"seen\"]}").get("consumer_id").asLong();
+  void rejectsSeekToInvalidOffsetOrUnassignedPartition() {
+    String template = "{\"offsets\":[{%s\"partition\":%d,\"offset\":%d}]}";
+    long id =
+        createConsumer("{\"topics\":[\"likes\"],\"group\":\"seeking\"}")
+            .get("consumer_id")
+            .asLong();
+    long unassignedId =
+        createConsumer("{\"topics\":[\"likes\"],\"group\":\"seeking\"}")
+            .get("consumer_id")
+            .asLong();
+    long multiTopicId =
+        createConsumer("{\"topics\":[\"likes\",\"seen\"]}").get("consumer_id").asLong();
 
-    api.post("/consumer/" + id + "/seek", one.formatted("", 0, 99))
+    api.post("/consumer/" + id + "/seek", template.formatted("", 0, 99))
         .problem(422, "offset_beyond_end");
-    api.post("/consumer/" + id + "/seek", one.formatted("", 3, 0))
+    api.post("/consumer/" + id + "/seek", template.formatted("", 3, 0))
         .problem(422, "partition_out_of_range");
-    api.post("/consumer/" + late + "/seek", one.formatted("", 0, 0)).problem(409, "not_assigned");
-    api.post("/consumer/" + id + "/seek", one.formatted("\"topic\":\"seen\",", 0, 0))
+    api.post("/consumer/" + unassignedId + "/seek", template.formatted("", 0, 0))
         .problem(409, "not_assigned");
-    api.post("/consumer/" + id + "/seek", one.formatted("\"topic\":\"nope\",", 0, 0))
+    api.post("/consumer/" + id + "/seek", template.formatted("\"topic\":\"seen\",", 0, 0))
+        .problem(409, "not_assigned");
+    api.post("/consumer/" + id + "/seek", template.formatted("\"topic\":\"nope\",", 0, 0))
         .problem(404, "topic_not_found");
-    api.post("/consumer/" + broad + "/seek", one.formatted("", 0, 0)).invalid("topic");
+    api.post("/consumer/" + multiTopicId + "/seek", template.formatted("", 0, 0)).invalid("topic");
   }
 
   @Test
-  void refusesOtherIdsFieldsAndMethods() {
+  void rejectsUnknownIdsFieldsAndMethods() {
     for (String id : List.of("0", "4711", "999999999999999999")) {
       api.get("/consumer/" + id).problem(404, "consumer_not_found");
       api.delete("/consumer/" + id).problem(404, "consumer_not_found");
@@ -345,20 +369,23 @@ class ConsumersTest {
     api.delete("/consumer/1/seek").problem(405, "method_not_allowed");
   }
 
-  private static JsonNode make(String body) {
+  private static JsonNode createConsumer(String body) {
     return api.post("/consumer", body).ok(201);
   }
 
-  /** The ids of all consumers: each one that was made is a member of a group. */
-  private static Set<Long> consumers() {
+  /** Returns the ids of all consumers, by listing the members of every group. */
+  private static Set<Long> consumerIds() {
     Set<Long> ids = new HashSet<>();
     for (JsonNode group : api.get("/group").ok(200).get("groups")) {
       String path =
           "/group/%s?cluster=%s"
               .formatted(group.get("group").asString(), group.get("cluster").asString());
-      Api.Answer answer = api.get(path);
-      if (answer.status() != 404) { // its last member may have expired since
-        answer.ok(200).get("members").forEach(one -> ids.add(one.get("consumer_id").asLong()));
+      Api.Response response = api.get(path);
+      if (response.status() != 404) { // the group's last member may have expired
+        response
+            .ok(200)
+            .get("members")
+            .forEach(consumer -> ids.add(consumer.get("consumer_id").asLong()));
       }
     }
     return ids;

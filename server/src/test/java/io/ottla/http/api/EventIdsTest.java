@@ -31,27 +31,27 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Events with ids, end to end over a real deployment. In the JSON here, {@code '} stands for a
- * quote.
+ * End-to-end tests of deduplication by event id. JSON literals use single quotes in place of double
+ * quotes.
  */
 class EventIdsTest {
-  private static final String KEY = "Idempotency-Key";
-  private static final String[] LINES = {"Content-Type", "application/x-ndjson"};
+  private static final String IDEMPOTENCY_KEY = "Idempotency-Key";
+  private static final String[] NDJSON = {"Content-Type", "application/x-ndjson"};
 
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private Api api = served.api();
+  private Api api = server.api();
   private String topic = "t-" + UUID.randomUUID();
 
   @BeforeAll
   static void createCluster() {
-    served.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    server.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"create_time", "log_append_time"})
-  void aRepetitionGetsTheFirstAnswerInEachForm(String timestampType) {
-    create("'partitions':7,'timestamp_type':'" + timestampType + "'");
+  void duplicateReturnsOriginalResultInEveryRequestFormat(String timestampType) {
+    createTopic("'partitions':7,'timestamp_type':'" + timestampType + "'");
 
     String first = publish("{'id':'o-1','value':5,'timestamp':9}").ok(201).toString();
 
@@ -59,73 +59,73 @@ class EventIdsTest {
     assertThat(
             List.of(
                 publish("{'value':5,'id':'o-1','headers':{'try':'2'}}"),
-                publish("{'value':5}", KEY, "o-1"),
-                publish("{'value':5}", KEY, "\"o-1\""),
-                publish("5", KEY, "o-1", "Content-Type", "application/octet-stream")))
-        .extracting(answer -> answer.ok(201).toString())
+                publish("{'value':5}", IDEMPOTENCY_KEY, "o-1"),
+                publish("{'value':5}", IDEMPOTENCY_KEY, "\"o-1\""),
+                publish("5", IDEMPOTENCY_KEY, "o-1", "Content-Type", "application/octet-stream")))
+        .extracting(response -> response.ok(201).toString())
         .containsOnly(first.replace("true", json("true,'repeated':true")));
-    JsonNode events = events();
+    JsonNode events = readEvents();
     assertThat(events).hasSize(1);
     assertThat(events.at("/0/headers")).hasToString(json("{'ottla-id':'o-1'}"));
     assertThat(first).contains(json("'timestamp':" + events.at("/0/timestamp") + ","));
   }
 
   @Test
-  void aBatchAppendsOnlyItsNewEventsInTheirOrder() {
-    create("'partitions':1");
+  void batchAppendsOnlyNewEventsInOrder() {
+    createTopic("'partitions':1");
     publish("{'id':'b','value':2}").ok(201);
 
-    JsonNode answer =
+    JsonNode response =
         publish(
                 "{'events':[{'id':'a','value':1},{'id':'b','value':2},{'value':3},{'id':'a','value':1},{'value':3}]}")
             .ok(201);
 
-    assertThat(answer.get("events"))
-        .extracting(each -> each.get("offset") + (each.has("repeated") ? " again" : ""))
+    assertThat(response.get("events"))
+        .extracting(event -> event.get("offset") + (event.has("repeated") ? " again" : ""))
         .containsExactly("1", "0 again", "2", "1 again", "3");
-    assertThat(values()).containsExactly(2, 1, 3, 3);
+    assertThat(readValues()).containsExactly(2, 1, 3, 3);
   }
 
   @Test
-  void linesAndArraysGoOnWhereTheyStopped() {
-    create("'partitions':1");
-    publish("{'id':'a','value':1}\nbroken", LINES).problem(400, "invalid_request");
-    String both = "{'id':'b','value':2},{'id':'a','value':1}";
+  void retriedNdjsonAndArrayUploadsSkipAppendedEvents() {
+    createTopic("'partitions':1");
+    publish("{'id':'a','value':1}\nbroken", NDJSON).problem(400, "invalid_request");
+    String twoEvents = "{'id':'b','value':2},{'id':'a','value':1}";
     String expected =
         json(
             "'count':2,'repeated':%d,'id_window_ms':86400000,'partitions':{'0':{'first':0,'last':1,'count':2}}}");
 
-    assertThat(publish(both.replace("},", "}\n"), LINES).ok(201).toString())
+    assertThat(publish(twoEvents.replace("},", "}\n"), NDJSON).ok(201).toString())
         .endsWith(expected.formatted(1));
-    assertThat(publish("[" + both + "]").ok(201).toString()).endsWith(expected.formatted(2));
-    assertThat(publish("{'results':'partitions','events':[" + both + "]}").ok(201).toString())
+    assertThat(publish("[" + twoEvents + "]").ok(201).toString()).endsWith(expected.formatted(2));
+    assertThat(publish("{'results':'partitions','events':[" + twoEvents + "]}").ok(201).toString())
         .endsWith(expected.formatted(2));
-    assertThat(values()).containsExactly(1, 2);
+    assertThat(readValues()).containsExactly(1, 2);
   }
 
   @Test
-  void theHeaderNumbersSeveralEvents() {
-    create("'partitions':3");
-    publish("{'events':[{'value':1},{'value':1}]}", KEY, "k").ok(201);
+  void idempotencyKeyDerivesIdForEachEventOfBatch() {
+    createTopic("'partitions':3");
+    publish("{'events':[{'value':1},{'value':1}]}", IDEMPOTENCY_KEY, "k").ok(201);
 
     assertThat(
-            publish("[{'value':1},{'value':1},{'value':1}]", KEY, "k")
+            publish("[{'value':1},{'value':1},{'value':1}]", IDEMPOTENCY_KEY, "k")
                 .ok(201)
                 .get("repeated")
                 .asInt())
         .isEqualTo(2);
-    assertThat(events().findValuesAsString("ottla-id"))
+    assertThat(readEvents().findValuesAsString("ottla-id"))
         .containsExactlyInAnyOrder("k#0", "k#1", "k#2");
   }
 
   @Test
-  void anotherEventUnderAUsedIdIsRefusedWithItsPartition() {
-    create("'partitions':2");
+  void reusedIdWithDifferentContentFailsOnlyEventsOfItsPartition() {
+    createTopic("'partitions':2");
     publish("{'id':'a','partition':0,'value':1}").ok(201);
 
     assertThat(publish("{'id':'a','partition':0,'value':2}").problem(422, "id_reused").toString())
         .endsWith(json("'retriable':false,'id':'a','appended':false}"));
-    publish("{'id':'a','partition':0,'key':'','value':1}", LINES).problem(422, "id_reused");
+    publish("{'id':'a','partition':0,'key':'','value':1}", NDJSON).problem(422, "id_reused");
     publish("{'events':[{'id':'z','value':1},{'id':'z','value':2}]}").problem(422, "id_reused");
     JsonNode mixed =
         publish(
@@ -133,14 +133,14 @@ class EventIdsTest {
             .ok(207);
 
     assertThat(mixed.get("events"))
-        .extracting(each -> each.at("/error/id").asString(""))
+        .extracting(event -> event.at("/error/id").asString(""))
         .containsExactly("a", "a", "");
-    assertThat(values()).containsExactlyInAnyOrder(1, 3);
+    assertThat(readValues()).containsExactlyInAnyOrder(1, 3);
   }
 
   @Test
-  void badIdsAreRefused() {
-    create("'partitions':2");
+  void rejectsInvalidIds() {
+    createTopic("'partitions':2");
 
     for (String id :
         List.of(
@@ -154,68 +154,69 @@ class EventIdsTest {
             "'a','producer_id':1,'sequence':0")) {
       publish("{'id':" + id + "}").invalid("id");
     }
-    publish("{'id':'a'}", KEY, "b").invalid(KEY);
-    publish("{}", KEY, "\"\"").invalid(KEY);
-    publish("{}", KEY, "a".repeat(257)).invalid(KEY);
-    publish("{}", KEY, "a", KEY, "a").invalid(KEY);
-    publish("[{}]", KEY, "a".repeat(65)).invalid(KEY);
-    publish("{'events':[{}" + ",{}".repeat(20_000) + "]}", KEY, "a")
+    publish("{'id':'a'}", IDEMPOTENCY_KEY, "b").invalid(IDEMPOTENCY_KEY);
+    publish("{}", IDEMPOTENCY_KEY, "\"\"").invalid(IDEMPOTENCY_KEY);
+    publish("{}", IDEMPOTENCY_KEY, "a".repeat(257)).invalid(IDEMPOTENCY_KEY);
+    publish("{}", IDEMPOTENCY_KEY, "a", IDEMPOTENCY_KEY, "a").invalid(IDEMPOTENCY_KEY);
+    publish("[{}]", IDEMPOTENCY_KEY, "a".repeat(65)).invalid(IDEMPOTENCY_KEY);
+    publish("{'events':[{}" + ",{}".repeat(20_000) + "]}", IDEMPOTENCY_KEY, "a")
         .problem(413, "batch_too_large");
 
-    assertThat(events()).isEmpty();
+    assertThat(readEvents()).isEmpty();
   }
 
   @Test
-  void aRestoredTopicKnowsTheIdsOfItsEventsAndNoLaterOnes() throws Exception {
-    create("'partitions':2");
-    String many = "[{'value':0}" + ",{'value':0}".repeat(9_999) + "]";
-    JsonNode first = publish(many, KEY, "k").ok(201);
+  void restoredTopicDeduplicatesOnlyIdsInBackup() throws Exception {
+    createTopic("'partitions':2");
+    String largeBatch = "[{'value':0}" + ",{'value':0}".repeat(9_999) + "]";
+    JsonNode first = publish(largeBatch, IDEMPOTENCY_KEY, "k").ok(201);
     try (HttpClient client = HttpClient.newHttpClient()) {
-      URI backup = served.url().resolve("/cluster/c1/backup?topics=" + topic);
+      URI backup = server.url().resolve("/cluster/c1/backup?topics=" + topic);
       byte[] tar =
           client.send(HttpRequest.newBuilder(backup).build(), BodyHandlers.ofByteArray()).body();
-      // Disks keep the hash and the checksum. These were computed for k#0 outside Java.
+      // The hash and checksum are persisted, so they must not change. The expected bytes for k#0
+      // were computed outside Java.
       assertThat(HexFormat.of().formatHex(tar))
           .containsOnlyOnce("e15538e7db96db6659086ecf6b34f721");
       publish("{'id':'later'}").ok(201);
-      byte[] rotten = tar.clone();
-      rotten[HexFormat.of().formatHex(tar).indexOf("e15538e7db96db66") / 2] ^= 1;
+      byte[] corrupt = tar.clone();
+      corrupt[HexFormat.of().formatHex(tar).indexOf("e15538e7db96db66") / 2] ^= 1;
       assertThat(
-              api.post("/restore?as=rotten", rotten, "Content-Type", "application/x-tar").status())
+              api.post("/restore?as=rotten", corrupt, "Content-Type", "application/x-tar").status())
           .isBetween(400, 422);
       topic += "-restored";
       api.post("/restore?as=" + topic, tar, "Content-Type", "application/x-tar").ok(201);
     }
 
-    JsonNode again = publish(many, KEY, "k").ok(201);
+    JsonNode retry = publish(largeBatch, IDEMPOTENCY_KEY, "k").ok(201);
 
-    assertThat(again.get("repeated").asInt()).isEqualTo(10_000);
-    assertThat(again.get("partitions")).isEqualTo(first.get("partitions"));
+    assertThat(retry.get("repeated").asInt()).isEqualTo(10_000);
+    assertThat(retry.get("partitions")).isEqualTo(first.get("partitions"));
     assertThat(publish("{'id':'later'}").ok(201).has("repeated")).isFalse();
   }
 
   @Test
-  void rivalsPublishEachEventOnceThroughAFailOverAndARestart(@TempDir Path directory)
+  void concurrentPublishersAppendEachEventOnceAcrossFailoverAndRestart(@TempDir Path directory)
       throws Exception {
     Map<Integer, Long> offsets = new ConcurrentHashMap<>();
-    try (ServedDeployment own = ServedDeployment.open(directory);
-        ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      api = own.api();
+    try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory);
+        ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      api = deployment.api();
       api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
-      int leader = create("'partitions':1").findValue("leader").asInt();
+      int leader = createTopic("'partitions':1").findValue("leader").asInt();
       publishUpTo(20, 1, offsets);
-      List<Future<?>> rivals = new ArrayList<>();
-      for (int batch : new int[] {1, 2, 3, 5}) {
-        rivals.add(threads.submit(() -> publishUpTo(120, batch, offsets)));
+      List<Future<?>> publishers = new ArrayList<>();
+      for (int batchSize : new int[] {1, 2, 3, 5}) {
+        publishers.add(executor.submit(() -> publishUpTo(120, batchSize, offsets)));
       }
       api.post("/cluster/c1/brokers/" + leader + "/stop", "{\"mode\":\"crash\"}").ok(200);
-      for (Future<?> rival : rivals) {
-        rival.get();
+      for (Future<?> publisher : publishers) {
+        publisher.get();
       }
     }
 
-    try (ServedDeployment own = ServedDeployment.open(directory)) {
-      api = own.api();
+    try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory)) {
+      api = deployment.api();
       publishUpTo(120, 60, offsets);
 
       assertThat(api.get("/events?partition=0&offset=0&topic=" + topic).ok(200).get("events"))
@@ -225,19 +226,19 @@ class EventIdsTest {
   }
 
   @Test
-  void idsOutliveTheLeadingNode(@TempDir Path directory) throws Exception {
+  void deduplicationSurvivesLossOfController(@TempDir Path directory) throws Exception {
     Map<Integer, Long> offsets = new HashMap<>();
     InstantSource clock = InstantSource.system();
-    try (ServedNodes nodes = ServedNodes.found(directory, clock, clock, clock)) {
+    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock)) {
       nodes.createCluster("c1");
-      int leading = nodes.leading();
-      api = nodes.api(leading % 3 + 1);
+      int controller = nodes.controllerId();
+      api = nodes.api(controller % 3 + 1);
       assertThat(api.get("/cluster/c1").ok(200).get("durability").asString())
           .isEqualTo("survives the loss of one node with its disk");
-      create("'partitions':1");
+      createTopic("'partitions':1");
       publishUpTo(20, 5, offsets);
 
-      nodes.stop(leading);
+      nodes.stop(controller);
       publishUpTo(40, 8, offsets);
 
       assertThat(offsets)
@@ -246,43 +247,46 @@ class EventIdsTest {
     }
   }
 
-  /** Publishes numbered events as a client should, and checks that each has one offset for all. */
-  private void publishUpTo(int end, int batch, Map<Integer, Long> offsets) {
-    for (int from = 0; from < end; from += batch) {
+  /**
+   * Publishes the events {@code [0, end)} in batches, retrying on 503, and asserts that all
+   * publishers get the same offset for an event.
+   */
+  private void publishUpTo(int end, int batchSize, Map<Integer, Long> offsets) {
+    for (int from = 0; from < end; from += batchSize) {
       String body =
           "{'events':"
-              + IntStream.range(from, from + batch)
+              + IntStream.range(from, from + batchSize)
                   .mapToObj(n -> "{'id':'o-%d','value':%d}".formatted(n, n))
                   .toList()
               + "}";
       JsonNode events =
           await()
-              .atMost(ServedNodes.PATIENCE)
+              .atMost(EmbeddedNodes.TIMEOUT)
               .pollDelay(Duration.ZERO)
-              .until(() -> publish(body), answer -> answer.status() != 503)
+              .until(() -> publish(body), response -> response.status() != 503)
               .ok(201)
               .get("events");
-      for (int i = 0; i < batch; i++) {
+      for (int i = 0; i < batchSize; i++) {
         long offset = events.get(i).get("offset").asLong();
         assertThat(offsets.computeIfAbsent(from + i, _ -> offset)).isEqualTo(offset);
       }
     }
   }
 
-  private JsonNode create(String settings) {
+  private JsonNode createTopic(String settings) {
     return api.post("/topic", json("{'name':'" + topic + "'," + settings + "}")).ok(201);
   }
 
-  private Api.Answer publish(String body, String... headers) {
+  private Api.Response publish(String body, String... headers) {
     return api.post("/events?topic=" + topic, json(body).getBytes(UTF_8), headers);
   }
 
-  private JsonNode events() {
+  private JsonNode readEvents() {
     return api.get("/events?topic=" + topic).ok(200).get("events");
   }
 
-  private List<Integer> values() {
-    return events().findValues("value").stream().map(JsonNode::asInt).toList();
+  private List<Integer> readValues() {
+    return readEvents().findValues("value").stream().map(JsonNode::asInt).toList();
   }
 
   private static String json(String text) {

@@ -2,7 +2,7 @@ package io.ottla.http.api;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.api.Api.Answer;
+import io.ottla.http.api.Api.Response;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,11 +21,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /events} and {@code /offset}, end to end over a real deployment. */
+/** End-to-end tests of {@code /events} and {@code /offset}. */
 class EventsTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void createTopics() {
@@ -38,7 +38,7 @@ class EventsTest {
   }
 
   @Test
-  void answersAnEventWithWhereItIs() {
+  void publishReturnsPartitionOffsetAndTimestamp() {
     JsonNode first =
         api.post("/events", "{\"topic\":\"values\",\"key\":\"u42\",\"value\":{\"post\":99}}")
             .ok(201);
@@ -55,7 +55,7 @@ class EventsTest {
   }
 
   @Test
-  void readsBackWhatWasSent() {
+  void readReturnsEventsAsPublished() {
     String value = "{ \"a\" : [1.0, \"\\u00e9\", null] , \"a\":2}";
     JsonNode sent =
         api.post(
@@ -70,7 +70,7 @@ class EventsTest {
                             + "{\"partition\":2,\"key_base64\":\"/w==\",\"value_base64\":\"AAE=\"},"
                             + "{\"partition\":2}]"))
             .ok(201);
-    Answer read = api.get("/events?topic=read&partition=2&offset=0");
+    Response read = api.get("/events?topic=read&partition=2&offset=0");
 
     assertThat(sent.get("events")).hasSize(3);
     assertThat(sent.get("events").get(2).get("offset").asInt()).isEqualTo(2);
@@ -89,9 +89,9 @@ class EventsTest {
     assertThat(api.get("/events?topic=read&partition=2&offset=2").ok(200).get("events")).hasSize(1);
     assertThat(api.get("/events?topic=read&partition=2&from=latest").ok(200).get("events"))
         .isEmpty();
-    JsonNode beyond = api.get("/events?topic=read&partition=2&offset=99").ok(200);
-    assertThat(beyond.get("events")).isEmpty();
-    assertThat(beyond.get("beyond_end").asBoolean()).isTrue();
+    JsonNode beyondEnd = api.get("/events?topic=read&partition=2&offset=99").ok(200);
+    assertThat(beyondEnd.get("events")).isEmpty();
+    assertThat(beyondEnd.get("beyond_end").asBoolean()).isTrue();
     assertThat(read.json().has("beyond_end")).isFalse();
     assertThat(api.get("/events?topic=read&partition=2&max_events=1").ok(200).get("events"))
         .hasSize(1);
@@ -100,7 +100,7 @@ class EventsTest {
   }
 
   @Test
-  void givesKeylessEventsToThePartitionsInTurn() {
+  void distributesKeylessEventsRoundRobin() {
     int[] counts = new int[3];
     for (int i = 0; i < 30; i++) {
       counts[
@@ -135,12 +135,12 @@ class EventsTest {
         "400 | topic       | ''",
         "422 | key         | {\"topic\":\"tables\",\"value\":1}"
       })
-  void appendsNothingOfABadEvent(int status, String field, String body) {
-    Answer answer = api.post("/events", body);
+  void rejectsInvalidEventWithoutAppending(int status, String field, String body) {
+    Response response = api.post("/events", body);
 
-    assertThat(answer.status()).as(answer.text()).isEqualTo(status);
-    assertThat(answer.json().get("appended").asBoolean(true)).isFalse();
-    assertThat(answer.json().path("field").asString("")).isEqualTo(field);
+    assertThat(response.status()).as(response.text()).isEqualTo(status);
+    assertThat(response.json().get("appended").asBoolean(true)).isFalse();
+    assertThat(response.json().path("field").asString("")).isEqualTo(field);
     for (int partition = 0; partition < 3; partition++) {
       assertThat(
               api.get("/events?topic=bad&partition=" + partition).ok(200).get("end_offset").asInt())
@@ -149,23 +149,23 @@ class EventsTest {
   }
 
   @Test
-  void appendsNothingOfABatchWithABadEvent() {
-    JsonNode wrong =
+  void invalidEventRejectsEntireBatch() {
+    JsonNode unknownField =
         api.post("/events", "{\"topic\":\"bad\",\"events\":[{\"value\":1},{\"keys\":1}]}")
             .invalid("keys");
-    JsonNode outside =
+    JsonNode outOfRange =
         api.post("/events", "{\"topic\":\"bad\",\"events\":[{},{},{\"partition\":7}]}")
             .problem(422, "partition_out_of_range");
 
-    assertThat(wrong.get("index").asInt()).isEqualTo(1);
-    assertThat(wrong.get("appended").asBoolean(true)).isFalse();
-    assertThat(outside.get("index").asInt()).isEqualTo(2);
-    assertThat(outside.get("appended").asBoolean(true)).isFalse();
+    assertThat(unknownField.get("index").asInt()).isEqualTo(1);
+    assertThat(unknownField.get("appended").asBoolean(true)).isFalse();
+    assertThat(outOfRange.get("index").asInt()).isEqualTo(2);
+    assertThat(outOfRange.get("appended").asBoolean(true)).isFalse();
     assertThat(api.get("/events?topic=bad&partition=0").ok(200).get("end_offset").asInt()).isZero();
   }
 
   @Test
-  void refusesTopicsThatCannotBeWritten() {
+  void rejectsPublishToUnknownOrInternalTopic() {
     assertThat(
             api.post("/events", "{\"topic\":\"nope\",\"value\":1}")
                 .problem(404, "topic_not_found")
@@ -182,7 +182,7 @@ class EventsTest {
   }
 
   @Test
-  void refusesARecordThatIsTooLarge() {
+  void rejectsOversizedRecord() {
     String large = "\"" + "x".repeat(2000) + "\"";
 
     JsonNode problem =
@@ -217,12 +217,12 @@ class EventsTest {
     "follow,                  topic=read&follow=perhaps",
     "topic,                   topic=read&topic=read"
   })
-  void namesTheFieldOfABadRead(String field, String query) {
+  void reportsInvalidFieldOfReadRequest(String field, String query) {
     api.get("/events?" + query).invalid(field);
   }
 
   @Test
-  void refusesReadsOfWhatIsNotThere() {
+  void rejectsReadOfUnknownTopicPartitionOrConsumer() {
     api.get("/events?topic=nope").problem(404, "topic_not_found");
     api.get("/events?topic=nope&partition=0&offset=0").problem(404, "topic_not_found");
     api.get("/events?topic=read&partition=3&offset=0").problem(422, "partition_out_of_range");
@@ -231,7 +231,7 @@ class EventsTest {
   }
 
   @Test
-  void readsFieldsFromABodyOnGetToo() {
+  void acceptsReadParametersInGetBody() {
     api.post("/events", "{\"topic\":\"group\",\"key\":\"a\",\"value\":\"body\"}").ok(201);
 
     JsonNode poll =
@@ -246,7 +246,7 @@ class EventsTest {
   }
 
   @Test
-  void letsAConsumerReadCommitAndGoOn() {
+  void consumerPollsAndCommitsItsPositions() {
     Set<String> sent = new HashSet<>();
     for (int i = 0; i < 20; i++) {
       sent.add("v" + i);
@@ -294,23 +294,23 @@ class EventsTest {
   }
 
   @Test
-  void givesTheSameEventsForTheSameCursor() {
+  void sameCursorReturnsSameEvents() {
     api.post(
             "/events",
             "{\"topic\":\"group\",\"events\":[{\"value\":1},{\"value\":2},{\"value\":3}]}")
         .ok(201);
     JsonNode first = api.get("/events?topic=group&group=cursors&max_events=1").ok(200);
-    String next =
+    String nextPoll =
         "/events?max_events=1&consumer_id="
             + first.get("consumer_id").asLong()
             + "&cursor="
             + first.get("cursor").asString();
 
-    JsonNode once = api.get(next).ok(200);
-    JsonNode again = api.get(next).ok(200);
+    JsonNode original = api.get(nextPoll).ok(200);
+    JsonNode retry = api.get(nextPoll).ok(200);
 
-    assertThat(again.get("events")).isEqualTo(once.get("events"));
-    assertThat(once.get("events")).isNotEqualTo(first.get("events"));
+    assertThat(retry.get("events")).isEqualTo(original.get("events"));
+    assertThat(original.get("events")).isNotEqualTo(first.get("events"));
     api.post(
             "/offset",
             "{\"consumer_id\":"
@@ -324,50 +324,53 @@ class EventsTest {
   }
 
   @Test
-  void waitsForAnEventThatIsToCome() throws InterruptedException {
-    long end =
+  void longPollWaitsForNextEvent() throws InterruptedException {
+    long endOffset =
         api.get("/events?topic=values&partition=0&from=latest").ok(200).get("next_offset").asLong();
-    List<JsonNode> found = new ArrayList<>();
+    List<JsonNode> responses = new ArrayList<>();
     Thread reader =
         Thread.ofVirtual()
             .start(
                 () ->
-                    found.add(
-                        api.get("/events?topic=values&partition=0&wait_ms=20000&offset=" + end)
+                    responses.add(
+                        api.get(
+                                "/events?topic=values&partition=0&wait_ms=20000&offset="
+                                    + endOffset)
                             .ok(200)));
     api.post("/events", "{\"topic\":\"values\",\"partition\":0,\"value\":\"late\"}").ok(201);
     reader.join();
 
-    assertThat(found.getFirst().get("events").get(0).get("value").asString()).isEqualTo("late");
+    assertThat(responses.getFirst().get("events").get(0).get("value").asString()).isEqualTo("late");
   }
 
   @Test
-  void endsLongPollsWhenItStops(@TempDir Path other) throws IOException, InterruptedException {
-    List<Answer> ended = Collections.synchronizedList(new ArrayList<>());
-    try (ServedDeployment stopping = ServedDeployment.open(other)) {
-      Api there = stopping.api();
-      there.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
-      there.post("/topic", "{\"name\":\"t\"}").ok(201);
-      long consumer = there.get("/events?topic=t").ok(200).get("consumer_id").asLong();
+  void shutdownEndsLongPolls(@TempDir Path directory) throws IOException, InterruptedException {
+    List<Response> responses = Collections.synchronizedList(new ArrayList<>());
+    try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory)) {
+      Api client = deployment.api();
+      client.post("/cluster", "{\"name\":\"c\",\"num_brokers\":1}").ok(201);
+      client.post("/topic", "{\"name\":\"t\"}").ok(201);
+      long consumer = client.get("/events?topic=t").ok(200).get("consumer_id").asLong();
       List<Thread> readers =
           Stream.of("topic=t&partition=0&offset=0", "consumer_id=" + consumer)
               .map(
                   query ->
                       Thread.ofVirtual()
-                          .start(() -> ended.add(there.get("/events?wait_ms=60000&" + query))))
+                          .start(() -> responses.add(client.get("/events?wait_ms=60000&" + query))))
               .toList();
       for (int i = 0; i < 50; i++) {
-        there.get("/health/live").ok(200);
+        client.get("/health/live").ok(200);
       }
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
 
-      stopping.stopListening();
+      deployment.stopListening();
       for (Thread reader : readers) {
         reader.join();
       }
 
-      assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(9));
-      ended.forEach(answer -> answer.problem(503, "not_ready"));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isLessThan(Duration.ofSeconds(9));
+      responses.forEach(response -> response.problem(503, "not_ready"));
     }
   }
 
@@ -392,12 +395,12 @@ class EventsTest {
         "topic                | {\"group\":\"g\",\"to\":\"earliest\"}",
         "colour               | {\"consumer_id\":1,\"colour\":1}"
       })
-  void namesTheFieldOfABadCommit(String field, String body) {
+  void reportsInvalidFieldOfCommitRequest(String field, String body) {
     api.post("/offset", body).invalid(field);
   }
 
   @Test
-  void refusesCommitsOfWhatIsNotThere() {
+  void rejectsOffsetRequestsWithUnknownOrMissingConsumer() {
     api.post("/offset", "{\"consumer_id\":4711}").problem(404, "consumer_not_found");
     api.get("/offset?consumer_id=4711").problem(404, "consumer_not_found");
     api.get("/offset").invalid("consumer_id");
@@ -405,7 +408,7 @@ class EventsTest {
   }
 
   @Test
-  void commitsExactlyWhatIsAskedFor() {
+  void commitsExplicitOffsets() {
     api.post("/events", "{\"topic\":\"group\",\"partition\":1,\"value\":1}").ok(201);
     long consumer = api.get("/events?topic=group&group=exact").ok(200).get("consumer_id").asLong();
     String offsets =
@@ -420,7 +423,7 @@ class EventsTest {
   }
 
   @Test
-  void resetsAGroupWithoutMembers() {
+  void resetsOffsetsOfEmptyGroup() {
     JsonNode reset =
         api.post("/offset", "{\"group\":\"idle\",\"topic\":\"group\",\"to\":\"earliest\"}").ok(200);
 

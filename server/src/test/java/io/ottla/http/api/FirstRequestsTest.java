@@ -15,29 +15,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** The first requests of a newcomer, to a server without a cluster. */
+/** Tests the first requests that a new user sends to a server that has no cluster yet. */
 class FirstRequestsTest {
-  private ServedDeployment served;
+  private EmbeddedDeployment server;
   private Api api;
 
   @BeforeEach
-  void serve(@TempDir Path directory) throws IOException {
-    served = ServedDeployment.open(directory);
-    api = served.api();
+  void startServer(@TempDir Path directory) throws IOException {
+    server = EmbeddedDeployment.open(directory);
+    api = server.api();
   }
 
   @AfterEach
   void close() throws IOException {
-    served.close();
+    server.close();
   }
 
   @Test
-  void theFirstTopicsBringOneClusterThatSaysWhatItSurvives() throws Exception {
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
-      Future<Api.Answer> rival =
-          threads.submit(() -> api.post("/topic", "{\"name\":\"invoices\"}"));
+  void firstTopicsCreateOneDefaultClusterThatReportsItsDurability() throws Exception {
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      Future<Api.Response> concurrentCreate =
+          executor.submit(() -> api.post("/topic", "{\"name\":\"invoices\"}"));
       api.post("/topic", "{\"name\":\"orders\"}").ok(201);
-      rival.get().ok(201);
+      concurrentCreate.get().ok(201);
     }
     api.post(
             "/events",
@@ -55,7 +55,7 @@ class FirstRequestsTest {
   }
 
   @Test
-  void aRefusedTopicBringsNoCluster() {
+  void rejectedTopicCreatesNoCluster() {
     api.post("/topic", "{\"name\":\"a b\"}").invalid("name");
     api.post("/topic", "{\"name\":\"t\",\"partitions\":0}").invalid("partitions");
     api.post("/topic", "{\"name\":\"t\",\"cluster\":\"c1\"}").problem(404, "cluster_not_found");
@@ -64,12 +64,12 @@ class FirstRequestsTest {
   }
 
   @Test
-  void refusalsNameWhatWasSentAndTheCure() {
-    Api.Answer foreign =
+  void errorsQuoteRequestAndSuggestFix() {
+    Api.Response crossOrigin =
         api.post(
             "/events", new byte[1], "Content-Type", "text/plain", "Origin", "https://shop.example");
 
-    assertThat(foreign.problem(403, "forbidden_origin").get("detail").asString())
+    assertThat(crossOrigin.problem(403, "forbidden_origin").get("detail").asString())
         .contains("https://shop.example", "allowed_origins");
     assertThat(
             Stream.of("/topics", "/groups/g", "/event", "/cluster/c/broker/1/stop/", "/x")

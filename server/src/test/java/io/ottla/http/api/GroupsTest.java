@@ -10,11 +10,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /group}, end to end over a real deployment of two clusters. */
+/** End-to-end tests of {@code /group}, on a deployment with two clusters. */
 class GroupsTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void createTopics() {
@@ -30,17 +30,17 @@ class GroupsTest {
   }
 
   @Test
-  void listsTheGroupsOfAllClustersByName() {
+  void listsGroupsSortedByClusterAndName() {
     for (String group : List.of("list-b", "list-a", "list c/ü")) {
-      make("likes", group, 45_000);
+      createConsumer("likes", group, 45_000);
     }
-    make("seen", "list-a", 45_000);
+    createConsumer("seen", "list-a", 45_000);
 
-    List<String> all = names(api.get("/group").ok(200));
-    JsonNode some = api.get("/group?cluster=c2").ok(200).get("groups");
+    List<String> allGroups = names(api.get("/group").ok(200));
+    JsonNode filteredGroups = api.get("/group?cluster=c2").ok(200).get("groups");
 
-    assertThat(all).containsSubsequence("c1 list c/ü", "c1 list-a", "c1 list-b", "c2 list-a");
-    assertThat(some.get(0).propertyNames())
+    assertThat(allGroups).containsSubsequence("c1 list c/ü", "c1 list-a", "c1 list-b", "c2 list-a");
+    assertThat(filteredGroups.get(0).propertyNames())
         .containsExactly("group", "cluster", "state", "generation", "members");
     assertThat(names(api.get("/group?cluster=c2").ok(200))).allMatch(row -> row.startsWith("c2 "));
     assertThat(api.get("/group/list%20c%2F%C3%BC?cluster=c1").ok(200).get("group").asString())
@@ -48,8 +48,8 @@ class GroupsTest {
   }
 
   @Test
-  void showsAGroupWithItsMembersAndItsProgress() {
-    long id = make("likes", "shown", 45_000);
+  void describeReturnsMembersOffsetsAndLag() {
+    long id = createConsumer("likes", "shown", 45_000);
     api.get("/events?consumer_id=" + id + "&max_events=2").ok(200);
     api.post("/offset", "{\"consumer_id\":" + id + "}").ok(200);
 
@@ -95,12 +95,12 @@ class GroupsTest {
             "topic", "partition", "owner", "position", "committed", "end_offset", "lag", "lag_ms");
     assertThat(partition.get("owner").asLong()).isEqualTo(id);
     assertThat(group.get("partitions")).hasSize(3);
-    assertThat(commitsOf("shown", group.get("offsets_partition").asInt())).isPositive();
+    assertThat(countCommits("shown", group.get("offsets_partition").asInt())).isPositive();
   }
 
   @Test
-  void summarizesGroupsWithTheirTopicsAndLags() {
-    long id = make("likes", "summed", 45_000);
+  void groupSummaryIncludesTopicsAndLag() {
+    long id = createConsumer("likes", "summed", 45_000);
     api.get("/events?consumer_id=" + id + "&max_events=2").ok(200);
     api.post("/offset", "{\"consumer_id\":" + id + "}").ok(200);
 
@@ -118,7 +118,7 @@ class GroupsTest {
   }
 
   @Test
-  void summarizesTopicsWithTheirEventsAndSizes() {
+  void topicSummaryIncludesEventCountAndSize() {
     JsonNode topics = api.get("/topic?view=summary").ok(200).get("topics");
 
     assertThat(topics)
@@ -134,16 +134,17 @@ class GroupsTest {
   }
 
   @Test
-  void summarizesATopicWithTheLagOfItsSlowestGroup() {
-    long quick = make("likes", "quick", 45_000);
-    api.get("/events?consumer_id=" + quick).ok(200);
-    api.post("/offset", "{\"consumer_id\":" + quick + "}").ok(200);
-    make("likes", "slow", 45_000);
+  void topicSummaryIncludesLagOfSlowestGroup() {
+    long caughtUpConsumer = createConsumer("likes", "quick", 45_000);
+    api.get("/events?consumer_id=" + caughtUpConsumer).ok(200);
+    api.post("/offset", "{\"consumer_id\":" + caughtUpConsumer + "}").ok(200);
+    createConsumer("likes", "slow", 45_000);
 
     JsonNode topics = api.get("/topic?view=summary").ok(200).get("topics");
 
     assertThat(topics.get(1).get("lag").asInt()).isEqualTo(3);
-    assertThat(topics.get(0).get("lag").isNull()).isTrue(); // nobody reads __consumer_offsets
+    // __consumer_offsets has no consumers
+    assertThat(topics.get(0).get("lag").isNull()).isTrue();
   }
 
   private static long sizeBytesOfOneReplica(String topic) {
@@ -156,9 +157,9 @@ class GroupsTest {
   }
 
   @Test
-  void saysWhetherAGroupIsBalancedOrEmpty() {
-    long first = make("likes", "states", 45_000);
-    long second = make("likes", "states", 45_000);
+  void reportsBalancingStableAndEmptyStates() {
+    long first = createConsumer("likes", "states", 45_000);
+    long second = createConsumer("likes", "states", 45_000);
     assertThat(state("states")).isEqualTo("balancing");
     JsonNode revoking = api.get("/consumer/" + first).ok(200).get("revoking");
     assertThat(revoking).isNotEmpty();
@@ -171,13 +172,13 @@ class GroupsTest {
     api.delete("/consumer/" + first);
     api.delete("/consumer/" + second);
     assertThat(state("states")).isEqualTo("empty");
-    JsonNode left = api.get("/group/states?cluster=c1").ok(200).get("partitions").get(0);
-    assertThat(left.get("owner").isNull()).isTrue();
+    JsonNode partition = api.get("/group/states?cluster=c1").ok(200).get("partitions").get(0);
+    assertThat(partition.get("owner").isNull()).isTrue();
   }
 
   @Test
-  void deletesAGroupOnceNobodyIsActive() {
-    long id = make("likes", "deleted", 1_000);
+  void deletesGroupOnlyWithoutActiveMembers() {
+    long id = createConsumer("likes", "deleted", 1_000);
     api.delete("/group/deleted?cluster=c1").problem(409, "group_active");
 
     await().until(() -> state("deleted").equals("empty"));
@@ -189,7 +190,7 @@ class GroupsTest {
   }
 
   @Test
-  void refusesWhatIsNotThereAndWhatItDoesNotKnow() {
+  void rejectsUnknownGroupsFieldsAndMethods() {
     api.get("/group/nobody?cluster=c1").problem(404, "group_not_found");
     api.delete("/group/nobody?cluster=c1").problem(404, "group_not_found");
     assertThat(api.get("/group/nobody").problem(400, "cluster_required").get("candidates"))
@@ -204,7 +205,7 @@ class GroupsTest {
     api.delete("/group").problem(405, "method_not_allowed");
   }
 
-  private static long make(String topic, String group, int sessionTimeoutMs) {
+  private static long createConsumer(String topic, String group, int sessionTimeoutMs) {
     return api.post(
             "/consumer",
             "{\"topics\":[\"%s\"],\"group\":\"%s\",\"session_timeout_ms\":%d}"
@@ -218,19 +219,19 @@ class GroupsTest {
     return api.get("/group/" + group + "?cluster=c1").ok(200).get("state").asString();
   }
 
-  private static List<String> names(JsonNode answer) {
+  private static List<String> names(JsonNode response) {
     List<String> names = new ArrayList<>();
-    for (JsonNode group : answer.get("groups")) {
+    for (JsonNode group : response.get("groups")) {
       names.add(group.get("cluster").asString() + " " + group.get("group").asString());
     }
     return names;
   }
 
-  /** How many commits of the group stand in that partition of the topic of commits. */
-  private static long commitsOf(String group, int partition) {
+  /** Counts the group's offset commits in the given partition of {@code __consumer_offsets}. */
+  private static long countCommits(String group, int partition) {
     long commits = 0;
-    String read = "/events?topic=__consumer_offsets&cluster=c1&offset=0&partition=" + partition;
-    for (JsonNode event : api.get(read).ok(200).get("events")) {
+    String path = "/events?topic=__consumer_offsets&cluster=c1&offset=0&partition=" + partition;
+    for (JsonNode event : api.get(path).ok(200).get("events")) {
       String key = event.get("key").asString();
       if (key.startsWith("{\"type\":\"offset\",\"group\":\"" + group + "\"")) {
         commits++;

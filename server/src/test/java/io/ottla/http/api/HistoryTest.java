@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** {@code /topic/{name}/volume} and {@code /history}, end to end over a real deployment. */
+/** End-to-end tests of {@code /topic/{name}/volume} and {@code /history}. */
 class HistoryTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void publish() {
@@ -34,7 +34,7 @@ class HistoryTest {
   }
 
   @Test
-  void eventsAreCountedByTheirTime() {
+  void volumeCountsEventsByTimestamp() {
     assertThat(api.get("/topic/likes/volume?since=1000&until=4000&buckets=3").ok(200))
         .hasToString(
             "{\"topic\":\"likes\",\"since\":1000,\"until\":4000,\"bucket_ms\":1000,\"counts\":[3,1,2]}");
@@ -46,7 +46,7 @@ class HistoryTest {
   }
 
   @Test
-  void withoutFieldsAllEventsAreCountedUntilNow() {
+  void volumeDefaultsToAllEventsUntilNow() {
     JsonNode volume = api.get("/topic/likes/volume").ok(200);
 
     assertThat(volume.get("since").asLong()).isEqualTo(1_000);
@@ -57,7 +57,7 @@ class HistoryTest {
   }
 
   @Test
-  void aVolumeThatCannotBeIsRefused() {
+  void rejectsInvalidVolumeRequest() {
     api.get("/topic/likes/volume?since=5&until=5").invalid("since");
     api.get("/topic/likes/volume?since=latest&until=earliest").invalid("since");
     api.get("/topic/likes/volume?buckets=0").invalid("buckets");
@@ -69,7 +69,7 @@ class HistoryTest {
   }
 
   @Test
-  void theLastHourShowsWhatWasPublishedReadAndNotCommitted() {
+  void historyReportsTrafficAndLagOfLastHour() {
     JsonNode before = api.get("/history").ok(200);
     assertThat(before.get("interval_ms").asInt()).isEqualTo(10_000);
     assertThat(before.get("published_events")).hasSize(360);
@@ -79,12 +79,12 @@ class HistoryTest {
             .get("consumer_id")
             .asLong();
     String poll = "/events?max_events=1&consumer_id=" + id;
-    String cursor = cursorBehindAnEvent(poll + "&cursor=" + cursorBehindAnEvent(poll));
+    String cursor = cursorAfterNextEvent(poll + "&cursor=" + cursorAfterNextEvent(poll));
     api.post("/offset", "{\"consumer_id\":%d,\"cursor\":\"%s\"}".formatted(id, cursor)).ok(200);
 
     await()
         .atMost(Duration.ofSeconds(60))
-        .until(() -> known(api.get("/history?group=g").ok(200).get("lag")).contains(4L));
+        .until(() -> nonNullValues(api.get("/history?group=g").ok(200).get("lag")).contains(4L));
 
     JsonNode topic = api.get("/history?topic=likes").ok(200);
     assertThat(sum(topic.get("read_events"))).isGreaterThanOrEqualTo(2);
@@ -95,17 +95,20 @@ class HistoryTest {
     assertThat(cluster.get("read_events").get(0).isNull()).isTrue();
   }
 
-  /** Polls until an event comes. A poll is rightly empty while its partitions have no leader. */
-  private static String cursorBehindAnEvent(String poll) {
+  /**
+   * Polls until an event arrives and returns the cursor after it. A poll may be empty while its
+   * partitions have no leader.
+   */
+  private static String cursorAfterNextEvent(String poll) {
     return await()
         .atMost(Duration.ofSeconds(30))
-        .until(() -> api.get(poll).ok(200), answer -> !answer.get("events").isEmpty())
+        .until(() -> api.get(poll).ok(200), response -> !response.get("events").isEmpty())
         .get("cursor")
         .asString();
   }
 
   @Test
-  void aHistoryOfNothingIsRefused() {
+  void rejectsInvalidHistoryRequest() {
     api.get("/history?topic=likes&group=g").invalid("group");
     api.get("/history?colour=red").invalid("colour");
     api.get("/history?topic=nothing").problem(404, "topic_not_found");
@@ -114,21 +117,20 @@ class HistoryTest {
   }
 
   private static List<Long> counts(String query) {
-    return known(api.get("/topic/likes/volume?" + query).ok(200).get("counts"));
+    return nonNullValues(api.get("/topic/likes/volume?" + query).ok(200).get("counts"));
   }
 
   private static long sum(JsonNode numbers) {
-    return known(numbers).stream().flatMapToLong(LongStream::of).sum();
+    return nonNullValues(numbers).stream().flatMapToLong(LongStream::of).sum();
   }
 
-  /** Returns the numbers that are not null. */
-  private static List<Long> known(JsonNode numbers) {
-    List<Long> known = new ArrayList<>();
+  private static List<Long> nonNullValues(JsonNode numbers) {
+    List<Long> values = new ArrayList<>();
     for (JsonNode number : numbers) {
       if (!number.isNull()) {
-        known.add(number.asLong());
+        values.add(number.asLong());
       }
     }
-    return known;
+    return values;
   }
 }

@@ -14,19 +14,19 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** A server that other machines may reach, without any protection. */
+/** Tests a server that is configured for remote access without authentication or TLS. */
 class InsecureServerTest {
   @TempDir private Path directory;
 
   @Test
-  void whoAsksWhetherItIsReadyIsWarned() throws IOException, InterruptedException {
-    HttpServer.Security none =
+  void readinessResponseContainsSecurityWarnings() throws IOException, InterruptedException {
+    HttpServer.Security noSecurity =
         new HttpServer.Security(
             AuthenticatorChain.OPEN,
             Optional.empty(),
             Optional.empty(),
             AllowedOrigins.of("0.0.0.0"));
-    try (ServedDeployment server = ServedDeployment.open(directory, none);
+    try (EmbeddedDeployment server = EmbeddedDeployment.open(directory, noSecurity);
         Api api = new Api(URI.create("http://127.0.0.1:" + server.port()))) {
       JsonNode ready = api.get("/health/ready").expect(200);
 

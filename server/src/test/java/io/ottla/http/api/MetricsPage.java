@@ -13,18 +13,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/**
- * What {@code GET /metrics} has answered, in Prometheus' text format: a line for each sample, under
- * the help and the type of its metric.
- */
+/** A parsed response of {@code GET /metrics} in the Prometheus text format. */
 record MetricsPage(Map<String, Family> families) {
-  private static final Pattern HEAD = Pattern.compile("# (HELP|TYPE) (\\S+) (.*)");
+  private static final Pattern METADATA_LINE = Pattern.compile("# (HELP|TYPE) (\\S+) (.*)");
   private static final Pattern SAMPLE = Pattern.compile("([a-z_0-9]+)(?:\\{(.*)})? (\\S+)");
   private static final Pattern LABEL = Pattern.compile("(\\w+)=\"((?:[^\"\\\\]|\\\\.)*)\",?");
 
-  /** A metric with its samples. */
+  /** A metric family and its samples. */
   record Family(String name, String help, String type, List<Sample> samples) {
-    /** The names of the labels; those that belong to the type are left out. */
+    /** Returns the label names, except for the histogram bucket label {@code le}. */
     List<String> labels() {
       return samples.stream()
           .flatMap(sample -> sample.labels().keySet().stream())
@@ -37,9 +34,9 @@ record MetricsPage(Map<String, Family> families) {
   record Sample(String name, Map<String, String> labels, double value) {}
 
   static MetricsPage read(Api api) {
-    Api.Answer answer = api.get("/metrics");
-    assertThat(answer.status()).as(answer.text()).isEqualTo(200);
-    return parse(answer.text());
+    Api.Response response = api.get("/metrics");
+    assertThat(response.status()).as(response.text()).isEqualTo(200);
+    return parse(response.text());
   }
 
   static MetricsPage parse(String text) {
@@ -47,21 +44,23 @@ record MetricsPage(Map<String, Family> families) {
     Family current = null;
     String help = "";
     for (String line : text.lines().toList()) {
-      Matcher head = HEAD.matcher(line);
-      if (head.matches() && head.group(1).equals("HELP")) {
-        help = head.group(3);
-      } else if (head.matches()) {
-        current = new Family(head.group(2), help, head.group(3), new ArrayList<>());
-        assertThat(families.put(current.name(), current)).as("twice: " + line).isNull();
+      Matcher metadata = METADATA_LINE.matcher(line);
+      if (metadata.matches() && metadata.group(1).equals("HELP")) {
+        help = metadata.group(3);
+      } else if (metadata.matches()) {
+        current = new Family(metadata.group(2), help, metadata.group(3), new ArrayList<>());
+        assertThat(families.put(current.name(), current))
+            .as("duplicate metric family: " + line)
+            .isNull();
       } else if (!line.equals("# EOF")) {
         assertThat(current).as(line).isNotNull();
-        current.samples().add(sample(line));
+        current.samples().add(parseSample(line));
       }
     }
     return new MetricsPage(families);
   }
 
-  private static Sample sample(String line) {
+  private static Sample parseSample(String line) {
     Matcher sample = SAMPLE.matcher(line);
     assertThat(sample.matches()).as(line).isTrue();
     Map<String, String> labels = new TreeMap<>();
@@ -78,7 +77,7 @@ record MetricsPage(Map<String, Family> families) {
     return new Sample(sample.group(1), labels, Double.parseDouble(sample.group(3)));
   }
 
-  /** The names of all samples: what an expression may ask for. */
+  /** Returns the names of all samples, which are the names that a PromQL expression can use. */
   TreeSet<String> sampleNames() {
     return families.values().stream()
         .flatMap(family -> family.samples().stream())
@@ -86,23 +85,28 @@ record MetricsPage(Map<String, Family> families) {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** The value of the sample with that name and at least these labels, given in turn. */
+  /**
+   * Returns the value of the sample that has the given name and at least the given labels, or empty
+   * if there is none. Fails if several samples match.
+   *
+   * @param labels alternating label names and values
+   */
   Optional<Double> find(String name, String... labels) {
-    Map<String, String> wanted = new TreeMap<>();
+    Map<String, String> requiredLabels = new TreeMap<>();
     for (int i = 0; i < labels.length; i += 2) {
-      wanted.put(labels[i], labels[i + 1]);
+      requiredLabels.put(labels[i], labels[i + 1]);
     }
-    List<Sample> found =
+    List<Sample> matches =
         families.values().stream()
             .flatMap(family -> family.samples().stream())
             .filter(sample -> sample.name().equals(name))
-            .filter(sample -> sample.labels().entrySet().containsAll(wanted.entrySet()))
+            .filter(sample -> sample.labels().entrySet().containsAll(requiredLabels.entrySet()))
             .toList();
-    assertThat(found).as(name).hasSizeLessThanOrEqualTo(1);
-    return found.stream().map(Sample::value).findFirst();
+    assertThat(matches).as(name).hasSizeLessThanOrEqualTo(1);
+    return matches.stream().map(Sample::value).findFirst();
   }
 
-  /** The same, of a sample that must be there. */
+  /** Like {@link #find}, but fails if no sample matches. */
   double value(String name, String... labels) {
     return find(name, labels).orElseThrow(() -> new AssertionError(name + " is missing"));
   }

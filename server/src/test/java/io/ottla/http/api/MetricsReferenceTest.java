@@ -29,19 +29,22 @@ import org.yaml.snakeyaml.Yaml;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
-/** Whether {@code docs/metrics.md}, the dashboard and the alerts are about the server's metrics. */
+/**
+ * Checks {@code docs/metrics.md}, the Grafana dashboard and the alert rules against the metrics
+ * that the server exports.
+ */
 class MetricsReferenceTest {
-  @RegisterExtension static final SharedDeployment SERVED = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment SERVER = new SharedDeployment();
 
   private static final Pattern METRIC = Pattern.compile("`(ottla_[a-z_]+)`");
   private static final Pattern ALERT = Pattern.compile("`(Ottla[A-Za-z]+)`");
-  private static final Pattern TEXT = Pattern.compile("\"[^\"]*\"");
+  private static final Pattern STRING_LITERAL = Pattern.compile("\"[^\"]*\"");
   private static final Pattern VARIABLE = Pattern.compile("\\[?\\$\\w+]?");
   private static final Pattern DURATION = Pattern.compile("\\[\\w+]");
-  private static final Pattern WORD = Pattern.compile("[a-zA-Z_]\\w*");
+  private static final Pattern IDENTIFIER = Pattern.compile("[a-zA-Z_]\\w*");
 
-  /** The words of PromQL that the expressions use. */
-  private static final Set<String> LANGUAGE =
+  /** The PromQL operators and functions that the expressions use. */
+  private static final Set<String> PROMQL_KEYWORDS =
       Set.of(
           "and",
           "or",
@@ -62,32 +65,31 @@ class MetricsReferenceTest {
           "predict_linear",
           "histogram_quantile");
 
-  /** The names that Prometheus itself gives to each scrape and its samples. */
-  private static final Set<String> OF_PROMETHEUS = Set.of("up", "job", "instance", "le");
+  /** Metric and label names that Prometheus itself defines. */
+  private static final Set<String> PROMETHEUS_NAMES = Set.of("up", "job", "instance", "le");
 
   private static MetricsPage page;
 
   @BeforeAll
-  static void makeEveryMetricShow(@TempDir Path directory)
-      throws IOException, InterruptedException {
-    Api api = SERVED.api();
+  static void collectAllMetrics(@TempDir Path directory) throws IOException, InterruptedException {
+    Api api = SERVER.api();
     api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
     api.post("/topic", "{\"name\":\"liked\"}").ok(201);
     api.post("/events", "{\"topic\":\"liked\",\"value\":1}").ok(201);
     api.get("/events?topic=liked&group=g").ok(200);
     api.post("/queue", "{\"name\":\"q\",\"topics\":[\"liked\"]}").ok(201);
-    SERVED.showKafka(
+    SERVER.setKafkaStats(
         new KafkaStats(
             1,
             0,
             List.of(
-                new KafkaStats.ApiNumbers(
+                new KafkaStats.ApiStats(
                     "Fetch", Histogram.ofNanos(), Map.of("OFFSET_OUT_OF_RANGE", 1L), 0, 1, 1))));
-    SERVED.showPeerCertificate(Instant.EPOCH);
+    SERVER.setPeerCertificateExpiry(Instant.EPOCH);
     api.get("/nothing").problem(404, "route_not_found");
     Map<String, MetricsPage.Family> families = new LinkedHashMap<>();
-    await() // a lag is known only while the coordinator has a leader
-        .atMost(ServedNodes.PATIENCE)
+    await() // lag is exported only while the coordinator has a leader
+        .atMost(EmbeddedNodes.TIMEOUT)
         .until(
             () -> {
               families.putAll(MetricsPage.read(api).families());
@@ -95,7 +97,7 @@ class MetricsReferenceTest {
                   && families.containsKey("ottla_queue_events");
             });
     InstantSource clock = InstantSource.system();
-    try (ServedNodes nodes = ServedNodes.found(directory, clock, clock)) {
+    try (EmbeddedNodes nodes = EmbeddedNodes.bootstrap(directory, clock, clock)) {
       MetricsPage.read(nodes.api(1)).families().forEach(families::putIfAbsent);
     }
     page = new MetricsPage(families);
@@ -110,23 +112,23 @@ class MetricsReferenceTest {
   }
 
   @Test
-  void everyMetricExplainsItself() {
+  void everyMetricHasHelpText() {
     assertThat(page.families().values())
         .allSatisfy(family -> assertThat(family.help()).as(family.name()).contains(" "));
   }
 
   @Test
-  void thePageNamesOnlyMetricsThatExist() throws IOException {
+  void documentationMentionsOnlyExistingMetrics() throws IOException {
     String text = Files.readString(docs().resolve("metrics.md"));
 
-    assertThat(METRIC.matcher(text).results().map(found -> found.group(1)))
+    assertThat(METRIC.matcher(text).results().map(match -> match.group(1)))
         .isNotEmpty()
         .isSubsetOf(page.families().keySet());
   }
 
   /** Users' dashboards and alerts rely on names, types and labels. */
   @Test
-  void everyMetricKeepsItsName() throws IOException {
+  void namesTypesAndLabelsMatchGoldenFile() throws IOException {
     Golden golden = Golden.named("metrics");
     golden.add(
         "GET /metrics",
@@ -139,7 +141,7 @@ class MetricsReferenceTest {
   }
 
   @Test
-  void everyExpressionOfTheDashboardAsksForMetricsAndLabelsThatExist() throws IOException {
+  void dashboardUsesOnlyExistingMetricsAndLabels() throws IOException {
     JsonNode dashboard =
         new ObjectMapper()
             .readTree(Files.readString(docs().resolve("monitoring/grafana-dashboard.json")));
@@ -147,12 +149,12 @@ class MetricsReferenceTest {
     List<String> expressions = dashboard.findValuesAsString("expr");
 
     assertThat(expressions).hasSizeGreaterThan(30);
-    assertThat(unknown(expressions)).isEmpty();
+    assertThat(unknownIdentifiers(expressions)).isEmpty();
     assertThat(dashboard.findValuesAsString("id")).doesNotHaveDuplicates();
   }
 
   @Test
-  void everyAlertAsksForMetricsThatExistAndSaysWhatToDo() throws IOException {
+  void alertsUseExistingMetricsAndHaveDescriptionAndSeverity() throws IOException {
     List<String> expressions = new ArrayList<>();
     for (Map<String, ?> rule : alerts()) {
       expressions.add(rule.get("expr").toString());
@@ -164,17 +166,17 @@ class MetricsReferenceTest {
     }
 
     assertThat(expressions).hasSizeGreaterThan(10);
-    assertThat(unknown(expressions)).isEmpty();
+    assertThat(unknownIdentifiers(expressions)).isEmpty();
   }
 
   @Test
-  void thePageForOperatorsHasEveryAlert() throws IOException {
-    String page = Files.readString(docs().resolve("metrics.md"));
+  void documentationListsEveryAlert() throws IOException {
+    String text = Files.readString(docs().resolve("metrics.md"));
 
-    Set<String> written =
-        ALERT.matcher(page).results().map(found -> found.group(1)).collect(Collectors.toSet());
+    Set<String> documented =
+        ALERT.matcher(text).results().map(match -> match.group(1)).collect(Collectors.toSet());
 
-    assertThat(written)
+    assertThat(documented)
         .isEqualTo(
             alerts().stream()
                 .map(rule -> rule.get("alert").toString())
@@ -188,21 +190,24 @@ class MetricsReferenceTest {
     return file.get("groups").stream().flatMap(group -> group.get("rules").stream()).toList();
   }
 
-  /** The words of the expressions that are no metric, no label, and not PromQL's own. */
-  private static Map<String, Set<String>> unknown(List<String> expressions) {
+  /** Returns, by expression, the identifiers that are not a metric, a label or a PromQL keyword. */
+  private static Map<String, Set<String>> unknownIdentifiers(List<String> expressions) {
     Set<String> known = new TreeSet<>(page.sampleNames());
-    known.addAll(LANGUAGE);
-    known.addAll(OF_PROMETHEUS);
+    known.addAll(PROMQL_KEYWORDS);
+    known.addAll(PROMETHEUS_NAMES);
     page.families().values().forEach(family -> known.addAll(family.labels()));
     Map<String, Set<String>> unknown = new TreeMap<>();
     for (String expression : expressions) {
-      String bare = TEXT.matcher(expression).replaceAll(" ");
-      bare = DURATION.matcher(VARIABLE.matcher(bare).replaceAll(" ")).replaceAll(" ");
-      WORD.matcher(bare)
+      String stripped = STRING_LITERAL.matcher(expression).replaceAll(" ");
+      stripped = DURATION.matcher(VARIABLE.matcher(stripped).replaceAll(" ")).replaceAll(" ");
+      IDENTIFIER
+          .matcher(stripped)
           .results()
           .map(MatchResult::group)
-          .filter(word -> !known.contains(word))
-          .forEach(word -> unknown.computeIfAbsent(expression, _ -> new TreeSet<>()).add(word));
+          .filter(identifier -> !known.contains(identifier))
+          .forEach(
+              identifier ->
+                  unknown.computeIfAbsent(expression, _ -> new TreeSet<>()).add(identifier));
     }
     return unknown;
   }

@@ -8,19 +8,19 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** What {@code GET /metrics} says of requests that were just answered. */
+/** Tests that {@code GET /metrics} reflects the requests that the server has handled. */
 class MetricsTest {
-  @RegisterExtension static final SharedDeployment SERVED = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment SERVER = new SharedDeployment();
 
-  private final Api api = SERVED.api();
+  private final Api api = SERVER.api();
 
   @BeforeAll
   static void createCluster() {
-    SERVED.api().post("/cluster", "{\"name\":\"m\"}").ok(201);
+    SERVER.api().post("/cluster", "{\"name\":\"m\"}").ok(201);
   }
 
   @Test
-  void eventsAndTheirBytesAreCountedByTopic() {
+  void countsEventsAndBytesByTopic() {
     api.post("/topic", "{\"name\":\"counted\"}").ok(201);
     MetricsPage before = MetricsPage.read(api);
 
@@ -41,18 +41,18 @@ class MetricsTest {
   }
 
   @Test
-  void anAnswerMayHaveOnlyWhatIsNamed() {
-    String named =
+  void filtersMetricsByName() {
+    String filtered =
         api.get("/metrics?names=ottla_ready,ottla_http_requests_total,ottla_none").text();
 
-    assertThat(named.lines().filter(line -> !line.startsWith("#")))
+    assertThat(filtered.lines().filter(line -> !line.startsWith("#")))
         .anyMatch(line -> line.startsWith("ottla_ready"))
         .anyMatch(line -> line.startsWith("ottla_http_requests_total"))
         .allMatch(line -> line.matches("ottla_(ready|http_requests_total)\\b.*"));
   }
 
   @Test
-  void aGroupsLagIsWhatItHasNotCommitted() {
+  void groupLagCountsUncommittedEvents() {
     api.post("/topic", "{\"name\":\"lagging\"}").ok(201);
     for (int i = 0; i < 5; i++) {
       api.post("/events", "{\"topic\":\"lagging\",\"partition\":1,\"value\":1}").ok(201);
@@ -63,13 +63,13 @@ class MetricsTest {
             .get("consumer_id")
             .asString();
 
-    assertThat(lagOfSlow()).isEqualTo(5);
+    assertThat(slowGroupLag()).isEqualTo(5);
     api.post("/offset", "{\"consumer_id\":" + consumer + "}").ok(200);
-    assertThat(lagOfSlow()).isEqualTo(2);
+    assertThat(slowGroupLag()).isEqualTo(2);
   }
 
   @Test
-  void aGroupsLagIsAlsoTheAgeOfItsOldestUncommittedEvent() {
+  void groupTimeLagIsAgeOfOldestUncommittedEvent() {
     api.post("/topic", "{\"name\":\"aging\",\"partitions\":2}").ok(201);
     long hourMs = Duration.ofHours(1).toMillis();
     for (int hours = 3; hours > 0; hours--) {
@@ -78,34 +78,34 @@ class MetricsTest {
           "{\"topic\":\"aging\",\"partition\":1,\"value\":1,\"timestamp\":" + timeMs + "}";
       api.post("/events", event).ok(201);
     }
-    String ofGroup = "{\"group\":\"late\",\"topic\":\"aging\",";
-    api.post("/offset", ofGroup + "\"offsets\":[{\"partition\":1,\"offset\":1}]}").ok(200);
+    String bodyPrefix = "{\"group\":\"late\",\"topic\":\"aging\",";
+    api.post("/offset", bodyPrefix + "\"offsets\":[{\"partition\":1,\"offset\":1}]}").ok(200);
 
     assertThat(api.get("/offset?group=late&topic=aging").ok(200).findValues("lag_ms"))
         .map(lag -> lag.asLong() / hourMs)
         .containsExactly(0L, 2L);
     assertThat(api.get("/group/late").ok(200).get("lag_ms").asLong() / hourMs).isEqualTo(2);
     await()
-        .atMost(ServedNodes.PATIENCE)
-        .untilAsserted(() -> assertThat(lagSecondsOfLate()).isBetween(7_200.0, 7_800.0));
+        .atMost(EmbeddedNodes.TIMEOUT)
+        .untilAsserted(() -> assertThat(lateGroupLagSeconds()).isBetween(7_200.0, 7_800.0));
 
-    api.post("/offset", ofGroup + "\"to\":\"latest\"}").ok(200);
-    assertThat(lagSecondsOfLate()).isZero();
+    api.post("/offset", bodyPrefix + "\"to\":\"latest\"}").ok(200);
+    assertThat(lateGroupLagSeconds()).isZero();
   }
 
-  private double lagSecondsOfLate() {
+  private double lateGroupLagSeconds() {
     return MetricsPage.read(api)
         .find("ottla_consumer_group_lag_seconds", "group", "late", "topic", "aging")
         .orElse(-1.0);
   }
 
-  private double lagOfSlow() {
+  private double slowGroupLag() {
     return MetricsPage.read(api)
         .value("ottla_consumer_group_lag_events", "group", "slow", "topic", "lagging");
   }
 
   @Test
-  void consumersWithoutAGroupHaveNoSeries() {
+  void consumersWithoutNamedGroupHaveNoLagSeries() {
     api.post("/topic", "{\"name\":\"alone\"}").ok(201);
 
     api.get("/events?topic=alone").ok(200);
@@ -115,7 +115,7 @@ class MetricsTest {
   }
 
   @Test
-  void theSeriesOfADeletedTopicGoAway() {
+  void removesSeriesOfDeletedTopic() {
     api.post("/topic", "{\"name\":\"going\"}").ok(201);
     api.post("/events", "{\"topic\":\"going\",\"value\":1}").ok(201);
     assertThat(api.get("/metrics").text()).contains("\"going\"");
@@ -126,7 +126,7 @@ class MetricsTest {
   }
 
   @Test
-  void requestsAreCountedByRouteAndNeverByWhatAClientMakesUp() {
+  void labelsRequestsByRouteAndNeverByClientInput() {
     api.get("/topic/made-up-1").problem(404, "topic_not_found");
     api.get("/made-up-2").problem(404, "route_not_found");
     api.send("MADEUP", "/topic", null).problem(405, "method_not_allowed");
@@ -151,47 +151,49 @@ class MetricsTest {
   }
 
   @Test
-  void latenciesAreCountedWithoutTheWaitForEvents() {
+  void pollLatencyExcludesLongPollWait() {
     api.post("/topic", "{\"name\":\"timed\"}").ok(201);
     MetricsPage before = MetricsPage.read(api);
 
     api.post("/events", "{\"topic\":\"timed\",\"value\":1}").ok(201);
-    String consumer =
+    String cursor =
         api.get("/events?topic=timed&from=latest&wait_ms=1500").ok(200).get("cursor").asString();
 
     MetricsPage after = MetricsPage.read(api);
-    assertThat(consumer).isNotEmpty();
-    assertThat(grown(before, after, "ottla_produce_duration_seconds_count")).isPositive();
-    assertThat(grown(before, after, "ottla_poll_duration_seconds_count")).isPositive();
-    assertThat(grown(before, after, "ottla_poll_duration_seconds_sum")).isBetween(0.0, 1.0);
+    assertThat(cursor).isNotEmpty();
+    assertThat(increase(before, after, "ottla_produce_duration_seconds_count")).isPositive();
+    assertThat(increase(before, after, "ottla_poll_duration_seconds_count")).isPositive();
+    assertThat(increase(before, after, "ottla_poll_duration_seconds_sum")).isBetween(0.0, 1.0);
   }
 
-  private static double grown(MetricsPage before, MetricsPage after, String name) {
+  private static double increase(MetricsPage before, MetricsPage after, String name) {
     return after.value(name) - before.value(name);
   }
 
-  /** An alert sees the first one only as a change. */
+  /** An alert can detect the first error only if the series already exists. */
   @Test
-  void internalErrorsAreCountedFromTheStart() {
+  void exportsInternalErrorCounterBeforeFirstError() {
     assertThat(api.getAs("*/*", "/metrics").text())
         .contains("ottla_http_problems_total{code=\"internal_error\"}");
   }
 
   @Test
-  void openMetricsIsThereForThoseWhoAcceptIt() {
+  void negotiatesOpenMetricsFormat() {
     String accept = "application/openmetrics-text;version=1.0.0,text/plain;version=0.0.4;q=0.5";
 
-    Api.Answer open = api.getAs(accept, "/metrics");
-    Api.Answer text = api.getAs("*/*", "/metrics");
+    Api.Response openMetrics = api.getAs(accept, "/metrics");
+    Api.Response text = api.getAs("*/*", "/metrics");
 
-    assertThat(open.contentType()).startsWith("application/openmetrics-text; version=1.0.0");
-    assertThat(open.text()).endsWith("# EOF\n").contains("# UNIT ottla_produce_duration_seconds");
+    assertThat(openMetrics.contentType()).startsWith("application/openmetrics-text; version=1.0.0");
+    assertThat(openMetrics.text())
+        .endsWith("# EOF\n")
+        .contains("# UNIT ottla_produce_duration_seconds");
     assertThat(text.contentType()).startsWith("text/plain; version=0.0.4");
     assertThat(text.text()).doesNotContain("# EOF");
   }
 
   @Test
-  void aGroupWithoutALeaderDoesNotKeepTheOthersFromBeingShown() {
+  void leaderlessGroupDoesNotHideOtherMetrics() {
     api.post("/cluster", "{\"name\":\"broken\"}").ok(201);
     api.post("/topic", "{\"name\":\"unled\",\"cluster\":\"broken\"}").ok(201);
     api.post("/cluster/broken/brokers/2/stop", "{\"mode\":\"crash\"}").ok(200);
@@ -215,7 +217,7 @@ class MetricsTest {
   }
 
   @Test
-  void aServerThatIsAloneHasNoMetricsOfNodes() {
+  void standaloneServerHasNoMultiNodeMetrics() {
     assertThat(MetricsPage.read(api).sampleNames())
         .noneMatch(name -> name.startsWith("ottla_node_") || name.startsWith("ottla_forwarded_"));
   }

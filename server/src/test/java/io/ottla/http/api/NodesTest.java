@@ -20,22 +20,23 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What operators see of a deployment of three nodes, whichever they ask. Two nodes are lost in the
- * last test.
+ * Tests readiness, metrics and the audit log on each node of a three-node deployment. The last test
+ * stops two of the nodes.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class NodesTest {
-  private static final List<Integer> ALL = List.of(1, 2, 3);
+  private static final List<Integer> NODE_IDS = List.of(1, 2, 3);
 
   /** How far the clock of the third node is ahead. */
-  private static final Duration WRONG_BY = Duration.ofMinutes(10);
+  private static final Duration CLOCK_SKEW = Duration.ofMinutes(10);
 
-  private static ServedNodes nodes;
+  private static EmbeddedNodes nodes;
 
   @BeforeAll
-  static void threeNodes(@TempDir Path directory) throws IOException, InterruptedException {
+  static void startNodes(@TempDir Path directory) throws IOException, InterruptedException {
     InstantSource clock = InstantSource.system();
-    nodes = ServedNodes.found(directory, clock, clock, InstantSource.offset(clock, WRONG_BY));
+    nodes =
+        EmbeddedNodes.bootstrap(directory, clock, clock, InstantSource.offset(clock, CLOCK_SKEW));
     nodes.createCluster("c1");
   }
 
@@ -47,7 +48,7 @@ class NodesTest {
   }
 
   private static void eventually(ThrowingRunnable assertion) {
-    await().atMost(ServedNodes.PATIENCE).untilAsserted(assertion);
+    await().atMost(EmbeddedNodes.TIMEOUT).untilAsserted(assertion);
   }
 
   private static MetricsPage metrics(int node) {
@@ -55,8 +56,8 @@ class NodesTest {
   }
 
   @Test
-  void aNodeWhoseBrokerIsStoppedIsNotReadyAndTheOthersAre() {
-    int stopped = nodes.leading() % 3 + 1;
+  void stoppedBrokerMakesOnlyItsOwnNodeNotReady() {
+    int stopped = nodes.controllerId() % 3 + 1;
     eventually(
         () -> nodes.api(stopped).post("/cluster/c1/brokers/" + stopped + "/stop", "{}").ok(200));
 
@@ -71,33 +72,34 @@ class NodesTest {
   }
 
   @Test
-  void eachNodesMetricsTellWhatItSeesOfTheOthers() {
-    for (int node : ALL) {
-      eventually(() -> assertSeesTheOthers(metrics(node), node));
+  void everyNodeExportsPeerMetrics() {
+    for (int node : NODE_IDS) {
+      eventually(() -> assertPeerMetrics(metrics(node), node));
     }
   }
 
-  private static void assertSeesTheOthers(MetricsPage page, int node) {
+  private static void assertPeerMetrics(MetricsPage page, int node) {
     assertThat(page.find("ottla_node_up", "node", "" + node)).as("itself").isEmpty();
-    double leaders = 0;
-    for (int other : ALL) {
-      leaders += page.value("ottla_node_leader", "node", "" + other);
-      if (other != node) {
-        assertThat(page.value("ottla_node_up", "node", "" + other)).isEqualTo(1);
-        double ahead = other == 3 ? WRONG_BY.toSeconds() : node == 3 ? -WRONG_BY.toSeconds() : 0;
-        assertThat(page.value("ottla_node_clock_ahead_seconds", "node", "" + other))
-            .isCloseTo(ahead, within(10.0));
+    double controllers = 0;
+    for (int peer : NODE_IDS) {
+      controllers += page.value("ottla_node_leader", "node", "" + peer);
+      if (peer != node) {
+        assertThat(page.value("ottla_node_up", "node", "" + peer)).isEqualTo(1);
+        double expectedSkewSeconds =
+            peer == 3 ? CLOCK_SKEW.toSeconds() : node == 3 ? -CLOCK_SKEW.toSeconds() : 0;
+        assertThat(page.value("ottla_node_clock_ahead_seconds", "node", "" + peer))
+            .isCloseTo(expectedSkewSeconds, within(10.0));
       }
     }
-    assertThat(leaders).isEqualTo(1);
+    assertThat(controllers).isEqualTo(1);
     assertThat(page.value("ottla_node_received_bytes_total")).isPositive();
     assertThat(page.value("ottla_broker_rebuilding_replicas", "broker", "" + node)).isZero();
   }
 
-  /** Otherwise, an alert would tell of each node that does not lead. */
+  /** Otherwise the missing-leader alert would fire on every follower. */
   @Test
-  void everyNodeKnowsThatTheGroupsHaveLeaders() {
-    for (int node : ALL) {
+  void everyNodeReportsThatGroupsHaveLeaders() {
+    for (int node : NODE_IDS) {
       eventually(
           () -> {
             MetricsPage page = metrics(node);
@@ -111,14 +113,14 @@ class NodesTest {
   }
 
   @Test
-  void everyNodeAnswersWithTheAuditEntriesOfTheNodeThatMakesTheChanges() {
+  void everyNodeReturnsAuditLogOfController() {
     eventually(
         () -> {
-          int leading = nodes.leading();
-          nodes.api(leading % 3 + 1).post("/topic", "{\"name\":\"a b\"}").invalid("name");
-          for (int node : ALL) {
+          int controller = nodes.controllerId();
+          nodes.api(controller % 3 + 1).post("/topic", "{\"name\":\"a b\"}").invalid("name");
+          for (int node : NODE_IDS) {
             JsonNode audit = nodes.api(node).get("/audit?outcome=changed&max_entries=1").ok(200);
-            assertThat(audit.get("node").asInt()).isEqualTo(leading);
+            assertThat(audit.get("node").asInt()).isEqualTo(controller);
             assertThat(audit.get("entries").get(0).get("fields").asString())
                 .isEqualTo("{\"name\":\"a?b\"}");
           }
@@ -126,28 +128,28 @@ class NodesTest {
   }
 
   @Test
-  void requestsThatArePassedOnAreCountedWhereTheyArrive() {
-    int asked = nodes.leading() % 3 + 1;
-    double before = metrics(asked).value("ottla_forwarded_request_duration_seconds_count");
+  void countsForwardedRequestsOnForwardingNode() {
+    int follower = nodes.controllerId() % 3 + 1;
+    double before = metrics(follower).value("ottla_forwarded_request_duration_seconds_count");
 
     eventually(
         () -> {
-          nodes.api(asked).get("/topic").ok(200);
-          assertThat(metrics(asked).value("ottla_forwarded_request_duration_seconds_count"))
+          nodes.api(follower).get("/topic").ok(200);
+          assertThat(metrics(follower).value("ottla_forwarded_request_duration_seconds_count"))
               .isGreaterThan(before);
         });
   }
 
   @Test
-  void aLargeFileOfTokensIsSharedByANodeThatDoesNotLead() throws Exception {
-    int asked = nodes.leading() % 3 + 1;
+  void replicatesLargeTokenFileSubmittedByFollower() throws Exception {
+    int follower = nodes.controllerId() % 3 + 1;
     String tokens = "\"line\"\n".repeat(300_000);
 
-    nodes.nodes(asked).controller().replicateTokens("", tokens);
+    nodes.nodes(follower).controller().replicateTokens("", tokens);
 
     eventually(
         () -> {
-          for (int node : ALL) {
+          for (int node : NODE_IDS) {
             assertThat(nodes.nodes(node).quorum().view().tokens().equals(tokens)).isTrue();
           }
         });
@@ -155,28 +157,29 @@ class NodesTest {
 
   @Test
   @Order(Integer.MAX_VALUE)
-  void theLastOfThreeNodesIsReadyByItselfAlthoughTheDeploymentHasNoLeader() throws IOException {
-    int last = nodes.leading() % 3 + 1;
-    for (int other : ALL) {
-      if (other != last) {
-        nodes.stop(other);
+  void lastNodeStaysReadyInNodeScopeWithoutController() throws IOException {
+    int survivor = nodes.controllerId() % 3 + 1;
+    for (int peer : NODE_IDS) {
+      if (peer != survivor) {
+        nodes.stop(peer);
       }
     }
     eventually(
         () ->
-            assertThat(nodes.api(last).get("/health/ready").problem(503, "not_ready").toString())
+            assertThat(
+                    nodes.api(survivor).get("/health/ready").problem(503, "not_ready").toString())
                 .contains("no node leads"));
 
-    nodes.api(last).get("/health/ready?scope=node").ok(200);
-    double before = metrics(last).value("ottla_forwarded_request_failures_total");
-    nodes.api(last).get("/topic").problem(503, "no_leader");
-    MetricsPage page = metrics(last);
+    nodes.api(survivor).get("/health/ready?scope=node").ok(200);
+    double before = metrics(survivor).value("ottla_forwarded_request_failures_total");
+    nodes.api(survivor).get("/topic").problem(503, "no_leader");
+    MetricsPage page = metrics(survivor);
     assertThat(page.value("ottla_forwarded_request_failures_total")).isEqualTo(before + 1);
-    for (int other : ALL) {
-      assertThat(page.value("ottla_node_leader", "node", "" + other)).isZero();
-      if (other != last) {
-        assertThat(page.value("ottla_node_up", "node", "" + other)).isZero();
-        assertThat(page.find("ottla_node_clock_ahead_seconds", "node", "" + other)).isEmpty();
+    for (int peer : NODE_IDS) {
+      assertThat(page.value("ottla_node_leader", "node", "" + peer)).isZero();
+      if (peer != survivor) {
+        assertThat(page.value("ottla_node_up", "node", "" + peer)).isZero();
+        assertThat(page.find("ottla_node_clock_ahead_seconds", "node", "" + peer)).isEmpty();
       }
     }
   }

@@ -27,59 +27,60 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * The server does what {@code /openapi.yaml} says. The description's examples work, in their order.
- * Requests that differ from them in one field are refused if the description does not allow them.
- * Every answer has a documented status, form and code.
+ * Tests that the server conforms to {@code /openapi.yaml}. The examples must succeed when run in
+ * order. An example with one mutated field must be rejected if the description forbids it. Every
+ * response must have a documented status, schema and error code.
  */
 class OpenApiTest {
   @RegisterExtension static final SharedDeployment DEPLOYMENT = new SharedDeployment();
 
   private static final String DELETE = "DELETE";
-  private static final String CONSUMER = "consumer_id";
+  private static final String CONSUMER_ID = "consumer_id";
   private static final String POSITION_LOST = "\"code\":\"position_lost\"";
 
-  /** Operations whose examples need a backup, or a node that is lost. */
-  private static final Set<String> NEEDING_MORE =
+  /** Operations whose examples are not run, because they need a backup or additional nodes. */
+  private static final Set<String> SKIPPED_EXAMPLES =
       Set.of("restoreTopics", "replaceNode", "drainNode", "cancelDrain", "removeNode");
 
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
-  /** Fields whose other values would keep the server busy, or stop a part of it. */
-  private static final Set<String> UNTOUCHED =
+  /** Fields for which other valid values would keep the server busy or stop a part of it. */
+  private static final Set<String> FIXED_FIELDS =
       Set.of("partitions", "num_brokers", "follow", "id", "mode", "wait_ms");
 
-  /** The rules that a refusal states if a single value is wrong, whatever stands beside it. */
-  private static final Pattern ABOUT_VALUE =
+  /** Matches the error messages for a field that is invalid regardless of the other fields. */
+  private static final Pattern VALUE_ERROR =
       Pattern.compile("must be (from|a|at least|true|one of) |Unknown field|is out of range");
 
   private static ApiDescription api;
-  private static RequestMaker maker;
-  private static DescribedAnswers described;
+  private static RequestMaker generator;
+  private static OpenApiResponseValidator validator;
   private static RawConnection connection;
 
   @BeforeAll
   static void runExamples() throws IOException {
     api = ApiDescription.parse(DEPLOYMENT.api().get("/openapi.yaml").text());
-    maker = new RequestMaker(api, UNTOUCHED);
-    described = new DescribedAnswers(api);
+    generator = new RequestMaker(api, FIXED_FIELDS);
+    validator = new OpenApiResponseValidator(api);
     for (Operation operation : api.operations()) {
       if (!operation.method().equals(DELETE)
-          && NEEDING_MORE.stream().map(api::operation).noneMatch(operation::equals)) {
-        for (ApiRequest example : maker.examples(operation)) {
+          && SKIPPED_EXAMPLES.stream().map(api::operation).noneMatch(operation::equals)) {
+        for (ApiRequest example : generator.examples(operation)) {
           if (operation.equals(api.operation("isReady"))) {
-            // Earlier examples restart a broker. A group has no leader while it goes back there.
-            await().atMost(PATIENCE).untilAsserted(() -> assertWorks(example));
+            // Earlier examples restart a broker, and a group is leaderless while leadership returns
+            // to it.
+            await().atMost(TIMEOUT).untilAsserted(() -> assertSucceeds(example));
           } else {
-            assertWorks(example);
+            assertSucceeds(example);
           }
         }
       }
     }
   }
 
-  private static void assertWorks(ApiRequest example) throws IOException {
-    Answer answer = sendAsClient(example);
-    assertThat(answer.status()).as("%s was answered with %s", example, answer).isBetween(200, 299);
+  private static void assertSucceeds(ApiRequest example) throws IOException {
+    Answer response = sendWithRetry(example);
+    assertThat(response.status()).as("%s returned %s", example, response).isBetween(200, 299);
   }
 
   @AfterAll
@@ -90,47 +91,48 @@ class OpenApiTest {
   }
 
   @Test
-  void whatTheDescriptionForbidsIsRefused() throws IOException {
-    List<String> wrong = new ArrayList<>();
+  void rejectsRequestsThatViolateDescription() throws IOException {
+    List<String> violations = new ArrayList<>();
     int sent = 0;
     for (Operation operation : api.operations()) {
-      for (ApiRequest example : maker.examples(operation)) {
-        for (Changed changed : maker.changes(example)) {
-          Answer answer = send(changed.request());
+      for (ApiRequest example : generator.examples(operation)) {
+        for (Changed mutation : generator.changes(example)) {
+          Answer response = send(mutation.request());
           sent++;
-          boolean fits =
-              changed.kind() == Kind.ALLOWED
-                  ? answer.status() != 400 || !ABOUT_VALUE.matcher(answer.text()).find()
-                  : answer.status() / 100 == 4;
-          if (!fits) {
-            wrong.add(changed + "\n  " + answer);
+          boolean conforms =
+              mutation.kind() == Kind.ALLOWED
+                  ? response.status() != 400 || !VALUE_ERROR.matcher(response.text()).find()
+                  : response.status() / 100 == 4;
+          if (!conforms) {
+            violations.add(mutation + "\n  " + response);
           }
         }
       }
     }
 
-    assertThat(wrong).as("of %d requests", sent).isEmpty();
+    assertThat(violations).as("violations among %d requests", sent).isEmpty();
   }
 
   @Test
-  void everyFormOfEventsIsDescribed() throws IOException {
-    ApiRequest one = maker.examples(api.operation("publish")).getFirst();
-    ApiRequest several = maker.examples(api.operation("publish")).get(1);
-    send(several.with(Place.BODY, "results", "\"partitions\""));
-    send(several.with(Place.QUERY, "results", "partitions"));
-    send(one.without(Place.BODY, "value").with(Place.BODY, "value_base64", "\"/w==\""));
-    send(one.with(Place.BODY, "header_list", "[{\"name\":\"a\",\"value_base64\":\"/w==\"}]"));
-    for (ApiRequest read : maker.examples(api.operation("read"))) {
-      ApiRequest lines = read.with(Place.HEADER, "Accept", "application/x-ndjson");
-      send(lines);
-      send(lines.with(Place.QUERY, "cursors", "true"));
-      send(lines.with(Place.QUERY, "follow", "true"));
+  void everyEventFormatIsDocumented() throws IOException {
+    ApiRequest single = generator.examples(api.operation("publish")).getFirst();
+    ApiRequest batch = generator.examples(api.operation("publish")).get(1);
+    send(batch.with(Place.BODY, "results", "\"partitions\""));
+    send(batch.with(Place.QUERY, "results", "partitions"));
+    send(single.without(Place.BODY, "value").with(Place.BODY, "value_base64", "\"/w==\""));
+    send(single.with(Place.BODY, "header_list", "[{\"name\":\"a\",\"value_base64\":\"/w==\"}]"));
+    for (ApiRequest read : generator.examples(api.operation("read"))) {
+      ApiRequest ndjson = read.with(Place.HEADER, "Accept", "application/x-ndjson");
+      send(ndjson);
+      send(ndjson.with(Place.QUERY, "cursors", "true"));
+      send(ndjson.with(Place.QUERY, "follow", "true"));
       send(read.with(Place.HEADER, "Accept", "text/event-stream"));
       send(read.with(Place.HEADER, "Accept", "text/plain"));
     }
-    send(maker.examples(api.operation("read")).getLast().with(Place.QUERY, "offset", "1000000"));
+    send(
+        generator.examples(api.operation("read")).getLast().with(Place.QUERY, "offset", "1000000"));
 
-    assertThat(described.seen())
+    assertThat(validator.validated())
         .contains(
             "publish 201 application/json",
             "read 200 application/json",
@@ -139,88 +141,89 @@ class OpenApiTest {
             "read 406 application/problem+json");
   }
 
-  /** A leader may change at any moment of these tests, and with it a group's coordinator. */
+  /** Covers the retry that these tests need because a group coordinator can change at any time. */
   @Test
-  void aCommitToANewCoordinatorSucceedsOnceTheConsumerHasReadAgain() throws IOException {
-    Api plain = DEPLOYMENT.api();
-    plain.post("/cluster", "{\"name\":\"moving\"}").ok(201);
-    plain.post("/topic", "{\"name\":\"moved\",\"cluster\":\"moving\"}").ok(201);
-    plain.post("/events", "{\"topic\":\"moved\",\"value\":1}").ok(201);
+  void commitToNewCoordinatorSucceedsAfterNextPoll() throws IOException {
+    Api client = DEPLOYMENT.api();
+    client.post("/cluster", "{\"name\":\"moving\"}").ok(201);
+    client.post("/topic", "{\"name\":\"moved\",\"cluster\":\"moving\"}").ok(201);
+    client.post("/events", "{\"topic\":\"moved\",\"value\":1}").ok(201);
     String consumer =
-        plain
+        client
             .get("/events?topic=moved&group=g&auto_commit=false")
             .ok(200)
             .get("consumer_id")
             .asString();
     for (int broker = 1; broker <= 3; broker++) {
-      plain.post("/cluster/moving/brokers/" + broker + "/stop", "{\"mode\":\"crash\"}").ok(200);
-      plain.post("/cluster/moving/brokers/" + broker + "/start", "{}").ok(200);
-      await().atMost(PATIENCE).until(() -> plain.get("/health/ready").status() == 200);
+      client.post("/cluster/moving/brokers/" + broker + "/stop", "{\"mode\":\"crash\"}").ok(200);
+      client.post("/cluster/moving/brokers/" + broker + "/start", "{}").ok(200);
+      await().atMost(TIMEOUT).until(() -> client.get("/health/ready").status() == 200);
     }
     ApiRequest commit =
-        maker
+        generator
             .examples(api.operation("commitOffsets"))
             .getFirst()
-            .with(Place.BODY, CONSUMER, consumer);
+            .with(Place.BODY, CONSUMER_ID, consumer);
 
     assertThat(send(commit).text()).contains(POSITION_LOST);
-    assertThat(sendAsClient(commit).text()).contains("\"committed\":[{\"topic\":\"moved\"");
-    assertThat(plain.delete("/cluster/moving").status()).isEqualTo(204);
+    assertThat(sendWithRetry(commit).text()).contains("\"committed\":[{\"topic\":\"moved\"");
+    assertThat(client.delete("/cluster/moving").status()).isEqualTo(204);
   }
 
   /**
-   * Sends a request as a client does. If a new coordinator does not know what the consumer was
-   * given, the consumer reads again from its last commit, and commits that.
+   * Sends a request and handles {@code position_lost} as a client would. A new coordinator does not
+   * have the consumer's position, so the consumer polls from its committed offset and retries the
+   * commit.
    */
-  private static Answer sendAsClient(ApiRequest request) throws IOException {
+  private static Answer sendWithRetry(ApiRequest request) throws IOException {
     long startNanos = System.nanoTime();
-    Answer answer = send(request);
-    while (answer.status() == 409
-        && answer.text().contains(POSITION_LOST)
-        && System.nanoTime() - startNanos < PATIENCE.toNanos()) {
-      send(readBy(request));
-      answer = send(request);
+    Answer response = send(request);
+    while (response.status() == 409
+        && response.text().contains(POSITION_LOST)
+        && System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
+      send(pollRequestFor(request));
+      response = send(request);
     }
-    return answer;
+    return response;
   }
 
-  private static ApiRequest readBy(ApiRequest commit) {
+  private static ApiRequest pollRequestFor(ApiRequest commit) {
     String consumer =
         commit.fields(Place.BODY).stream()
-            .filter(field -> field.name().equals(CONSUMER))
+            .filter(field -> field.name().equals(CONSUMER_ID))
             .findFirst()
             .orElseThrow()
             .value();
-    return maker
+    return generator
         .examples(api.operation("read"))
         .getFirst()
         .without(Place.QUERY, "topic")
-        .with(Place.QUERY, CONSUMER, consumer);
+        .with(Place.QUERY, CONSUMER_ID, consumer);
   }
 
-  /** Sends a request and checks that its answer is documented. */
+  /** Sends a request and asserts that the response conforms to the description. */
   private static Answer send(ApiRequest request) throws IOException {
-    Optional<Answer> answer = Optional.empty();
+    Optional<Answer> response = Optional.empty();
     if (connection != null) {
       connection.send(request.bytes("127.0.0.1"));
-      answer = connection.read();
+      response = connection.read();
     }
-    if (answer.isEmpty()) {
+    if (response.isEmpty()) {
       connection =
           RawConnection.open(
-              new InetSocketAddress(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()), PATIENCE);
+              new InetSocketAddress(InetAddress.getLoopbackAddress(), DEPLOYMENT.port()), TIMEOUT);
       connection.send(request.bytes("127.0.0.1"));
-      answer = connection.read();
+      response = connection.read();
     }
-    assertThat(answer).as("%s", request).isPresent();
-    DEPLOYMENT.wantNoKafkaPorts();
-    if (answer.get().isLast()) {
+    assertThat(response).as("%s", request).isPresent();
+    DEPLOYMENT.disableKafkaPorts();
+    if (response.get().isLast()) {
       connection.close();
       connection = null;
     }
-    assertThat(described.differences(request.operation(), answer.get()))
-        .as("%s was answered with %s", request, answer.get())
+    assertThat(validator.validate(request.operation(), response.get()))
+        .as("%s returned %s", request, response.get())
         .isEmpty();
-    return answer.get();
+    return response.get();
   }
 }

@@ -40,12 +40,13 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Every route, called by every kind of caller. */
+/** Tests the authorization of every route for every kind of principal. */
 class PermissionsTest {
   /**
-   * A request in each line, and behind the bar the callers who may make it: operator, describer,
-   * reader, writer, stranger and nobody (without a token). An administrator may make all. The
-   * consumer 1 is in the group billing.
+   * One request per line, followed by a bar and the principals that are allowed to send it: o
+   * (operator), d (describe only), r (reader), w (writer), s (grants on another topic only) and n
+   * (no token). The administrator, a, may send every request. Consumer 1 is in the group {@code
+   * billing}.
    */
   private static final String MATRIX =
       """
@@ -151,25 +152,25 @@ class PermissionsTest {
   private static final HttpClient CLIENT = HttpClient.newHttpClient();
   private static final Map<String, String> SECRETS = new LinkedHashMap<>();
   private static Tokens tokens;
-  private static TokenRegistry watch;
-  private static ServedDeployment server;
+  private static TokenRegistry tokenRegistry;
+  private static EmbeddedDeployment server;
 
   @BeforeAll
   static void start() throws Exception {
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
-    create("a", Permissions.of(Role.ADMIN));
-    create("o", Permissions.of(Role.OPERATOR));
+    createToken("a", Permissions.of(Role.ADMIN));
+    createToken("o", Permissions.of(Role.OPERATOR));
     for (Map.Entry<String, List<String>> caller : GRANTS.entrySet()) {
-      create(
+      createToken(
           caller.getKey(), Permissions.of(caller.getValue().stream().map(Grant::parse).toList()));
     }
-    watch = TokenRegistry.start(file, InstantSource.system());
+    tokenRegistry = TokenRegistry.start(file, InstantSource.system());
     server =
-        ServedDeployment.open(
+        EmbeddedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
-                AuthenticatorChain.of(List.of(watch)),
+                AuthenticatorChain.of(List.of(tokenRegistry)),
                 Optional.of(tokens),
                 Optional.empty(),
                 AllowedOrigins.of("127.0.0.1")));
@@ -180,15 +181,15 @@ class PermissionsTest {
         .isEqualTo(201);
   }
 
-  private static void create(String name, Permissions rights) throws Exception {
-    SECRETS.put(name, tokens.create(name, rights, Optional.empty()).secret().reveal());
+  private static void createToken(String name, Permissions permissions) throws Exception {
+    SECRETS.put(name, tokens.create(name, permissions, Optional.empty()).secret().reveal());
   }
 
   @AfterAll
   static void stop() throws IOException {
     CLIENT.close();
     server.close();
-    watch.close();
+    tokenRegistry.close();
   }
 
   private static HttpRequest.Builder request(String caller, String method, String target) {
@@ -213,31 +214,31 @@ class PermissionsTest {
   }
 
   @Test
-  void everyCallerMayDoExactlyWhatTheMatrixSays() throws Exception {
-    List<String> wrong = new ArrayList<>();
+  void authorizationMatchesMatrix() throws Exception {
+    List<String> violations = new ArrayList<>();
     for (String row : MATRIX.lines().toList()) {
-      int bar = row.lastIndexOf('|');
-      String line = row.substring(0, bar).strip();
-      String allowed = "a" + row.substring(bar + 1).strip();
+      int separator = row.lastIndexOf('|');
+      String line = row.substring(0, separator).strip();
+      String allowed = "a" + row.substring(separator + 1).strip();
       for (String caller : List.of("a", "o", "d", "r", "w", "s", "n")) {
         int status = status(caller, line);
-        boolean refused = caller.equals("n") ? status == 401 : status == 403;
-        if (refused == allowed.contains(caller) || (!refused && status >= 500)) {
-          wrong.add(caller + " got " + status + " for " + line);
+        boolean rejected = caller.equals("n") ? status == 401 : status == 403;
+        if (rejected == allowed.contains(caller) || (!rejected && status >= 500)) {
+          violations.add(caller + " got " + status + " for " + line);
         }
       }
     }
 
-    assertThat(wrong).isEmpty();
+    assertThat(violations).isEmpty();
   }
 
   @Test
-  void aWorkerGetsOnlyItsTopicsAndOnlyOperatorsSeeTheSecretsOfAWebhook() throws Exception {
-    create("worker", Permissions.parse("consume:other@jobs"));
+  void workerSeesOnlyItsTopicsAndOnlyOperatorsSeeWebhookSecrets() throws Exception {
+    createToken("worker", Permissions.parse("consume:other@jobs"));
     assertThat(status("a", "POST /queue {\"name\":\"jobs\",\"topics\":[\"orders\",\"other\"]}"))
         .isEqualTo(201);
     assertThat(status("a", "POST /events {\"topic\":\"orders\",\"value\":1}")).isEqualTo(201);
-    String made =
+    String created =
         send(
                 "o",
                 "POST /webhook"
@@ -250,14 +251,14 @@ class PermissionsTest {
     assertThat(send("worker", "GET /queue").body())
         .contains("jobs")
         .doesNotContain("orders", "\"hook");
-    assertThat(made).contains("whsec_", "hidden");
+    assertThat(created).contains("whsec_", "hidden");
     assertThat(send("d", "GET /webhook/hook").body())
         .contains("orders")
         .doesNotContain("whsec_", "hidden");
   }
 
   @Test
-  void aListHasOnlyWhatItsReaderMaySee() throws Exception {
+  void listsContainOnlyAuthorizedResources() throws Exception {
     assertThat(send("s", "GET /topic").body()).contains("other").doesNotContain("orders");
     assertThat(send("w", "GET /topic").body()).contains("orders").doesNotContain("other");
     assertThat(send("s", "GET /cluster/c1").body()).contains("other").doesNotContain("orders");
@@ -267,29 +268,31 @@ class PermissionsTest {
     assertThat(send("s", "GET /consumer").body()).doesNotContain("billing");
   }
 
-  /** The caller may read orders, and may use the group shop, but may not do both together. */
+  /**
+   * The principal may consume the topic orders, and may use the group shop, but not both together.
+   */
   @Test
-  void twoGrantsAreNotPutTogether() throws Exception {
-    create("two", Permissions.parse("consume:orders@billing consume:other@shop"));
-    String theirs = consumerId("a", "{\"topics\":[\"orders\"],\"group\":\"shop\"}");
-    String own = consumerId("two", "{\"topics\":[\"other\"],\"group\":\"shop\"}");
+  void doesNotCombineTopicAndGroupOfDifferentGrants() throws Exception {
+    createToken("two", Permissions.parse("consume:orders@billing consume:other@shop"));
+    String foreignConsumer = consumerId("a", "{\"topics\":[\"orders\"],\"group\":\"shop\"}");
+    String ownConsumer = consumerId("two", "{\"topics\":[\"other\"],\"group\":\"shop\"}");
     String offsets = "\"offsets\":[{\"topic\":\"orders\",\"partition\":0,\"offset\":0}]";
-    List<String> allowed = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     for (String line :
         List.of(
             "POST /offset {\"group\":\"shop\",\"topic\":\"orders\",\"to\":\"latest\"}",
-            "POST /offset {\"consumer_id\":" + theirs + "}",
-            "POST /offset {\"consumer_id\":" + theirs + "," + offsets + "}",
-            "POST /offset {\"consumer_id\":" + own + "," + offsets + "}",
-            "POST /consumer/" + theirs + "/seek {\"to\":\"latest\"}",
-            "POST /consumer/" + theirs + "/heartbeat",
-            "GET /consumer/" + theirs,
+            "POST /offset {\"consumer_id\":" + foreignConsumer + "}",
+            "POST /offset {\"consumer_id\":" + foreignConsumer + "," + offsets + "}",
+            "POST /offset {\"consumer_id\":" + ownConsumer + "," + offsets + "}",
+            "POST /consumer/" + foreignConsumer + "/seek {\"to\":\"latest\"}",
+            "POST /consumer/" + foreignConsumer + "/heartbeat",
+            "GET /consumer/" + foreignConsumer,
             "GET /offset?group=shop&topic=orders",
-            "GET /events?wait_ms=0&topic=orders&consumer_id=" + own,
-            "GET /events?wait_ms=0&topic=other&consumer_id=" + theirs,
-            "DELETE /consumer/" + theirs)) {
+            "GET /events?wait_ms=0&topic=orders&consumer_id=" + ownConsumer,
+            "GET /events?wait_ms=0&topic=other&consumer_id=" + foreignConsumer,
+            "DELETE /consumer/" + foreignConsumer)) {
       if (status("two", line) != 403) {
-        allowed.add(line);
+        violations.add(line);
       }
     }
     for (String line :
@@ -297,30 +300,30 @@ class PermissionsTest {
             "GET /offset?group=shop",
             "GET /group/shop",
             "GET /consumer?group=shop",
-            "GET /consumer/" + own)) {
-      HttpResponse<String> shown = send("two", line);
-      if (shown.statusCode() != 200 || shown.body().contains("orders")) {
-        allowed.add(line + ": " + shown.body());
+            "GET /consumer/" + ownConsumer)) {
+      HttpResponse<String> response = send("two", line);
+      if (response.statusCode() != 200 || response.body().contains("orders")) {
+        violations.add(line + ": " + response.body());
       }
     }
 
-    assertThat(allowed).isEmpty();
+    assertThat(violations).isEmpty();
     assertThat(send("two", "GET /group?view=summary").body()).contains("\"topics\":[\"other\"]");
-    assertThat(status("two", "DELETE /consumer/" + own)).isEqualTo(204);
-    assertThat(status("a", "DELETE /consumer/" + theirs)).isEqualTo(204);
+    assertThat(status("two", "DELETE /consumer/" + ownConsumer)).isEqualTo(204);
+    assertThat(status("a", "DELETE /consumer/" + foreignConsumer)).isEqualTo(204);
     assertThat(status("a", "DELETE /group/shop")).isEqualTo(204);
   }
 
   private static String consumerId(String caller, String settings) throws Exception {
-    String made = send(caller, "POST /consumer " + settings).body();
-    return made.replaceFirst("(?s).*\"consumer_id\":(\\d+).*", "$1");
+    String created = send(caller, "POST /consumer " + settings).body();
+    return created.replaceFirst("(?s).*\"consumer_id\":(\\d+).*", "$1");
   }
 
   @Test
-  void refusalsSayWhatIsMissing() throws Exception {
-    HttpResponse<String> nobody = send("n", "GET /topic");
-    assertThat(nobody.headers().firstValue("WWW-Authenticate").orElse("")).contains("Bearer");
-    assertThat(nobody.body()).contains("\"code\":\"unauthenticated\"", "Authorization: Bearer");
+  void errorsNameMissingCredentialOrPermission() throws Exception {
+    HttpResponse<String> anonymous = send("n", "GET /topic");
+    assertThat(anonymous.headers().firstValue("WWW-Authenticate").orElse("")).contains("Bearer");
+    assertThat(anonymous.body()).contains("\"code\":\"unauthenticated\"", "Authorization: Bearer");
 
     assertThat(send("w", "GET /events?topic=orders").body())
         .contains("\"code\":\"forbidden\"", "consume");
@@ -329,32 +332,32 @@ class PermissionsTest {
   }
 
   @Test
-  void aPagesScriptGetsNoChallengeThatItsBrowserWouldAnswer() throws Exception {
-    HttpRequest asked =
+  void omitsBasicChallengeForScriptRequests() throws Exception {
+    HttpRequest scriptRequest =
         request("n", "GET", "/caller").header("X-Requested-With", "console").build();
 
-    HttpResponse<String> refused = CLIENT.send(asked, BodyHandlers.ofString());
+    HttpResponse<String> rejected = CLIENT.send(scriptRequest, BodyHandlers.ofString());
 
-    assertThat(refused.statusCode()).isEqualTo(401);
-    assertThat(refused.headers().allValues("WWW-Authenticate"))
+    assertThat(rejected.statusCode()).isEqualTo(401);
+    assertThat(rejected.headers().allValues("WWW-Authenticate"))
         .containsExactly("Bearer realm=\"ottla\"");
     assertThat(send("n", "GET /caller").headers().firstValue("WWW-Authenticate").orElse(""))
         .startsWith("Basic ");
   }
 
   @Test
-  void administratorsSeeWhoChangedWhatAndWhoWasRefusedButNoSecret() throws Exception {
-    String made = send("a", "POST /token {\"name\":\"audited\",\"role\":\"admin\"}").body();
+  void auditLogRecordsChangesAndDenialsWithoutSecrets() throws Exception {
+    String created = send("a", "POST /token {\"name\":\"audited\",\"role\":\"admin\"}").body();
     assertThat(status("w", "DELETE /token/audited")).isEqualTo(403);
     assertThat(status("a", "DELETE /token/audited")).isEqualTo(204);
     assertThat(status("a", "GET /token")).isEqualTo(200);
     assertThat(status("w", "POST /events {\"topic\":\"orders\",\"value\":\"private\"}"))
         .isEqualTo(201);
 
-    String all = send("a", "GET /audit?max_entries=1000").body();
-    String changed = send("a", "GET /audit?outcome=changed&max_entries=1000").body();
+    String allEntries = send("a", "GET /audit?max_entries=1000").body();
+    String changeEntries = send("a", "GET /audit?outcome=changed&max_entries=1000").body();
 
-    assertThat(all)
+    assertThat(allEntries)
         .contains(
             "\"method\":\"POST\",\"path\":\"/token\","
                 + "\"fields\":\"{\\\"name\\\":\\\"audited\\\",\\\"role\\\":\\\"admin\\\"}\",\"status\":201")
@@ -363,30 +366,30 @@ class PermissionsTest {
         .contains("\"outcome\":\"denied\",\"caller\":\"w\"")
         .doesNotContain(
             "private", "\"method\":\"GET\",\"path\":\"/token\",\"fields\":\"\",\"status\":200");
-    String secret = made.substring(made.indexOf("ottla_"), made.indexOf("\",\"role\""));
+    String secret = created.substring(created.indexOf("ottla_"), created.indexOf("\",\"role\""));
     assertThat(secret).hasSizeGreaterThan(20);
-    assertThat(all).doesNotContain(secret, "ottla_");
-    assertThat(changed).contains("\"status\":204").doesNotContain("denied");
+    assertThat(allEntries).doesNotContain(secret, "ottla_");
+    assertThat(changeEntries).contains("\"status\":204").doesNotContain("denied");
     assertThat(send("a", "GET /audit?outcome=all").body()).contains("\"field\":\"outcome\"");
     assertThat(send("a", "GET /audit?max_entries=1001").body())
         .contains("\"field\":\"max_entries\"");
   }
 
   @Test
-  void aTokenIsAlsoThePasswordOfAnyUser() throws Exception {
-    String pair = "ada:" + SECRETS.get("o");
+  void acceptsTokenAsBasicAuthPasswordOfAnyUser() throws Exception {
+    String credentials = "ada:" + SECRETS.get("o");
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/topic"))
             .header(
                 "Authorization",
-                "Basic " + Base64.getEncoder().encodeToString(pair.getBytes(UTF_8)))
+                "Basic " + Base64.getEncoder().encodeToString(credentials.getBytes(UTF_8)))
             .build();
 
     assertThat(CLIENT.send(request, BodyHandlers.ofString()).statusCode()).isEqualTo(200);
   }
 
   @Test
-  void whoAsksMoreThanItsLimitIsToldToWait() throws Exception {
+  void exceedingRateLimitReturnsRetryAfter() throws Exception {
     RateLimits limits =
         new RateLimits(OptionalLong.of(3), OptionalLong.empty(), OptionalLong.empty());
     SECRETS.put(
@@ -395,23 +398,23 @@ class PermissionsTest {
             .create("busy", Permissions.of(Role.OPERATOR), limits, Optional.empty())
             .secret()
             .reveal());
-    List<Integer> answers = new ArrayList<>();
+    List<Integer> statuses = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
-      answers.add(status("busy", "GET /consumer/999"));
+      statuses.add(status("busy", "GET /consumer/999"));
     }
 
-    assertThat(answers).startsWith(404, 404, 404).contains(429);
-    HttpResponse<String> refused = send("busy", "GET /consumer/999");
-    while (refused.statusCode() != 429) {
-      refused = send("busy", "GET /consumer/999");
+    assertThat(statuses).startsWith(404, 404, 404).contains(429);
+    HttpResponse<String> rejected = send("busy", "GET /consumer/999");
+    while (rejected.statusCode() != 429) {
+      rejected = send("busy", "GET /consumer/999");
     }
-    assertThat(refused.headers().firstValue("Retry-After")).hasValue("1");
-    assertThat(refused.body()).contains("\"code\":\"rate_limited\"");
+    assertThat(rejected.headers().firstValue("Retry-After")).hasValue("1");
+    assertThat(rejected.body()).contains("\"code\":\"rate_limited\"");
     assertThat(status("o", "GET /topic")).isEqualTo(200);
   }
 
   @Test
-  void aTokenMayHaveOnlySoManyRequestsAtOnce() throws Exception {
+  void limitsConcurrentRequestsPerToken() throws Exception {
     RateLimits limits =
         new RateLimits(
             OptionalLong.empty(), OptionalLong.empty(), OptionalLong.empty(), OptionalLong.of(1));
@@ -428,18 +431,18 @@ class PermissionsTest {
             BodyHandlers.ofInputStream());
     assertThat(stream.statusCode()).isEqualTo(200);
 
-    HttpResponse<String> refused = send("single", "GET /topic");
+    HttpResponse<String> rejected = send("single", "GET /topic");
 
-    assertThat(refused.statusCode()).isEqualTo(429);
-    assertThat(refused.body()).contains("rate_limited", "at most 1 requests at once");
+    assertThat(rejected.statusCode()).isEqualTo(429);
+    assertThat(rejected.body()).contains("rate_limited", "at most 1 requests at once");
     assertThat(status("o", "GET /topic")).isEqualTo(200);
     stream.body().close();
     Awaitility.await().until(() -> status("single", "GET /topic") == 200);
   }
 
   @Test
-  void aRevokedTokenIsOutWithinASecondAlsoOfItsStreamsAndWaits() throws Exception {
-    create("guest", Permissions.of(Role.OPERATOR));
+  void revocationEndsStreamsAndLongPollsWithinOneSecond() throws Exception {
+    createToken("guest", Permissions.of(Role.OPERATOR));
     HttpResponse<InputStream> stream =
         CLIENT.send(
             request("guest", "GET", "/events?topic=orders&partition=0&offset=0&follow=true")
@@ -447,39 +450,40 @@ class PermissionsTest {
                 .build(),
             BodyHandlers.ofInputStream());
     assertThat(stream.statusCode()).isEqualTo(200);
-    CompletableFuture<Void> ended =
+    CompletableFuture<Void> streamEnded =
         CompletableFuture.runAsync(
             () -> {
               try (InputStream body = stream.body()) {
                 body.readAllBytes();
               } catch (IOException e) {
-                // cut off, as it should be
+                // Expected: the server closed the stream.
               }
             });
-    CompletableFuture<HttpResponse<String>> waiting =
+    CompletableFuture<HttpResponse<String>> longPoll =
         CLIENT.sendAsync(
             request("guest", "GET", "/events?topic=other&wait_ms=50000").build(),
             BodyHandlers.ofString());
-    Awaitility.await().until(() -> server.requestsUnderWay() >= 2);
+    Awaitility.await().until(() -> server.inFlightRequests() >= 2);
 
     tokens.revoke("guest");
 
     Awaitility.await()
         .atMost(Duration.ofSeconds(1))
-        .until(() -> ended.isDone() && waiting.isDone());
+        .until(() -> streamEnded.isDone() && longPoll.isDone());
     assertThat(status("guest", "GET /topic")).isEqualTo(401);
   }
 
   @Test
-  void changesOfATopicByTwoCallersAtOneTimeBothHold() throws Exception {
-    try (var beside = Executors.newVirtualThreadPerTaskExecutor()) {
+  void concurrentTopicChangesByTwoPrincipalsAreBothApplied() throws Exception {
+    try (var executor = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int bytes = 1_000_001; bytes <= 1_000_020; bytes++) {
         String retention = "\"retention_bytes\":" + bytes;
         String record = "\"max_record_bytes\":" + bytes;
 
-        var byOperator = beside.submit(() -> status("o", "PATCH /topic/other {" + retention + "}"));
+        var operatorUpdate =
+            executor.submit(() -> status("o", "PATCH /topic/other {" + retention + "}"));
         assertThat(status("a", "PATCH /topic/other {" + record + "}")).isEqualTo(200);
-        assertThat(byOperator.get()).isEqualTo(200);
+        assertThat(operatorUpdate.get()).isEqualTo(200);
 
         assertThat(send("a", "GET /topic/other").body()).contains(retention, record);
       }

@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.api.Api.Answer;
+import io.ottla.http.api.Api.Response;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -22,21 +22,21 @@ import org.junit.jupiter.params.provider.EnumSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The rules that hold for every way to produce: an event, a batch, lines and raw bytes, end to end
- * over a deployment of two clusters.
+ * End-to-end tests of the rules that apply to every produce format: a single event, a batch, NDJSON
+ * and raw bytes. Runs on a deployment with two clusters.
  */
 class ProducingRulesTest {
-  private static final String TYPE = "Content-Type";
-  private static final String ENCODING = "Content-Encoding";
-  private static final String LARGEST = "3145728";
-  private static final int MAX_WHOLE_BODY_BYTES = 16 << 20;
+  private static final String CONTENT_TYPE = "Content-Type";
+  private static final String CONTENT_ENCODING = "Content-Encoding";
+  private static final String MAX_RECORD_BYTES = "3145728";
+  private static final int MAX_BUFFERED_BODY_BYTES = 16 << 20;
 
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
-  /** A way to produce one event. */
-  enum Form {
+  /** A request format, with a sample body that contains one event. */
+  enum Format {
     SINGLE("application/json", "{\"value\":1}"),
     BATCH("application/json", "{\"events\":[{\"value\":1}]}"),
     EVENT_LINES("application/x-ndjson", "{\"value\":1}\n"),
@@ -46,23 +46,26 @@ class ProducingRulesTest {
     final String mediaType;
     final String body;
 
-    Form(String mediaType, String body) {
+    Format(String mediaType, String body) {
       this.mediaType = mediaType;
       this.body = body;
     }
 
-    /** What a query must say beside what is asked for. */
+    /** Returns the additional query parameters that this format requires. */
     String query() {
       return this == VALUE_LINES ? "&lines=value" : "";
     }
 
-    Answer post(String topicAndMore) {
-      return post(topicAndMore, body);
+    Response post(String topicAndQuery) {
+      return post(topicAndQuery, body);
     }
 
-    Answer post(String topicAndMore, String other) {
+    Response post(String topicAndQuery, String customBody) {
       return api.post(
-          "/events?topic=" + topicAndMore + query(), other.getBytes(UTF_8), TYPE, mediaType);
+          "/events?topic=" + topicAndQuery + query(),
+          customBody.getBytes(UTF_8),
+          CONTENT_TYPE,
+          mediaType);
     }
   }
 
@@ -75,15 +78,17 @@ class ProducingRulesTest {
     }
     createTopic("twice", "c2", "");
     createTopic("tables", "c1", ",\"cleanup_policy\":\"compact\"");
-    createTopic("wide", "c1", ",\"max_record_bytes\":" + LARGEST);
+    createTopic("wide", "c1", ",\"max_record_bytes\":" + MAX_RECORD_BYTES);
   }
 
-  private static void createTopic(String name, String cluster, String more) {
-    api.post("/topic", "{\"name\":\"" + name + "\",\"cluster\":\"" + cluster + "\"" + more + "}")
+  private static void createTopic(String name, String cluster, String extraFields) {
+    api.post(
+            "/topic",
+            "{\"name\":\"" + name + "\",\"cluster\":\"" + cluster + "\"" + extraFields + "}")
         .ok(201);
   }
 
-  private static long producer(String cluster) {
+  private static long registerProducer(String cluster) {
     return api.post("/producer", "{\"name\":\"p\",\"cluster\":\"" + cluster + "\"}")
         .ok(201)
         .get("producer_id")
@@ -95,7 +100,7 @@ class ProducingRulesTest {
     assertThat(problem.get("appended").asBoolean()).isFalse();
   }
 
-  private static long events(String topic) {
+  private static long eventCount(String topic) {
     long count = 0;
     for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partitions")) {
       count += partition.get("end_offset").asLong();
@@ -103,15 +108,15 @@ class ProducingRulesTest {
     return count;
   }
 
-  private static List<JsonNode> read(String topic) {
-    List<JsonNode> read = new ArrayList<>();
+  private static List<JsonNode> readEvents(String topic) {
+    List<JsonNode> events = new ArrayList<>();
     for (int partition = 0; partition < 3; partition++) {
       api.get("/events?topic=" + topic + "&partition=" + partition + "&max_events=100000")
           .ok(200)
           .get("events")
-          .forEach(read::add);
+          .forEach(events::add);
     }
-    return read;
+    return events;
   }
 
   private static byte[] gzip(byte[] bytes) throws IOException {
@@ -124,25 +129,28 @@ class ProducingRulesTest {
 
   @ParameterizedTest
   @EnumSource
-  void noTopicIsCreatedByWritingToIt(Form form) {
+  void publishDoesNotCreateTopic(Format format) {
     Set<String> before = topics();
 
-    assertNothingAppended(form.post("unheard-of").problem(404, "topic_not_found"));
-    assertNothingAppended(form.post("__unheard-of").problem(404, "topic_not_found"));
+    assertNothingAppended(format.post("unheard-of").problem(404, "topic_not_found"));
+    assertNothingAppended(format.post("__unheard-of").problem(404, "topic_not_found"));
 
     assertThat(topics()).isEqualTo(before);
   }
 
   private static Set<String> topics() {
     Set<String> names = new HashSet<>();
-    api.get("/topic").ok(200).get("topics").forEach(one -> names.add(one.get("name").asString()));
+    api.get("/topic")
+        .ok(200)
+        .get("topics")
+        .forEach(topic -> names.add(topic.get("name").asString()));
     return names;
   }
 
   @ParameterizedTest
   @EnumSource
-  void anInternalTopicIsNeverWritten(Form form) {
-    JsonNode problem = form.post("__consumer_offsets&cluster=c1").problem(403, "internal_topic");
+  void rejectsPublishToInternalTopic(Format format) {
+    JsonNode problem = format.post("__consumer_offsets&cluster=c1").problem(403, "internal_topic");
 
     assertNothingAppended(problem);
     assertThat(problem.get("retriable").asBoolean()).isFalse();
@@ -150,128 +158,132 @@ class ProducingRulesTest {
 
   @ParameterizedTest
   @EnumSource
-  void aTopicOfSeveralClustersNeedsTheClustersName(Form form) {
-    JsonNode problem = form.post("twice").problem(400, "cluster_required");
+  void ambiguousTopicRequiresClusterName(Format format) {
+    JsonNode problem = format.post("twice").problem(400, "cluster_required");
 
     assertThat(problem.get("candidates").toString()).isEqualTo("[\"c1\",\"c2\"]");
     assertNothingAppended(problem);
-    form.post("twice&cluster=c2").ok(201);
-    assertNothingAppended(form.post("twice&cluster=c9").problem(404, "cluster_not_found"));
+    format.post("twice&cluster=c2").ok(201);
+    assertNothingAppended(format.post("twice&cluster=c9").problem(404, "cluster_not_found"));
   }
 
   @Test
-  void aProducerOfOneOfSeveralClustersNeedsTheClustersName() {
+  void producerRegistrationRequiresClusterNameWithMultipleClusters() {
     JsonNode problem = api.post("/producer", "{\"name\":\"p\"}").problem(400, "cluster_required");
 
     assertThat(problem.get("candidates").toString()).isEqualTo("[\"c1\",\"c2\"]");
-    assertThat(producer("c1") >>> 32).isZero();
-    assertThat(producer("c2") >>> 32).isEqualTo(1);
+    assertThat(registerProducer("c1") >>> 32).isZero();
+    assertThat(registerProducer("c2") >>> 32).isEqualTo(1);
   }
 
   @ParameterizedTest
   @EnumSource
-  void aProducerThatTheClusterDoesNotHaveIsUnknown(Form form) {
-    long before = events("rules");
+  void rejectsProducerThatIsNotRegisteredInCluster(Format format) {
+    long before = eventCount("rules");
 
-    for (long id : new long[] {producer("c2"), producer("c1") + 1, 1L << 40}) {
+    for (long id : new long[] {registerProducer("c2"), registerProducer("c1") + 1, 1L << 40}) {
       assertNothingAppended(
-          form.post("rules&sequence=0&producer_id=" + id).problem(409, "unknown_producer"));
+          format.post("rules&sequence=0&producer_id=" + id).problem(409, "unknown_producer"));
     }
 
-    assertThat(events("rules")).isEqualTo(before);
+    assertThat(eventCount("rules")).isEqualTo(before);
   }
 
   @ParameterizedTest
   @EnumSource
-  void otherEventsUnderAUsedSequenceAreRefused(Form form) {
-    String target = "numbered&sequence=3&producer_id=" + producer("c1");
-    JsonNode first = form.post(target).ok(201);
-    long before = events("numbered");
+  void rejectsReusedSequenceWithDifferentEvents(Format format) {
+    String target = "numbered&sequence=3&producer_id=" + registerProducer("c1");
+    JsonNode first = format.post(target).ok(201);
+    long before = eventCount("numbered");
 
-    JsonNode other = form.post(target, form.body.replace("1", "2")).problem(409, "sequence_reused");
+    JsonNode problem =
+        format.post(target, format.body.replace("1", "2")).problem(409, "sequence_reused");
 
-    assertNothingAppended(other);
-    assertThat(form.post(target).ok(201)).isEqualTo(first);
-    assertThat(events("numbered")).isEqualTo(before);
+    assertNothingAppended(problem);
+    assertThat(format.post(target).ok(201)).isEqualTo(first);
+    assertThat(eventCount("numbered")).isEqualTo(before);
   }
 
   @ParameterizedTest
   @EnumSource
-  void headersSayASequenceForEveryForm(Form form) {
-    String id = Long.toString(producer("c1"));
-    String path = "/events?topic=numbered" + form.query();
-    byte[] body = form.body.getBytes(UTF_8);
-    String[] headers = {TYPE, form.mediaType, "Producer-Id", id, "Producer-Sequence", "0"};
+  void acceptsProducerSequenceInHeaders(Format format) {
+    String id = Long.toString(registerProducer("c1"));
+    String path = "/events?topic=numbered" + format.query();
+    byte[] body = format.body.getBytes(UTF_8);
+    String[] headers = {
+      CONTENT_TYPE, format.mediaType, "Producer-Id", id, "Producer-Sequence", "0"
+    };
 
     JsonNode first = api.post(path, body, headers).ok(201);
-    long before = events("numbered");
+    long before = eventCount("numbered");
 
     assertThat(api.post(path, body, headers).ok(201)).isEqualTo(first);
-    assertThat(events("numbered")).isEqualTo(before);
+    assertThat(eventCount("numbered")).isEqualTo(before);
     assertNothingAppended(api.post(path + "&sequence=0", body, headers).invalid("sequence"));
   }
 
   @ParameterizedTest
   @EnumSource
-  void aRetryThatNamesItsPartitionIsSafeAcrossAGrowthOfTheTopic(Form form) {
-    String topic = "grows-" + form.name();
+  void deduplicatesRetryWithExplicitPartitionAfterPartitionIncrease(Format format) {
+    String topic = "grows-" + format.name();
     createTopic(topic, "c1", ",\"partitions\":1");
-    String target = topic + "&sequence=3&producer_id=" + producer("c1");
-    boolean inQuery = form == Form.VALUE_LINES || form == Form.BYTES;
-    String body = inQuery ? form.body : form.body.replace("\"value\"", "\"partition\":0,\"value\"");
-    JsonNode first = form.post(inQuery ? target + "&partition=0" : target, body).ok(201);
+    String target = topic + "&sequence=3&producer_id=" + registerProducer("c1");
+    boolean inQuery = format == Format.VALUE_LINES || format == Format.BYTES;
+    String body =
+        inQuery ? format.body : format.body.replace("\"value\"", "\"partition\":0,\"value\"");
+    JsonNode first = format.post(inQuery ? target + "&partition=0" : target, body).ok(201);
 
     api.send("PATCH", "/topic/" + topic, "{\"partitions\":5}").ok(200);
 
-    assertThat(form.post(inQuery ? target + "&partition=0" : target, body).ok(201))
+    assertThat(format.post(inQuery ? target + "&partition=0" : target, body).ok(201))
         .isEqualTo(first);
-    assertThat(events(topic)).isEqualTo(1);
+    assertThat(eventCount(topic)).isEqualTo(1);
   }
 
   @ParameterizedTest
   @EnumSource
-  void whatIsWrongBesideTheBodyIsNamed(Form form) {
-    assertNothingAppended(form.post("rules&colour=red").invalid("colour"));
-    assertNothingAppended(form.post("rules&topic=rules").invalid("topic"));
-    assertNothingAppended(form.post("rules&timeout_ms=60001").invalid("timeout_ms"));
-    assertNothingAppended(form.post("rules&timeout_ms=0").invalid("timeout_ms"));
-    assertNothingAppended(form.post("rules&sequence=1").invalid("producer_id"));
-    assertNothingAppended(form.post("rules&producer_id=1").invalid("sequence"));
+  void reportsInvalidQueryParameter(Format format) {
+    assertNothingAppended(format.post("rules&colour=red").invalid("colour"));
+    assertNothingAppended(format.post("rules&topic=rules").invalid("topic"));
+    assertNothingAppended(format.post("rules&timeout_ms=60001").invalid("timeout_ms"));
+    assertNothingAppended(format.post("rules&timeout_ms=0").invalid("timeout_ms"));
+    assertNothingAppended(format.post("rules&sequence=1").invalid("producer_id"));
+    assertNothingAppended(format.post("rules&producer_id=1").invalid("sequence"));
   }
 
   @ParameterizedTest
   @EnumSource
-  void aCompactedTopicNeedsAKeyAndAnEmptyOneIsOne(Form form) {
-    JsonNode problem = form.post("tables").problem(422, "key_required");
+  void compactedTopicRequiresKeyAndAcceptsEmptyKey(Format format) {
+    JsonNode problem = format.post("tables").problem(422, "key_required");
 
     assertNothingAppended(problem);
     assertThat(problem.get("field").asString()).isEqualTo("key");
-    switch (form) {
+    switch (format) {
       case BATCH -> assertThat(problem.get("index").asInt(-1)).isZero();
       case EVENT_LINES, VALUE_LINES -> assertThat(problem.get("line").asInt()).isEqualTo(1);
       case SINGLE, BYTES -> assertThat(problem.has("line")).isFalse();
     }
-    switch (form) {
-      case SINGLE, EVENT_LINES -> form.post("tables", "{\"key\":\"\",\"value\":1}").ok(201);
-      case BATCH -> form.post("tables", "{\"events\":[{\"key_base64\":\"\"}]}").ok(201);
-      case VALUE_LINES -> form.post("tables&key=/k", "{\"k\":\"\"}").ok(201);
-      case BYTES -> form.post("tables&key=", "1").ok(201);
+    switch (format) {
+      case SINGLE, EVENT_LINES -> format.post("tables", "{\"key\":\"\",\"value\":1}").ok(201);
+      case BATCH -> format.post("tables", "{\"events\":[{\"key_base64\":\"\"}]}").ok(201);
+      case VALUE_LINES -> format.post("tables&key=/k", "{\"k\":\"\"}").ok(201);
+      case BYTES -> format.post("tables&key=", "1").ok(201);
     }
   }
 
   @Test
-  void eventsWithAnEmptyKeyAreInOnePartition() {
+  void eventsWithEmptyKeyGoToSamePartition() {
     Set<JsonNode> partitions = new HashSet<>();
     for (int i = 0; i < 4; i++) {
       partitions.add(
           api.post("/events", "{\"topic\":\"keys\",\"key\":\"\",\"value\":1}")
               .ok(201)
               .get("partition"));
-      partitions.add(Form.BYTES.post("keys&key=").ok(201).get("partition"));
+      partitions.add(Format.BYTES.post("keys&key=").ok(201).get("partition"));
     }
 
     assertThat(partitions).hasSize(1);
-    assertThat(read("keys")).allMatch(event -> event.get("key").asString("?").isEmpty());
+    assertThat(readEvents("keys")).allMatch(event -> event.get("key").asString("?").isEmpty());
   }
 
   @ParameterizedTest
@@ -281,10 +293,10 @@ class ProducingRulesTest {
         "EVENT_LINES | rules             | {\"value\":1};;{\"partition\":3};{}; | 3 | 1",
         "VALUE_LINES | rules&partition=3 | 1;2;                                | 1 | 0"
       })
-  void aLineForAPartitionThatIsNotThereIsNamed(
-      Form form, String target, String body, int line, int count) {
+  void reportsLineWithOutOfRangePartition(
+      Format format, String target, String body, int line, int count) {
     JsonNode problem =
-        form.post(target, body.replace(';', '\n')).problem(422, "partition_out_of_range");
+        format.post(target, body.replace(';', '\n')).problem(422, "partition_out_of_range");
 
     assertNothingAppended(problem);
     assertThat(problem.get("field").asString()).isEqualTo("partition");
@@ -293,7 +305,7 @@ class ProducingRulesTest {
   }
 
   @Test
-  void headersTimesAndTombstonesComeBackHoweverTheyWereSent() {
+  void preservesHeadersTimestampsAndTombstones() {
     String event =
         "{\"partition\":1,\"key\":\"k\",\"timestamp\":1732,\"header_list\":"
             + "[{\"name\":\"h\",\"value\":\"1\"},{\"name\":\"h\",\"value_base64\":\"/w==\"}]";
@@ -301,32 +313,32 @@ class ProducingRulesTest {
 
     api.post("/events?topic=shapes", event + "}").ok(201);
     api.post("/events?topic=shapes", "{\"events\":[" + event + ",\"value\":null}]}").ok(201);
-    Form.EVENT_LINES.post("shapes", event + "}\n" + event + ",\"value\":null}\n").ok(201);
+    Format.EVENT_LINES.post("shapes", event + "}\n" + event + ",\"value\":null}\n").ok(201);
 
-    List<JsonNode> read = read("shapes");
-    assertThat(read).hasSize(4);
-    for (JsonNode one : read) {
-      assertThat(one.get("partition").asInt()).isEqualTo(1);
-      assertThat(one.get("timestamp").asLong()).isEqualTo(1732);
-      assertThat(one.get("value").isNull()).isTrue();
-      assertThat(one.get("header_list").toString())
+    List<JsonNode> events = readEvents("shapes");
+    assertThat(events).hasSize(4);
+    for (JsonNode stored : events) {
+      assertThat(stored.get("partition").asInt()).isEqualTo(1);
+      assertThat(stored.get("timestamp").asLong()).isEqualTo(1732);
+      assertThat(stored.get("value").isNull()).isTrue();
+      assertThat(stored.get("header_list").toString())
           .isEqualTo(
               "[{\"name\":\"h\",\"value\":\"1\"},{\"name\":\"h\",\"value_base64\":\"/w==\"}]");
     }
   }
 
   @Test
-  void anEventWithoutATimeHasThatOfItsRequest() {
+  void timestampDefaultsToRequestTime() {
     createTopic("times", "c1", "");
     long before = System.currentTimeMillis();
-    for (Form form : Form.values()) {
-      form.post("times").ok(201);
+    for (Format format : Format.values()) {
+      format.post("times").ok(201);
     }
 
-    List<JsonNode> read = read("times");
+    List<JsonNode> events = readEvents("times");
 
-    assertThat(read)
-        .hasSize(Form.values().length)
+    assertThat(events)
+        .hasSize(Format.values().length)
         .allSatisfy(
             event ->
                 assertThat(event.get("timestamp").asLong())
@@ -334,65 +346,72 @@ class ProducingRulesTest {
   }
 
   @Test
-  void aPartitionsShareThatFitsNoRoundRefusesTheBatch() {
-    byte[] noise = new byte[2 << 20];
-    new Random(5).nextBytes(noise);
+  void rejectsBatchIfOnePartitionExceedsMaxProposalSize() {
+    byte[] randomBytes = new byte[2 << 20];
+    new Random(5).nextBytes(randomBytes);
     String large =
-        "{\"partition\":0,\"value_base64\":\"" + Base64.getEncoder().encodeToString(noise) + "\"}";
-    String elsewhere = large.replace("\"partition\":0", "\"partition\":1");
+        "{\"partition\":0,\"value_base64\":\""
+            + Base64.getEncoder().encodeToString(randomBytes)
+            + "\"}";
+    String otherPartition = large.replace("\"partition\":0", "\"partition\":1");
     String small = "{\"partition\":2,\"value\":1}";
 
     JsonNode problem =
-        Form.BATCH
+        Format.BATCH
             .post("wide", "{\"events\":[" + small + "," + large + "," + large + "]}")
             .problem(413, "batch_too_large");
 
     assertNothingAppended(problem);
-    assertThat(events("wide")).isZero();
-    Form.BATCH.post("wide", "{\"events\":[" + large + "," + elsewhere + "]}").ok(201);
-    String even = "{\"partition\":2,\"value\":\"" + "x".repeat(2 << 20) + "\"}";
-    Form.BATCH.post("wide", "{\"events\":[" + even + "," + even + "," + even + "]}").ok(201);
+    assertThat(eventCount("wide")).isZero();
+    Format.BATCH.post("wide", "{\"events\":[" + large + "," + otherPartition + "]}").ok(201);
+    String compressible = "{\"partition\":2,\"value\":\"" + "x".repeat(2 << 20) + "\"}";
+    Format.BATCH
+        .post(
+            "wide", "{\"events\":[" + compressible + "," + compressible + "," + compressible + "]}")
+        .ok(201);
   }
 
   @ParameterizedTest
   @CsvSource({"SINGLE", "BATCH", "BYTES"})
-  void aGzipBodyIsBoundedByWhatItHolds(Form form) throws IOException {
-    byte[] bomb = gzip(new byte[MAX_WHOLE_BODY_BYTES + 1]);
+  void limitsDecompressedSizeOfGzipBody(Format format) throws IOException {
+    byte[] bomb = gzip(new byte[MAX_BUFFERED_BODY_BYTES + 1]);
     String path = "/events?topic=rules";
 
     JsonNode problem =
-        api.post(path, bomb, TYPE, form.mediaType, ENCODING, "gzip").problem(413, "body_too_large");
+        api.post(path, bomb, CONTENT_TYPE, format.mediaType, CONTENT_ENCODING, "gzip")
+            .problem(413, "body_too_large");
 
     assertNothingAppended(problem);
   }
 
   @Test
-  void whatIsSentAfterAnAnswerIsBehindIt() {
-    long last = -1;
+  void sequentialRequestsAreAppendedInOrder() {
+    long lastOffset = -1;
     for (int i = 0; i < 5; i++) {
-      for (Form form : Form.values()) {
+      for (Format format : Format.values()) {
         String body =
-            switch (form) {
+            switch (format) {
               case SINGLE, EVENT_LINES -> "{\"key\":\"k\",\"value\":1}";
               case BATCH -> "{\"events\":[{\"key\":\"k\",\"value\":1}]}";
               case VALUE_LINES -> "{\"k\":\"k\"}";
               case BYTES -> "1";
             };
-        String key = form == Form.VALUE_LINES ? "&key=/k" : form == Form.BYTES ? "&key=k" : "";
-        long offset = offset(form.post("ordered" + key, body).ok(201));
+        String key =
+            format == Format.VALUE_LINES ? "&key=/k" : format == Format.BYTES ? "&key=k" : "";
+        long offset = offset(format.post("ordered" + key, body).ok(201));
 
-        assertThat(offset).isEqualTo(last + 1);
-        last = offset;
+        assertThat(offset).isEqualTo(lastOffset + 1);
+        lastOffset = offset;
       }
     }
   }
 
-  private static long offset(JsonNode answer) {
-    if (answer.has("offset")) {
-      return answer.get("offset").asLong();
+  private static long offset(JsonNode response) {
+    if (response.has("offset")) {
+      return response.get("offset").asLong();
     }
-    return answer.has("events")
-        ? answer.get("events").get(0).get("offset").asLong()
-        : answer.get("partitions").iterator().next().get("first").asLong();
+    return response.has("events")
+        ? response.get("events").get(0).get("offset").asLong()
+        : response.get("partitions").iterator().next().get("first").asLong();
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.http.api;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.api.Api.Answer;
+import io.ottla.http.api.Api.Response;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -19,16 +19,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Producers, raw bytes, uploads and encoded bodies, end to end over a real deployment. */
+/**
+ * End-to-end tests of idempotent producers, raw byte values, NDJSON uploads and compressed bodies.
+ */
 class ProducingTest {
-  private static final byte[] NOTHING = new byte[0];
-  private static final String TYPE = "Content-Type";
-  private static final String BYTES = "application/octet-stream";
-  private static final String LINES = "application/x-ndjson";
+  private static final byte[] EMPTY_BODY = new byte[0];
+  private static final String CONTENT_TYPE = "Content-Type";
+  private static final String OCTET_STREAM = "application/octet-stream";
+  private static final String NDJSON = "application/x-ndjson";
 
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment server = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = server.api();
 
   @BeforeAll
   static void createTopics() {
@@ -40,12 +42,12 @@ class ProducingTest {
     api.post("/topic", "{\"name\":\"tables\",\"cleanup_policy\":\"compact\"}").ok(201);
   }
 
-  private static long producer() {
+  private static long registerProducer() {
     return api.post("/producer", "{\"name\":\"web-1\"}").ok(201).get("producer_id").asLong();
   }
 
   @Test
-  void aTopicWithTheTimeOfAppendingAnswersItAlsoToARetry() {
+  void retryReturnsOriginalLogAppendTime() {
     JsonNode topic =
         api.post(
                 "/topic",
@@ -53,25 +55,26 @@ class ProducingTest {
             .ok(201);
     String event =
         "{\"topic\":\"timed\",\"value\":1,\"timestamp\":5,\"producer_id\":"
-            + producer()
+            + registerProducer()
             + ",\"sequence\":0}";
-    long beforeMs = served.guardedMs();
+    long beforeMs = server.clusterTimeMs();
 
     JsonNode first = api.post("/events", event).ok(201);
-    JsonNode again = api.post("/events", event).ok(201);
+    JsonNode retry = api.post("/events", event).ok(201);
     api.send("PATCH", "/topic/timed", "{\"timestamp_type\":\"create_time\"}").ok(200);
-    JsonNode own = api.post("/events", "{\"topic\":\"timed\",\"value\":2,\"timestamp\":5}").ok(201);
+    JsonNode withCreateTime =
+        api.post("/events", "{\"topic\":\"timed\",\"value\":2,\"timestamp\":5}").ok(201);
 
     assertThat(topic.get("timestamp_type").asString()).isEqualTo("log_append_time");
-    assertThat(first.get("timestamp").asLong()).isBetween(beforeMs, served.guardedMs());
-    assertThat(again).isEqualTo(first);
-    assertThat(own.get("timestamp").asLong()).isEqualTo(5);
+    assertThat(first.get("timestamp").asLong()).isBetween(beforeMs, server.clusterTimeMs());
+    assertThat(retry).isEqualTo(first);
+    assertThat(withCreateTime.get("timestamp").asLong()).isEqualTo(5);
     assertThat(api.get("/events?topic=timed&partition=0&offset=0").ok(200).get("events"))
-        .extracting(each -> each.get("timestamp").asLong())
+        .extracting(stored -> stored.get("timestamp").asLong())
         .containsExactly(first.get("timestamp").asLong(), 5L);
   }
 
-  private static long events(String topic) {
+  private static long eventCount(String topic) {
     long count = 0;
     for (JsonNode partition : api.get("/topic/" + topic).ok(200).get("partitions")) {
       count += partition.get("end_offset").asLong();
@@ -88,7 +91,7 @@ class ProducingTest {
   }
 
   @Test
-  void everyRegistrationIsANewProducer() {
+  void eachRegistrationCreatesNewProducer() {
     JsonNode first = api.post("/producer", "{\"name\":\"web-1\"}").ok(201);
     JsonNode second = api.post("/producer", "{\"name\":\"web-1\",\"cluster\":\"c1\"}").ok(201);
 
@@ -102,20 +105,20 @@ class ProducingTest {
   }
 
   @Test
-  void anEventThatIsSentAgainIsAnsweredAsBefore() {
+  void retryReturnsOriginalResponse() {
     String event =
         "{\"topic\":\"single\",\"value\":1,\"producer_id\":%d,\"sequence\":7}"
-            .formatted(producer());
+            .formatted(registerProducer());
 
     JsonNode first = api.post("/events", event).ok(201);
-    JsonNode again = api.post("/events", event).ok(201);
+    JsonNode retry = api.post("/events", event).ok(201);
 
-    assertThat(again).isEqualTo(first);
-    assertThat(events("single")).isEqualTo(1);
-    JsonNode other =
+    assertThat(retry).isEqualTo(first);
+    assertThat(eventCount("single")).isEqualTo(1);
+    JsonNode problem =
         api.post("/events", event.replace("\"value\":1", "\"value\":2"))
             .problem(409, "sequence_reused");
-    assertThat(other.get("appended").asBoolean(true)).isFalse();
+    assertThat(problem.get("appended").asBoolean(true)).isFalse();
     JsonNode unknown =
         api.post("/events", "{\"topic\":\"single\",\"producer_id\":4711,\"sequence\":7}")
             .problem(409, "unknown_producer");
@@ -123,17 +126,17 @@ class ProducingTest {
   }
 
   @Test
-  void headersSayASequenceAsFieldsDo() {
-    String id = Long.toString(producer());
+  void producerHeadersAreEquivalentToFields() {
+    String id = Long.toString(registerProducer());
     byte[] batch = "{\"topic\":\"batch\",\"events\":[{\"value\":1},{\"value\":2}]}".getBytes(UTF_8);
-    long before = events("batch");
+    long before = eventCount("batch");
 
     JsonNode first =
         api.post("/events", batch, "Producer-Id", id, "producer-sequence", "0").ok(201);
-    JsonNode again = api.post("/events?sequence=0&producer_id=" + id, batch).ok(201);
+    JsonNode retry = api.post("/events?sequence=0&producer_id=" + id, batch).ok(201);
 
-    assertThat(again).isEqualTo(first);
-    assertThat(events("batch")).isEqualTo(before + 2);
+    assertThat(retry).isEqualTo(first);
+    assertThat(eventCount("batch")).isEqualTo(before + 2);
     api.post("/events?sequence=0", batch, "Producer-Id", id, "Producer-Sequence", "0")
         .invalid("sequence");
     api.post(
@@ -146,7 +149,7 @@ class ProducingTest {
   }
 
   @Test
-  void answersABatchByPartition() {
+  void returnsBatchResultsByPartition() {
     StringBuilder batch = new StringBuilder("{\"topic\":\"batch\",\"events\":[");
     for (int i = 0; i < 9; i++) {
       batch.append(i == 0 ? "" : ",").append("{\"value\":1,\"partition\":" + i % 2 + "}");
@@ -168,7 +171,7 @@ class ProducingTest {
   }
 
   @Test
-  void bytesComeBackAsTheyWere() {
+  void roundTripsRawBytes() {
     byte[] bytes = new byte[100_000];
     new Random(3).nextBytes(bytes);
 
@@ -176,8 +179,8 @@ class ProducingTest {
         api.post(
                 "/events?topic=bytes&partition=1&key_base64=/%2B8=&timestamp=1732",
                 bytes,
-                TYPE,
-                BYTES,
+                CONTENT_TYPE,
+                OCTET_STREAM,
                 "Ottla-Header-Trace",
                 "one",
                 "Ottla-Header-Trace",
@@ -201,8 +204,10 @@ class ProducingTest {
   }
 
   @Test
-  void noBytesAreAnEmptyValueAndNoTombstone() {
-    JsonNode sent = api.post("/events?topic=bytes&partition=2&key=", NOTHING, TYPE, BYTES).ok(201);
+  void emptyBodyIsEmptyValueAndNotTombstone() {
+    JsonNode sent =
+        api.post("/events?topic=bytes&partition=2&key=", EMPTY_BODY, CONTENT_TYPE, OCTET_STREAM)
+            .ok(201);
     JsonNode read =
         api.get("/events?topic=bytes&partition=2&offset=" + sent.get("offset").asLong())
             .ok(200)
@@ -214,15 +219,15 @@ class ProducingTest {
   }
 
   @Test
-  void bytesMayBeSentAgainUnderTheirSequence() {
-    String path = "/events?topic=bytes&producer_id=" + producer() + "&sequence=3";
+  void deduplicatesRawBytesBySequence() {
+    String path = "/events?topic=bytes&producer_id=" + registerProducer() + "&sequence=3";
     byte[] bytes = {1, 2, 3};
 
-    JsonNode first = api.post(path, bytes, TYPE, BYTES).ok(201);
-    JsonNode again = api.post(path, bytes, TYPE, BYTES).ok(201);
+    JsonNode first = api.post(path, bytes, CONTENT_TYPE, OCTET_STREAM).ok(201);
+    JsonNode retry = api.post(path, bytes, CONTENT_TYPE, OCTET_STREAM).ok(201);
 
-    assertThat(again).isEqualTo(first);
-    api.post(path, NOTHING, TYPE, BYTES).problem(409, "sequence_reused");
+    assertThat(retry).isEqualTo(first);
+    api.post(path, EMPTY_BODY, CONTENT_TYPE, OCTET_STREAM).problem(409, "sequence_reused");
   }
 
   @ParameterizedTest
@@ -239,67 +244,74 @@ class ProducingTest {
         "400 | headers     | /events?topic=bad&headers=x",
         "422 | key         | /events?topic=tables"
       })
-  void refusesBytesThatAreAskedForWrongly(int status, String field, String path) {
-    Answer answer = api.post(path, NOTHING, TYPE, BYTES);
+  void rejectsInvalidParametersForRawBytes(int status, String field, String path) {
+    Response response = api.post(path, EMPTY_BODY, CONTENT_TYPE, OCTET_STREAM);
 
-    assertThat(answer.status()).as(answer.text()).isEqualTo(status);
-    assertThat(answer.json().get("field").asString()).isEqualTo(field);
-    assertThat(answer.json().get("appended").asBoolean(true)).isFalse();
+    assertThat(response.status()).as(response.text()).isEqualTo(status);
+    assertThat(response.json().get("field").asString()).isEqualTo(field);
+    assertThat(response.json().get("appended").asBoolean(true)).isFalse();
   }
 
   @Test
-  void refusesHeadersThatCannotBeTakenAsTheyAre() throws IOException {
+  void rejectsNonAsciiOrUnnamedEventHeader() throws IOException {
     for (String header : List.of("Ottla-Header-A: \u00fc", "Ottla-Header-: a")) {
       String request =
           "POST /events?topic=bad HTTP/1.1\r\nHost: localhost\r\nContent-Type: "
-              + BYTES
+              + OCTET_STREAM
               + "\r\nContent-Length: 0\r\n"
               + header
               + "\r\nConnection: close\r\n\r\n";
-      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), served.port())) {
+      try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
         socket.getOutputStream().write(request.getBytes(UTF_8));
-        String answer = new String(socket.getInputStream().readAllBytes(), UTF_8);
+        String response = new String(socket.getInputStream().readAllBytes(), UTF_8);
 
-        assertThat(answer)
+        assertThat(response)
             .startsWith("HTTP/1.1 400")
             .contains("\"field\":\"" + header.substring(0, header.indexOf(':')) + "\"")
             .contains("\"appended\":false");
       }
     }
-    assertThat(events("bad")).isZero();
+    assertThat(eventCount("bad")).isZero();
   }
 
   @Test
-  void anUploadIsThereOnceHoweverOftenItIsSent() {
+  void retriedUploadAppendsEachEventOnce() {
     StringBuilder body = new StringBuilder();
     for (int i = 0; i < 5_000; i++) {
       body.append("{\"user\":\"u%d\",\"n\":%d}\n".formatted(i % 50, i));
     }
-    String path = "/events?topic=lines&lines=value&key=/user&sequence=0&producer_id=" + producer();
+    String path =
+        "/events?topic=lines&lines=value&key=/user&sequence=0&producer_id=" + registerProducer();
     byte[] half = body.substring(0, body.indexOf("\n", body.length() / 2) + 1).getBytes(UTF_8);
 
-    JsonNode part = api.post(path, half, TYPE, LINES).ok(201);
-    JsonNode whole = api.post(path, body.toString().getBytes(UTF_8), TYPE, LINES).ok(201);
-    JsonNode again = api.post(path, body.toString().getBytes(UTF_8), TYPE, LINES).ok(201);
+    JsonNode partial = api.post(path, half, CONTENT_TYPE, NDJSON).ok(201);
+    JsonNode complete =
+        api.post(path, body.toString().getBytes(UTF_8), CONTENT_TYPE, NDJSON).ok(201);
+    JsonNode retry = api.post(path, body.toString().getBytes(UTF_8), CONTENT_TYPE, NDJSON).ok(201);
 
-    assertThat(part.get("count").asInt()).isBetween(2_000, 3_000);
-    assertThat(whole.get("count").asInt()).isEqualTo(5_000);
-    assertThat(again).isEqualTo(whole);
-    assertThat(events("lines")).isEqualTo(5_000);
-    JsonNode other = api.post(path, body.reverse().toString().getBytes(UTF_8), TYPE, LINES).json();
-    assertThat(other.get("appended").asBoolean(true)).isFalse();
-    assertThat(events("lines")).isEqualTo(5_000);
+    assertThat(partial.get("count").asInt()).isBetween(2_000, 3_000);
+    assertThat(complete.get("count").asInt()).isEqualTo(5_000);
+    assertThat(retry).isEqualTo(complete);
+    assertThat(eventCount("lines")).isEqualTo(5_000);
+    JsonNode problem =
+        api.post(path, body.reverse().toString().getBytes(UTF_8), CONTENT_TYPE, NDJSON).json();
+    assertThat(problem.get("appended").asBoolean(true)).isFalse();
+    assertThat(eventCount("lines")).isEqualTo(5_000);
   }
 
   @Test
-  void aLineThatTheTopicDoesNotTakeIsNamed() {
+  void reportsLineThatViolatesTopicSettings() {
     String large = "\"" + "x".repeat(1_000) + "\"";
 
     JsonNode tooLarge =
-        api.post("/events?topic=small&lines=value", ("1\n" + large).getBytes(UTF_8), TYPE, LINES)
+        api.post(
+                "/events?topic=small&lines=value",
+                ("1\n" + large).getBytes(UTF_8),
+                CONTENT_TYPE,
+                NDJSON)
             .problem(413, "record_too_large");
     JsonNode keyless =
-        api.post("/events?topic=tables", "{\"value\":1}".getBytes(UTF_8), TYPE, LINES)
+        api.post("/events?topic=tables", "{\"value\":1}".getBytes(UTF_8), CONTENT_TYPE, NDJSON)
             .problem(422, "key_required");
 
     assertThat(tooLarge.get("line").asInt()).isEqualTo(2);
@@ -309,25 +321,28 @@ class ProducingTest {
   }
 
   @Test
-  void everyBodyMayBeGzip() throws IOException {
+  void acceptsGzipForEveryBodyFormat() throws IOException {
     String encoding = "Content-Encoding";
     api.post("/events", gzip("{\"topic\":\"zipped\",\"value\":1}"), encoding, "gzip").ok(201);
-    api.post("/events?topic=zipped", gzip("bytes"), TYPE, BYTES, encoding, "gzip").ok(201);
-    api.post("/events?topic=zipped", gzip("{}\n{}\n"), TYPE, LINES, encoding, "gzip").ok(201);
+    api.post("/events?topic=zipped", gzip("bytes"), CONTENT_TYPE, OCTET_STREAM, encoding, "gzip")
+        .ok(201);
+    api.post("/events?topic=zipped", gzip("{}\n{}\n"), CONTENT_TYPE, NDJSON, encoding, "gzip")
+        .ok(201);
     api.post("/producer", gzip("{\"name\":\"zipped\"}"), encoding, "gzip").ok(201);
 
-    assertThat(events("zipped")).isEqualTo(4);
-    JsonNode other =
+    assertThat(eventCount("zipped")).isEqualTo(4);
+    JsonNode problem =
         api.post("/events", gzip("{}"), encoding, "br").problem(415, "unsupported_encoding");
-    assertThat(other.get("appended").asBoolean(true)).isFalse();
+    assertThat(problem.get("appended").asBoolean(true)).isFalse();
   }
 
   @Test
-  void namesTheTypesThatItTakes() {
+  void unsupportedMediaTypeErrorListsAcceptedTypes() {
     JsonNode events =
-        api.post("/events", NOTHING, TYPE, "text/csv").problem(415, "unsupported_media_type");
+        api.post("/events", EMPTY_BODY, CONTENT_TYPE, "text/csv")
+            .problem(415, "unsupported_media_type");
     JsonNode topic =
-        api.post("/topic", "{}".getBytes(UTF_8), TYPE, LINES)
+        api.post("/topic", "{}".getBytes(UTF_8), CONTENT_TYPE, NDJSON)
             .problem(415, "unsupported_media_type");
 
     assertThat(events.get("detail").asString())

@@ -24,44 +24,49 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Queues end to end, over a real deployment. In the JSON here, {@code '} stands for a quote. */
+/**
+ * End-to-end tests of queues against a real deployment. In JSON literals, {@code '} stands for a
+ * double quote.
+ */
 class QueuesTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
   private final String name = "q-" + UUID.randomUUID();
   private final String path = "/queue/" + name;
-  private Api api = served.api();
+  private Api api = deployment.api();
 
   @BeforeAll
   static void createCluster() {
-    served.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
   }
 
   @Test
-  void aRepeatedRequestGetsItsEventsAgainAndFinishesNothingUnseen() {
-    create(4, "");
+  void retriedTakeReturnsSameEventsAndAcceptsNoUnseenEvent() {
+    createQueue(4, "");
     for (int i = 0; i < 24; i++) {
       publish("{'value':" + i + "}");
     }
-    List<Integer> done = new ArrayList<>();
+    List<Integer> processed = new ArrayList<>();
     String request = "'id':'w'";
 
-    for (JsonNode lost = take(request); !values(lost).isEmpty(); lost = take(request)) {
-      JsonNode again = take(request);
-      assertThat(values(again)).isEqualTo(values(lost));
-      assertThat(again.at("/events/0/delivery").asInt()).isEqualTo(2);
-      assertThat(again.get("lost")).isEmpty();
-      done.addAll(values(again));
-      request = "'accept':" + again.get("lease");
+    for (JsonNode lostResponse = take(request);
+        !values(lostResponse).isEmpty();
+        lostResponse = take(request)) {
+      JsonNode retry = take(request);
+      assertThat(values(retry)).isEqualTo(values(lostResponse));
+      assertThat(retry.at("/events/0/delivery").asInt()).isEqualTo(2);
+      assertThat(retry.get("lost")).isEmpty();
+      processed.addAll(values(retry));
+      request = "'accept':" + retry.get("lease");
     }
 
-    assertThat(done).hasSize(24).doesNotHaveDuplicates();
+    assertThat(processed).hasSize(24).doesNotHaveDuplicates();
     assertThat(counts()).isEqualTo("accepted=24");
   }
 
   @Test
-  void anEventIsDueAgainWhenItsLeaseEndsAndTheOldLeaseIsLost() {
-    create(1, ",'lease_ms':1000");
+  void redeliversEventAfterLeaseExpiresAndReportsOldLeaseAsLost() {
+    createQueue(1, ",'lease_ms':1000");
     publish("{'value':1}");
     JsonNode first = take("").get("lease");
 
@@ -76,7 +81,7 @@ class QueuesTest {
 
   @Test
   void deadLettersAreListedRedrivenAndDiscarded() {
-    create(1, ",'max_deliveries':1");
+    createQueue(1, ",'max_deliveries':1");
     publish("[{'value':0},{'value':1},{'value':2}]");
     JsonNode job = take("'max_events':3");
 
@@ -102,57 +107,58 @@ class QueuesTest {
   }
 
   @Test
-  void delaysHoldEventsBackFromQueuesOnly() {
-    create(1, "");
+  void delaysApplyToQueuesOnly() {
+    createQueue(1, "");
     publish(
         "{'events':[{'value':0,'delay_ms':3600000},{'value':1},{'value':2,'delay_ms':3600000,'id':'a'}]}");
     publish("{'value':2,'delay_ms':3600000,'id':'a'}");
     assertThat(counts()).isEqualTo("new=1 waiting=2");
     JsonNode job = take("'max_events':9");
-    long beforeMs = served.guardedMs();
+    long beforeMs = deployment.clusterTimeMs();
     publish("{'value':3,'delay_ms':300}");
 
-    JsonNode later =
+    JsonNode delayedJob =
         take("'max_events':9,'wait_ms':30000,'delay_ms':3600000,'release':" + job.get("lease"));
 
-    assertThat(served.guardedMs() - beforeMs).isGreaterThanOrEqualTo(300);
-    assertThat(List.of(values(job), values(later))).containsExactly(List.of(1), List.of(3));
+    assertThat(deployment.clusterTimeMs() - beforeMs).isGreaterThanOrEqualTo(300);
+    assertThat(List.of(values(job), values(delayedJob))).containsExactly(List.of(1), List.of(3));
     assertThat(values(api.get("/events?partition=0&topic=" + name).ok(200))).hasSize(4);
     assertThat(counts()).isEqualTo("in_flight=1 waiting=3");
   }
 
   @Test
-  void tooManyDelaysAreRefusedWhole() {
-    create(1, "");
-    String many =
+  void rejectsEntireBatchThatExceedsDelayedEventLimit() {
+    createQueue(1, "");
+    String delayedEvents =
         "{'events':[" + "{'delay_ms':3600000},{'delay_ms':7200000},".repeat(30_000) + "{}]}";
-    publish(many);
+    publish(delayedEvents);
 
-    send("POST", "/events?topic=" + name, many).problem(429, "too_many_delayed");
+    send("POST", "/events?topic=" + name, delayedEvents).problem(429, "too_many_delayed");
 
     assertThat(counts()).isEqualTo("new=1 waiting=60000");
     assertThat(api.delete("/topic/" + name).status()).isEqualTo(204);
   }
 
   @Test
-  void waitingWorkersGetOneEventEachAfterAPauseAndOneThatHungUpGetsNone() throws Exception {
-    create(3, "");
+  void resumedQueueDeliversOneEventPerWaitingWorkerAndSkipsDisconnectedWorker() throws Exception {
+    createQueue(3, "");
     send("PATCH", path, "{'paused':true}").ok(200);
-    await().until(() -> served.requestsUnderWay() == 0);
-    try (Socket gone = new Socket(InetAddress.getLoopbackAddress(), served.port())) {
-      gone.getOutputStream()
+    await().until(() -> deployment.inFlightRequests() == 0);
+    try (Socket disconnected = new Socket(InetAddress.getLoopbackAddress(), deployment.port())) {
+      disconnected
+          .getOutputStream()
           .write(
               ("POST " + path + "/take?wait_ms=50000 HTTP/1.1\r\nHost: localhost\r\n\r\n")
                   .getBytes(UTF_8));
-      await().until(() -> served.requestsUnderWay() == 1);
+      await().until(() -> deployment.inFlightRequests() == 1);
     }
-    await().until(() -> served.requestsUnderWay() == 0);
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    await().until(() -> deployment.inFlightRequests() == 0);
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       var workers =
           IntStream.range(0, 30)
-              .mapToObj(_ -> threads.submit(() -> take("'wait_ms':50000")))
+              .mapToObj(_ -> executor.submit(() -> take("'wait_ms':50000")))
               .toList();
-      await().until(() -> served.requestsUnderWay() == 30);
+      await().until(() -> deployment.inFlightRequests() == 30);
       IntStream.range(0, 15).forEach(i -> publish("{'value':" + i + "}"));
       assertThat(counts()).isEqualTo("new=15");
 
@@ -167,8 +173,8 @@ class QueuesTest {
   }
 
   @Test
-  void eventsThatDoNotFitTheAnswerLoseNoDelivery() {
-    create(1, "");
+  void eventsThatDoNotFitInResponseKeepTheirDeliveryCount() {
+    createQueue(1, "");
     for (int i = 0; i < 6; i++) {
       publish("{'value':'" + "x".repeat(900_000) + "'}");
     }
@@ -179,14 +185,14 @@ class QueuesTest {
   }
 
   @Test
-  void aQueueFollowsItsTopicThroughGrowthRetentionAndANewLife() {
+  void queueHandlesAddedPartitionsDeletedEventsAndRecreatedTopic() {
     send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
     publish("{'value':0}");
     send("POST", "/queue", "{'name':'$','topics':['$'],'from':'latest'}").ok(201);
     send("PATCH", "/topic/" + name, "{'partitions':2}").ok(200);
     publish("[{'value':1,'partition':1},{'value':2,'partition':1}]");
-    JsonNode old = take("'wait_ms':30000");
-    assertThat(values(old)).containsExactly(1);
+    JsonNode staleJob = take("'wait_ms':30000");
+    assertThat(values(staleJob)).containsExactly(1);
     api.delete("/topic/" + name + "/events?partition=1&before=2").ok(200);
     assertThat(counts()).isEqualTo("expired=2");
 
@@ -194,7 +200,7 @@ class QueuesTest {
     send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
     publish("{'value':3}");
 
-    JsonNode job = take("'wait_ms':30000,'accept':" + old.get("lease"));
+    JsonNode job = take("'wait_ms':30000,'accept':" + staleJob.get("lease"));
     assertThat(values(job)).containsExactly(3);
     assertThat(job.get("lost")).hasSize(1);
     assertThat(api.delete(path).status()).isEqualTo(204);
@@ -204,9 +210,10 @@ class QueuesTest {
   }
 
   @Test
-  void aRestoreNamesTheQueuesThatItCannotBringBack() throws IOException {
-    create(1, "");
-    try (var tar = served.url().resolve("/cluster/c1/backup?topics=" + name).toURL().openStream()) {
+  void restoreReportsMissingQueues() throws IOException {
+    createQueue(1, "");
+    try (var tar =
+        deployment.url().resolve("/cluster/c1/backup?topics=" + name).toURL().openStream()) {
       var restored =
           api.post("/restore?as=copy", tar.readAllBytes(), "Content-Type", "application/x-tar");
 
@@ -215,28 +222,30 @@ class QueuesTest {
   }
 
   @Test
-  void aDamagedEventIsADeadLetterUntilItsBytesAreBack() throws IOException {
-    create(1, "");
+  void corruptEventIsDeadLetteredAndCanBeRedrivenAfterRepair() throws IOException {
+    createQueue(1, "");
     publish("{'value':1}");
     Path segment =
-        served.directory().resolve("c1/broker-1/topics/" + name + "-0/" + "0".repeat(20) + ".log");
-    byte[] whole = Files.readAllBytes(segment);
+        deployment
+            .directory()
+            .resolve("c1/broker-1/topics/" + name + "-0/" + "0".repeat(20) + ".log");
+    byte[] intactBytes = Files.readAllBytes(segment);
     publish("{'value':2}");
-    byte[] rotten = whole.clone();
-    rotten[rotten.length - 2] ^= 1;
-    Files.write(segment, rotten, StandardOpenOption.WRITE);
+    byte[] corruptBytes = intactBytes.clone();
+    corruptBytes[corruptBytes.length - 2] ^= 1;
+    Files.write(segment, corruptBytes, StandardOpenOption.WRITE);
 
     assertThat(values(take("'wait_ms':30000"))).containsExactly(2);
     assertThat(counts()).isEqualTo("in_flight=1 dead=1");
 
-    Files.write(segment, whole, StandardOpenOption.WRITE);
+    Files.write(segment, intactBytes, StandardOpenOption.WRITE);
     send("POST", path + "/redrive", "{}").ok(200);
     assertThat(values(take(""))).containsExactly(1);
   }
 
   @Test
-  void badRequestsAreRefused() {
-    create(1, "");
+  void rejectsInvalidRequests() {
+    createQueue(1, "");
     send("POST", "/consumer", "{'group':'$-g','topics':['$']}").ok(201);
     send("POST", "/topic", "{'name':'$-table','cleanup_policy':'compact'}").ok(201);
 
@@ -256,30 +265,30 @@ class QueuesTest {
   }
 
   @Test
-  void leasesDelaysAndDeadLettersOutliveTheLeaderAndTheProcess(@TempDir Path directory)
+  void leasesDelaysAndDeadLettersSurviveFailoverAndRestart(@TempDir Path directory)
       throws IOException {
     JsonNode job;
-    try (ServedDeployment own = ServedDeployment.open(directory)) {
-      api = own.api();
-      create(1, ",'lease_ms':3600000");
+    try (EmbeddedDeployment dedicated = EmbeddedDeployment.open(directory)) {
+      api = dedicated.api();
+      createQueue(1, ",'lease_ms':3600000");
       publish("[{'value':0},{'value':1},{'value':2,'delay_ms':3600000},{'value':3}]");
       ack("'reject':" + take("").get("lease"));
       job = take("'id':'w'");
       int leader = api.get("/topic/" + name).ok(200).findValue("leader").asInt();
       send("POST", "/cluster/main/brokers/" + leader + "/stop", "{'mode':'crash'}").ok(200);
-      await().atMost(ServedNodes.PATIENCE).until(() -> api.get(path).status() == 200);
+      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get(path).status() == 200);
       assertThat(counts()).isEqualTo("new=1 in_flight=1 waiting=1 dead=1");
     }
-    try (ServedDeployment own = ServedDeployment.open(directory)) {
-      api = own.api();
-      await().atMost(ServedNodes.PATIENCE).until(() -> api.get(path).status() == 200);
+    try (EmbeddedDeployment dedicated = EmbeddedDeployment.open(directory)) {
+      api = dedicated.api();
+      await().atMost(EmbeddedNodes.TIMEOUT).until(() -> api.get(path).status() == 200);
       assertThat(values(take("'id':'w'"))).containsExactly(1);
       assertThat(values(take("'max_events':9,'accept':" + job.get("lease")))).containsExactly(3);
       assertThat(counts()).isEqualTo("in_flight=1 waiting=1 dead=1 accepted=1");
     }
   }
 
-  private void create(int partitions, String settings) {
+  private void createQueue(int partitions, String settings) {
     send("POST", "/topic", "{'name':'$','partitions':" + partitions + "}").ok(201);
     send("POST", "/queue", "{'name':'$','topics':['$']" + settings + "}").ok(201);
   }
@@ -292,12 +301,12 @@ class QueuesTest {
     return send("POST", path + "/take", "{" + fields + "}").ok(200);
   }
 
-  /** Returns the leases that are lost. */
+  /** Sends an acknowledgement and returns the leases that the server reports as lost. */
   private JsonNode ack(String fields) {
     return send("POST", path + "/ack", "{" + fields + "}").ok(200).get("lost");
   }
 
-  /** Returns the counts that are not 0. */
+  /** Returns the queue's non-zero counts as space-separated {@code name=count} pairs. */
   private String counts() {
     JsonNode queue = api.get(path).ok(200);
     return Stream.of("new", "in_flight", "waiting", "dead", "accepted", "expired")
@@ -306,12 +315,14 @@ class QueuesTest {
         .collect(Collectors.joining(" "));
   }
 
-  private static List<Integer> values(JsonNode answer) {
-    return answer.findValues("value").stream().map(JsonNode::asInt).toList();
+  private static List<Integer> values(JsonNode response) {
+    return response.findValues("value").stream().map(JsonNode::asInt).toList();
   }
 
-  /** In the body, {@code $} stands for the name of this test's topic and queue. */
-  private Api.Answer send(String method, String target, String body) {
+  /**
+   * Sends a request, replacing {@code $} in the body with the name of this test's topic and queue.
+   */
+  private Api.Response send(String method, String target, String body) {
     return api.send(method, target, body.replace('\'', '"').replace("$", name));
   }
 }

@@ -7,9 +7,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * Measures what {@code GET /metrics} and the summaries of topics and groups cost a server with
- * 1,000 partitions and 1,000 consumer groups: {@code main} prints their times and sizes. Run by
- * hand.
+ * Manual benchmark of {@code GET /metrics} and the topic and group summaries, on a server with
+ * 1,000 partitions and 1,000 consumer groups. {@code main} prints latencies and response sizes.
  */
 final class ScrapeSpeed {
   private static final int TOPICS = 100;
@@ -21,8 +20,8 @@ final class ScrapeSpeed {
 
   public static void main(String[] args) throws IOException {
     Path directory = Files.createTempDirectory("ottla-scrape-");
-    try (ServedDeployment served = ServedDeployment.open(directory)) {
-      Api api = served.api();
+    try (EmbeddedDeployment deployment = EmbeddedDeployment.open(directory)) {
+      Api api = deployment.api();
       api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
       for (int i = 0; i < TOPICS; i++) {
         api.post("/topic", "{\"name\":\"topic-%d\",\"partitions\":%d}".formatted(i, PARTITIONS))

@@ -14,14 +14,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** {@code GET /search}, end to end over a real deployment. */
+/** End-to-end tests of {@code GET /search} against a real deployment. */
 class SearchTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = deployment.api();
 
   @BeforeAll
-  static void publish() {
+  static void publishEvents() {
     api.post("/cluster", "{\"name\":\"c1\"}").ok(201);
     api.post("/topic", "{\"name\":\"liked\"}").ok(201);
     api.post("/topic", "{\"name\":\"empty\"}").ok(201);
@@ -39,20 +39,20 @@ class SearchTest {
     api.post("/events", "{\"topic\":\"liked\",\"events\":[" + event + "]}").ok(201);
   }
 
-  private static String escaped(String text) {
+  private static String urlEncode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8);
   }
 
-  /** Returns the events' times in seconds, asking again as long as there is a cursor. */
+  /** Follows the cursor through all result pages and returns the events' timestamps in seconds. */
   private static List<Integer> search(String parameters) {
     List<Integer> seconds = new ArrayList<>();
     String cursor = "";
     do {
-      JsonNode answer = api.get("/search?topic=liked" + parameters + cursor).ok(200);
-      for (JsonNode event : answer.get("events")) {
+      JsonNode response = api.get("/search?topic=liked" + parameters + cursor).ok(200);
+      for (JsonNode event : response.get("events")) {
         seconds.add(event.get("timestamp").asInt() / 1000);
       }
-      cursor = answer.has("cursor") ? "&cursor=" + answer.get("cursor").asString() : "";
+      cursor = response.has("cursor") ? "&cursor=" + response.get("cursor").asString() : "";
     } while (!cursor.isEmpty());
     return seconds;
   }
@@ -82,13 +82,13 @@ class SearchTest {
         "max_events | 1             | 6 5 4 3 2 1",
         "partition | 2&key=u1&since=5000 | 5",
       })
-  void findsTheNewestFirst(String parameter, String value, String seconds) {
-    String given =
+  void returnsMatchingEventsNewestFirst(String parameter, String value, String seconds) {
+    String query =
         parameter == null
             ? ""
-            : "&" + parameter + "=" + escaped(value).replace("%26", "&").replace("%3D", "=");
+            : "&" + parameter + "=" + urlEncode(value).replace("%26", "&").replace("%3D", "=");
 
-    List<Integer> found = search(given);
+    List<Integer> found = search(query);
 
     assertThat(found)
         .isEqualTo(
@@ -109,15 +109,15 @@ class SearchTest {
         "/tags    | [1,{\"a\":\"b c\"}] | 2",
         "/tags/0  | 1                   | 2",
       })
-  void comparesWhatAPointerLeadsTo(String pointer, String expected, int second) {
-    assertThat(search("&pointer=" + escaped(pointer) + "&equals=" + escaped(expected)))
+  void filtersByValueAtJsonPointer(String pointer, String expected, int second) {
+    assertThat(search("&pointer=" + urlEncode(pointer) + "&equals=" + urlEncode(expected)))
         .containsExactly(second);
-    assertThat(search("&pointer=" + escaped(pointer) + "&equals=" + escaped(expected + "x")))
+    assertThat(search("&pointer=" + urlEncode(pointer) + "&equals=" + urlEncode(expected + "x")))
         .isEmpty();
   }
 
   @Test
-  void tellsHowFarItHasCome() {
+  void reportsScannedAndRemainingEvents() {
     JsonNode first = api.get("/search?topic=liked&max_events=2").ok(200);
     JsonNode empty = api.get("/search?topic=empty").ok(200);
 
@@ -143,31 +143,31 @@ class SearchTest {
     "offset=1, offset",
     "partition=x, partition",
   })
-  void namesTheWrongField(String parameter, String field) {
+  void reportsInvalidField(String parameter, String field) {
     api.get("/search?topic=liked&" + parameter).invalid(field);
   }
 
   @Test
-  void refusesWhatDoesNotExist() {
+  void rejectsMissingTopicOrPartition() {
     api.get("/search").invalid("topic");
     api.get("/search?topic=none").problem(404, "topic_not_found");
     api.get("/search?topic=liked&partition=3").problem(422, "partition_out_of_range");
   }
 
   @Test
-  void aCursorContinuesOnlyItsOwnSearch() {
+  void cursorIsValidOnlyForOriginalSearch() {
     api.post("/topic", "{\"name\":\"again\"}").ok(201);
     api.post("/events", "{\"topic\":\"again\",\"events\":[{\"value\":1},{\"value\":2}]}").ok(201);
     String cursor = api.get("/search?topic=again&max_events=1").ok(200).get("cursor").asString();
-    byte[] changed = Base64.getUrlDecoder().decode(cursor);
-    changed[22]++;
+    byte[] tampered = Base64.getUrlDecoder().decode(cursor);
+    tampered[22]++;
 
     api.get("/search?topic=again&key=k&cursor=" + cursor).invalid("cursor");
     api.get("/search?topic=again&partition=0&cursor=" + cursor).invalid("cursor");
     api.get("/search?topic=liked&cursor=" + cursor).problem(404, "topic_not_found");
     api.get(
             "/search?topic=again&cursor="
-                + Base64.getUrlEncoder().withoutPadding().encodeToString(changed))
+                + Base64.getUrlEncoder().withoutPadding().encodeToString(tampered))
         .invalid("cursor");
     api.delete("/topic/again");
     api.post("/topic", "{\"name\":\"again\"}").ok(201);

@@ -12,29 +12,32 @@ import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * A deployment that all tests of a class share. As a static field with {@code @RegisterExtension},
- * it is served before the class's own {@code @BeforeAll} runs. After the last test it is closed and
- * its directory is deleted.
+ * JUnit extension that runs one deployment for all tests of a class. When registered in a static
+ * {@code @RegisterExtension} field, it starts before the class's {@code @BeforeAll} methods. After
+ * the last test, the deployment is closed and its directory is deleted.
  */
 final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
   private Path directory;
-  private ServedDeployment served;
+  private EmbeddedDeployment deployment;
 
   @Override
   public void beforeAll(ExtensionContext context) throws IOException {
     directory = Files.createTempDirectory("ottla-");
-    served = ServedDeployment.open(directory);
+    deployment = EmbeddedDeployment.open(directory);
   }
 
   @Override
   public void afterAll(ExtensionContext context) throws IOException {
-    if (served != null) {
-      served.close();
+    if (deployment != null) {
+      deployment.close();
     }
     new SystemDisk().deleteTree(directory);
   }
 
-  /** Returns a client, which can be used as soon as the deployment is served. */
+  /**
+   * Returns an HTTP client. It may be obtained early, but is usable only once the deployment has
+   * started.
+   */
   Api api() {
     return new Api(this::port);
   }
@@ -44,33 +47,33 @@ final class SharedDeployment implements BeforeAllCallback, AfterAllCallback {
   }
 
   int port() {
-    return served.port();
+    return deployment.port();
   }
 
-  /** The directory that holds the deployment's data. */
+  /** Returns the data directory. */
   Path directory() {
     return directory;
   }
 
-  void wantNoKafkaPorts() {
-    served.wantNoKafkaPorts();
+  void disableKafkaPorts() {
+    deployment.disableKafkaPorts();
   }
 
-  /** Shows these numbers as those of Kafka's clients. */
-  void showKafka(KafkaStats numbers) {
-    served.showKafka(numbers);
+  /** Sets the Kafka protocol statistics that the server exports as metrics. */
+  void setKafkaStats(KafkaStats stats) {
+    deployment.setKafkaStats(stats);
   }
 
-  void showPeerCertificate(Instant until) {
-    served.showPeerCertificate(until);
+  void setPeerCertificateExpiry(Instant expiry) {
+    deployment.setPeerCertificateExpiry(expiry);
   }
 
-  long guardedMs() {
-    return served.guardedMs();
+  long clusterTimeMs() {
+    return deployment.clusterTimeMs();
   }
 
-  /** The number of requests under way, including streams. */
-  int requestsUnderWay() {
-    return served.requestsUnderWay();
+  /** Returns the number of in-flight requests, including streams. */
+  int inFlightRequests() {
+    return deployment.inFlightRequests();
   }
 }

@@ -19,18 +19,18 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** A cluster on three nodes gets more brokers, and its partitions keep all that they remember. */
+/** Tests that partitions keep all their state when a three-node cluster is split to add brokers. */
 @Timeout(240)
 class SplitTest {
   private static final int PARTITIONS = 6;
 
   @TempDir private Path directory;
-  private ServedNodes nodes;
+  private EmbeddedNodes nodes;
 
   @BeforeEach
-  void threeNodes() throws Exception {
-    InstantSource wall = InstantSource.system();
-    nodes = ServedNodes.found(directory, wall, wall, wall);
+  void startNodes() throws Exception {
+    InstantSource clock = InstantSource.system();
+    nodes = EmbeddedNodes.bootstrap(directory, clock, clock, clock);
     nodes.createCluster("c1");
   }
 
@@ -64,10 +64,10 @@ class SplitTest {
       send("POST", "/offset", "{'group':'" + group + "','topic':'t','to':'latest'}").ok(200);
     }
     String file = "/topics/t-4/00000000000000000000.log";
-    Path before =
+    Path original =
         Files.createLink(
             directory.resolve("before"), directory.resolve("node-2/c1/broker-2" + file));
-    var waiting =
+    var longPoll =
         CompletableFuture.supplyAsync(
             () -> send("GET", "/events?topic=t&partition=4&offset=2&wait_ms=50000", null),
             Thread::startVirtualThread);
@@ -75,7 +75,7 @@ class SplitTest {
     send("PATCH", "/cluster/c1", "{'num_brokers':7}").problem(400, "invalid_request");
     send("PATCH", "/cluster/c1", "{'num_brokers':99}").problem(422, "not_enough_nodes");
     await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(send("PATCH", "/cluster/c1", "{'num_brokers':6}").ok(200).get("brokers"))
@@ -84,22 +84,22 @@ class SplitTest {
     publish(0, "{'id':'a','partition':#,'value':0}", "");
     publish(1, "{'partition':#,'value':1}", "&sequence=0&producer_id=" + producer);
     publish(2, "{'id':'b','partition':#,'value':2}", "");
-    assertThat(waiting.join().ok(200).findValuesAsString("value")).containsExactly("2");
+    assertThat(longPoll.join().ok(200).findValuesAsString("value")).containsExactly("2");
     leases.forEach(
         lease ->
             assertThat(send("POST", "/queue/q/ack", "{'accept':" + lease + "}").ok(200).get("lost"))
                 .isEmpty());
     await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .until(() -> Files.notExists(directory.resolve("node-2/c1/broker-2" + file)));
-    assertThat(Files.isSameFile(before, directory.resolve("node-2/c1/broker-5" + file)))
-        .as("no byte was copied")
+    assertThat(Files.isSameFile(original, directory.resolve("node-2/c1/broker-5" + file)))
+        .as("segment was not copied")
         .isTrue();
 
-    assertIsWholeAfterAStart();
+    assertStateSurvivesRestart();
   }
 
-  private void assertIsWholeAfterAStart() throws Exception {
+  private void assertStateSurvivesRestart() throws Exception {
     nodes.stop(1);
     nodes.start(1);
     for (String group : List.of("a", "b", "c", "d")) {
@@ -116,29 +116,29 @@ class SplitTest {
   }
 
   private void publish(int offset, String event, String query) {
-    String all =
+    String batch =
         IntStream.range(0, PARTITIONS)
             .mapToObj(partition -> event.replace("#", "" + partition))
             .collect(Collectors.joining(",", "[", "]"));
     await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(
-                        send("POST", "/events?topic=t" + query, all)
+                        send("POST", "/events?topic=t" + query, batch)
                             .json()
                             .findValuesAsString("last"))
                     .hasSize(PARTITIONS)
                     .containsOnly("" + offset));
   }
 
-  /** Asks again while a leader is being elected, as any client does. */
-  private Api.Answer send(String method, String path, String body) {
+  /** Sends a request and, like a real client, retries on 503 during leader elections. */
+  private Api.Response send(String method, String path, String body) {
     return await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .pollDelay(Duration.ZERO)
         .until(
             () -> nodes.api(1).send(method, path, body == null ? null : body.replace('\'', '"')),
-            answer -> answer.status() != 503);
+            response -> response.status() != 503);
   }
 }

@@ -28,14 +28,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
-/** {@code GET /events} as lines and as server-sent events, over a real deployment. */
+/**
+ * Tests {@code GET /events} as NDJSON and as server-sent events (SSE) against a real deployment.
+ */
 class StreamsTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
-  private static final Duration SOON = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = deployment.api();
   private String topic;
 
   @BeforeAll
@@ -61,41 +63,40 @@ class StreamsTest {
     return events.stream().map(event -> event.get("value").asInt()).toList();
   }
 
-  private static LineStream lines(String path) throws IOException {
-    return LineStream.open(served.url(), path, Map.of("Accept", "application/x-ndjson"));
+  private static LineStream openNdjson(String path) throws IOException {
+    return LineStream.open(deployment.url(), path, Map.of("Accept", "application/x-ndjson"));
   }
 
-  /** The next line's document. */
-  private static JsonNode document(LineStream lines) throws IOException {
-    return MAPPER.readTree(lines.readLine(SOON).orElseThrow());
+  private static JsonNode readJsonLine(LineStream lines) throws IOException {
+    return MAPPER.readTree(lines.readLine(TIMEOUT).orElseThrow());
   }
 
-  private static EventSource open(String path, String lastId) throws IOException {
-    return EventSource.open(served.url(), path, lastId);
+  private static EventSource openSse(String path, String lastId) throws IOException {
+    return EventSource.open(deployment.url(), path, lastId);
   }
 
-  private static List<JsonNode> events(EventSource source, int count) throws IOException {
+  private static List<JsonNode> readEvents(EventSource source, int count) throws IOException {
     List<JsonNode> events = new ArrayList<>();
     while (events.size() < count) {
-      events.add(source.readEvent(SOON).orElseThrow().json());
+      events.add(source.readEvent(TIMEOUT).orElseThrow().json());
     }
     return events;
   }
 
   @Test
-  void givesLinesWithConsumerAndCursorInTheHeaders() throws IOException {
+  void ndjsonResponseHasConsumerIdAndCursorHeaders() throws IOException {
     publish(0, 1, 2);
     publish(1, "{\"a\":\n [1,\r\n 2]}");
 
-    try (LineStream lines = lines("/events?topic=" + topic)) {
+    try (LineStream lines = openNdjson("/events?topic=" + topic)) {
       assertThat(lines.status()).isEqualTo(200);
       assertThat(lines.header("Content-Type")).contains("application/x-ndjson");
       long consumer = Long.parseLong(lines.header("Ottla-Consumer-Id").orElseThrow());
       List<JsonNode> events = new ArrayList<>();
-      Optional<String> line = lines.readLine(SOON);
+      Optional<String> line = lines.readLine(TIMEOUT);
       while (line.isPresent()) {
         events.add(MAPPER.readTree(line.get()));
-        line = lines.readLine(SOON);
+        line = lines.readLine(TIMEOUT);
       }
       assertThat(events).hasSize(3);
       assertThat(events.getFirst().propertyNames())
@@ -108,26 +109,26 @@ class StreamsTest {
   }
 
   @Test
-  void givesLinesOfAPartitionAndWhereToGoOn() throws IOException {
+  void ndjsonPartitionReadReportsNextOffset() throws IOException {
     publish(1, 1, 2, 3);
     String path = "/events?topic=" + topic + "&partition=1&offset=1&cursors=true";
 
-    try (LineStream lines = lines(path)) {
+    try (LineStream lines = openNdjson(path)) {
       assertThat(lines.header("Ottla-Next-Offset")).contains("3");
       assertThat(lines.header("Ottla-Consumer-Id")).isEmpty();
-      assertThat(document(lines).get("value").asInt()).isEqualTo(2);
-      assertThat(document(lines).get("value").asInt()).isEqualTo(3);
-      assertThat(lines.readLine(SOON)).contains("{\"cursor\":\"3\"}");
-      assertThat(lines.readLine(SOON)).isEmpty();
+      assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(2);
+      assertThat(readJsonLine(lines).get("value").asInt()).isEqualTo(3);
+      assertThat(lines.readLine(TIMEOUT)).contains("{\"cursor\":\"3\"}");
+      assertThat(lines.readLine(TIMEOUT)).isEmpty();
     }
   }
 
   @Test
-  void followsWithLinesAsTheyCome() throws IOException {
+  void followStreamsEventsAsTheyArePublished() throws IOException {
     publish(0, 1);
     String path = "/events?topic=" + topic + "&follow=true&cursors=true";
 
-    try (LineStream lines = lines(path)) {
+    try (LineStream lines = openNdjson(path)) {
       assertThat(lines.header("Ottla-Consumer-Id")).isNotEmpty();
       assertThat(lines.header("Ottla-Cursor")).isEmpty();
       assertThat(nextValue(lines)).isEqualTo(1);
@@ -137,104 +138,104 @@ class StreamsTest {
       }
       String cursor = "";
       while (cursor.isEmpty()) {
-        cursor = document(lines).path("cursor").asString("");
+        cursor = readJsonLine(lines).path("cursor").asString("");
       }
       assertThat(cursor).matches("[A-Za-z0-9_-]+");
     }
   }
 
   private static int nextValue(LineStream lines) throws IOException {
-    JsonNode line = document(lines);
+    JsonNode line = readJsonLine(lines);
     while (line.has("cursor")) {
-      line = document(lines);
+      line = readJsonLine(lines);
     }
     return line.get("value").asInt();
   }
 
   @Test
-  void streamsEventsWithTheCursorBehindEach() throws IOException {
+  void sseEventIdIsCursorAfterThatEvent() throws IOException {
     publish(0, 1, 2, 3);
     Event first;
     String consumer;
 
-    try (EventSource source = open("/events?topic=" + topic, "")) {
+    try (EventSource source = openSse("/events?topic=" + topic, "")) {
       assertThat(source.header("Content-Type")).contains("text/event-stream");
       assertThat(source.header("Cache-Control")).contains("no-store");
-      Event hello = source.readBlock(SOON).orElseThrow();
-      assertThat(hello.data()).isEmpty();
-      assertThat(hello.id()).isNotEmpty();
-      first = source.readEvent(SOON).orElseThrow();
-      Event second = source.readEvent(SOON).orElseThrow();
+      Event preamble = source.readBlock(TIMEOUT).orElseThrow();
+      assertThat(preamble.data()).isEmpty();
+      assertThat(preamble.id()).isNotEmpty();
+      first = source.readEvent(TIMEOUT).orElseThrow();
+      Event second = source.readEvent(TIMEOUT).orElseThrow();
       assertThat(first.json().get("value").asInt()).isEqualTo(1);
       assertThat(second.json().get("value").asInt()).isEqualTo(2);
       consumer = source.header("Ottla-Consumer-Id").orElseThrow();
     }
-    JsonNode goesOn = api.get("/events?consumer_id=" + consumer + "&cursor=" + first.id()).ok(200);
-    assertThat(values(goesOn.get("events").valueStream().toList())).containsExactly(2, 3);
+    JsonNode resumed = api.get("/events?consumer_id=" + consumer + "&cursor=" + first.id()).ok(200);
+    assertThat(values(resumed.get("events").valueStream().toList())).containsExactly(2, 3);
   }
 
   @Test
-  void resumesBehindTheLastIdOfTheSameConsumer() throws IOException {
+  void resumesSameConsumerAfterLastEventId() throws IOException {
     publish(0, 1, 2, 3);
     String path = "/events?topic=" + topic;
     String id;
     String consumer;
-    try (EventSource source = open(path, "")) {
-      events(source, 2);
+    try (EventSource source = openSse(path, "")) {
+      readEvents(source, 2);
       id = source.lastId();
       consumer = source.header("Ottla-Consumer-Id").orElseThrow();
     }
     publish(0, 4);
 
-    try (EventSource again = open(path, id)) {
-      assertThat(again.header("Ottla-Consumer-Id")).contains(consumer);
-      assertThat(values(events(again, 2))).containsExactly(3, 4);
+    try (EventSource resumed = openSse(path, id)) {
+      assertThat(resumed.header("Ottla-Consumer-Id")).contains(consumer);
+      assertThat(values(readEvents(resumed, 2))).containsExactly(3, 4);
     }
   }
 
-  /** Some clients cannot set a header, and say it in the query. */
+  /** Some clients cannot set the Last-Event-ID header and use a query parameter instead. */
   @Test
-  void takesTheLastIdAsAParameterToo() throws IOException {
+  void acceptsLastEventIdAsQueryParameter() throws IOException {
     publish(0, 1, 2, 3);
     String path = "/events?topic=" + topic;
     String id;
-    try (EventSource source = open(path, "")) {
-      events(source, 2);
+    try (EventSource source = openSse(path, "")) {
+      readEvents(source, 2);
       id = source.lastId();
     }
 
-    try (EventSource again = open(path + "&lastEventId=" + id, "")) {
-      assertThat(values(events(again, 1))).containsExactly(3);
+    try (EventSource resumed = openSse(path + "&lastEventId=" + id, "")) {
+      assertThat(values(readEvents(resumed, 1))).containsExactly(3);
     }
     api.get(path + "&lastEventId=" + id).invalid("lastEventId");
   }
 
   @Test
-  void saysThatAnOffsetLiesBeyondTheEnd() throws IOException {
+  void reportsOffsetBeyondEndInEveryFormat() throws IOException {
     publish(0, 1, 2);
     String path = "/events?topic=" + topic + "&partition=0&offset=5";
 
     JsonNode document = api.get(path).ok(200);
     assertThat(document.get("beyond_end").asBoolean()).isTrue();
     assertThat(api.get(path.replace("=5", "=2")).ok(200).has("beyond_end")).isFalse();
-    try (LineStream lines = lines(path)) {
+    try (LineStream lines = openNdjson(path)) {
       assertThat(lines.header("Ottla-Beyond-End")).contains("true");
       assertThat(lines.header("Ottla-Topic-Id")).contains(document.get("topic_id").asString());
     }
-    try (LineStream lines = lines(path + "&follow=true")) {
-      JsonNode beyond = document(lines).get("beyond_end");
-      assertThat(beyond.get("offset").asInt()).isEqualTo(5);
-      assertThat(beyond.get("end_offset").asInt()).isEqualTo(2);
+    try (LineStream lines = openNdjson(path + "&follow=true")) {
+      JsonNode beyondEnd = readJsonLine(lines).get("beyond_end");
+      assertThat(beyondEnd.get("offset").asInt()).isEqualTo(5);
+      assertThat(beyondEnd.get("end_offset").asInt()).isEqualTo(2);
     }
-    try (EventSource source = open(path, "")) {
-      Event event = source.readEvent(SOON).orElseThrow();
+    try (EventSource source = openSse(path, "")) {
+      Event event = source.readEvent(TIMEOUT).orElseThrow();
       assertThat(event.type()).isEqualTo("beyond_end");
       assertThat(event.json().get("partition").asInt()).isZero();
     }
   }
 
   @Test
-  void refusesTheIdOfAnotherTopic() {
+  void rejectsMismatchedTopicId() {
     String path = "/events?topic=" + topic + "&partition=0&topic_id=";
     String id = api.get("/topic/" + topic).ok(200).get("topic_id").asString();
 
@@ -246,19 +247,19 @@ class StreamsTest {
   }
 
   @Test
-  void knowsAClientThatSawNoEventYetByItsFirstId() throws IOException {
+  void resumesFromInitialIdIfNoEventWasReceived() throws IOException {
     String path = "/events?topic=" + topic + "&from=latest";
     String id;
     String consumer;
-    try (EventSource source = open(path, "")) {
-      id = source.readBlock(SOON).orElseThrow().id();
+    try (EventSource source = openSse(path, "")) {
+      id = source.readBlock(TIMEOUT).orElseThrow().id();
       consumer = source.header("Ottla-Consumer-Id").orElseThrow();
     }
     publish(1, 7);
 
-    try (EventSource again = open(path, id)) {
-      assertThat(again.header("Ottla-Consumer-Id")).contains(consumer);
-      assertThat(values(events(again, 1))).containsExactly(7);
+    try (EventSource resumed = openSse(path, id)) {
+      assertThat(resumed.header("Ottla-Consumer-Id")).contains(consumer);
+      assertThat(values(readEvents(resumed, 1))).containsExactly(7);
     }
   }
 
@@ -267,41 +268,41 @@ class StreamsTest {
     publish(2, 1, 2, 3);
     String path = "/events?topic=" + topic + "&partition=2&offset=1";
     String id;
-    try (EventSource source = open(path, "")) {
-      assertThat(source.readBlock(SOON).orElseThrow().id()).isEqualTo("1");
-      assertThat(source.readEvent(SOON).orElseThrow().id()).isEqualTo("2");
+    try (EventSource source = openSse(path, "")) {
+      assertThat(source.readBlock(TIMEOUT).orElseThrow().id()).isEqualTo("1");
+      assertThat(source.readEvent(TIMEOUT).orElseThrow().id()).isEqualTo("2");
       id = source.lastId();
     }
 
-    try (EventSource again = open(path, id)) {
-      Event third = again.readEvent(SOON).orElseThrow();
+    try (EventSource resumed = openSse(path, id)) {
+      Event third = resumed.readEvent(TIMEOUT).orElseThrow();
       assertThat(third.id()).isEqualTo("3");
       assertThat(third.json().get("value").asInt()).isEqualTo(3);
     }
   }
 
   @Test
-  void aNewerRequestOfTheSameConsumerEndsTheStream() throws IOException {
+  void newerRequestOfSameConsumerEndsStream() throws IOException {
     publish(0, 1);
-    try (EventSource source = open("/events?topic=" + topic, "")) {
-      events(source, 1);
+    try (EventSource source = openSse("/events?topic=" + topic, "")) {
+      readEvents(source, 1);
       api.get("/events?consumer_id=" + source.header("Ottla-Consumer-Id").orElseThrow()).ok(200);
 
-      Event last = source.readEvent(SOON).orElseThrow();
+      Event last = source.readEvent(TIMEOUT).orElseThrow();
       assertThat(last.type()).isEqualTo("problem");
       assertThat(last.json().get("code").asString()).isEqualTo("poll_superseded");
-      assertThatThrownBy(() -> source.readEvent(SOON)).isInstanceOf(EOFException.class);
+      assertThatThrownBy(() -> source.readEvent(TIMEOUT)).isInstanceOf(EOFException.class);
     }
   }
 
   @Test
-  void twoStreamsOfAGroupShareItsPartitions() throws IOException {
+  void twoStreamsInOneGroupSplitThePartitions() throws IOException {
     String path = "/events?topic=" + topic + "&group=g-" + topic;
-    try (EventSource one = open(path, "");
-        EventSource other = open(path, "")) {
-      Seen seen = new Seen();
-      Thread.startVirtualThread(() -> seen.collect("one", one));
-      Thread.startVirtualThread(() -> seen.collect("other", other));
+    try (EventSource first = openSse(path, "");
+        EventSource second = openSse(path, "")) {
+      EventCollector collector = new EventCollector();
+      Thread.startVirtualThread(() -> collector.collect("one", first));
+      Thread.startVirtualThread(() -> collector.collect("other", second));
       for (int i = 0; i < 60; i++) {
         publish(i % 3, i);
       }
@@ -309,37 +310,40 @@ class StreamsTest {
       publish(1, -1);
       publish(2, -1);
 
-      assertThat(seen.ended).succeedsWithin(Duration.ofSeconds(20));
-      assertThat(seen.values).doesNotHaveDuplicates().hasSize(60);
-      assertThat(seen.readers).hasSize(2);
+      assertThat(collector.done).succeedsWithin(Duration.ofSeconds(20));
+      assertThat(collector.values).doesNotHaveDuplicates().hasSize(60);
+      assertThat(collector.readers).hasSize(2);
     }
   }
 
-  /** What two streams gave, until each of three partitions' last value was seen. */
-  private static final class Seen {
+  /**
+   * Collects values from several streams until the end marker (a negative value) of all three
+   * partitions has arrived.
+   */
+  private static final class EventCollector {
     private final List<Integer> values = new ArrayList<>();
     private final Set<String> readers = new HashSet<>();
-    private final CompletableFuture<Void> ended = new CompletableFuture<>();
-    private int lasts;
+    private final CompletableFuture<Void> done = new CompletableFuture<>();
+    private int endMarkers;
 
     void collect(String reader, EventSource source) {
       try {
-        while (!ended.isDone()) {
-          JsonNode event = source.readEvent(SOON).orElseThrow().json();
-          take(reader, event.get("value").asInt());
+        while (!done.isDone()) {
+          JsonNode event = source.readEvent(TIMEOUT).orElseThrow().json();
+          add(reader, event.get("value").asInt());
         }
       } catch (IOException e) {
-        // At its end the test closes the stream, and this changes nothing any more.
-        ended.completeExceptionally(e);
+        // No effect if the future is already complete, as when the test closes the stream.
+        done.completeExceptionally(e);
       }
     }
 
-    private synchronized void take(String reader, int value) {
+    private synchronized void add(String reader, int value) {
       readers.add(reader);
       if (value >= 0) {
         values.add(value);
-      } else if (++lasts == 3) {
-        ended.complete(null);
+      } else if (++endMarkers == 3) {
+        done.complete(null);
       }
     }
   }
@@ -354,14 +358,14 @@ class StreamsTest {
     "application/x-ndjson,session_timeout_ms=999,session_timeout_ms",
     "application/x-ndjson,partition=0&session_timeout_ms=5000,session_timeout_ms"
   })
-  void refusesWhatDoesNotFitTheForm(String accept, String query, String field) {
-    Api.Answer answer = api.getAs(accept, "/events?topic=" + topic + "&" + query);
+  void rejectsParametersThatAreInvalidForFormat(String accept, String query, String field) {
+    Api.Response response = api.getAs(accept, "/events?topic=" + topic + "&" + query);
 
-    answer.invalid(field);
+    response.invalid(field);
   }
 
   @Test
-  void refusesBeforeTheStreamBeginsWhatCannotBe() {
+  void rejectsInvalidRequestBeforeStreamStarts() {
     api.getAs("text/event-stream", "/events?topic=nope").problem(404, "topic_not_found");
     api.getAs("text/event-stream", "/events?topic=" + topic + "&partition=9")
         .problem(422, "partition_out_of_range");
@@ -370,14 +374,14 @@ class StreamsTest {
   }
 
   @Test
-  void endsTheStreamOfAClientThatIsGone() throws Exception {
+  void endsStreamWhenClientDisconnects() throws Exception {
     String path = "/events?topic=" + topic + "&group=gone-" + topic;
-    Awaitility.await().until(() -> served.requestsUnderWay() == 0); // of the test before
-    try (EventSource source = open(path, "")) {
-      var _ = source.readBlock(SOON).orElseThrow();
-      assertThat(served.requestsUnderWay()).isEqualTo(1);
+    Awaitility.await().until(() -> deployment.inFlightRequests() == 0); // drain the previous test
+    try (EventSource source = openSse(path, "")) {
+      var _ = source.readBlock(TIMEOUT).orElseThrow();
+      assertThat(deployment.inFlightRequests()).isEqualTo(1);
     }
 
-    Awaitility.await().until(() -> served.requestsUnderWay() == 0);
+    Awaitility.await().until(() -> deployment.inFlightRequests() == 0);
   }
 }

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server that speaks TLS. */
+/** Tests TLS and cross-origin (CORS) handling of the HTTP server. */
 class TlsTest {
 
   @TempDir private Path directory;
@@ -46,16 +46,16 @@ class TlsTest {
   private CertificateAuthority authority;
   private Path certificate;
   private TlsIdentity identity;
-  private ServedDeployment server;
+  private EmbeddedDeployment server;
 
   @BeforeEach
   void start() throws IOException {
-    Path copies = directory.resolve("certs");
-    authority = TestCertificates.copyTo(copies);
-    certificate = copies.resolve("server.pem");
-    identity = TlsIdentity.start(files());
+    Path certsDirectory = directory.resolve("certs");
+    authority = TestCertificates.copyTo(certsDirectory);
+    certificate = certsDirectory.resolve("server.pem");
+    identity = TlsIdentity.start(tlsFiles());
     server =
-        ServedDeployment.open(
+        EmbeddedDeployment.open(
             directory.resolve("data"),
             new HttpServer.Security(
                 AuthenticatorChain.OPEN,
@@ -65,7 +65,7 @@ class TlsTest {
                     "127.0.0.1", true, Set.of(), Set.of("https://app.example.org"))));
   }
 
-  private TlsFiles files() {
+  private TlsFiles tlsFiles() {
     return new TlsFiles(
         certificate, certificate.resolveSibling("server-key.pem"), Optional.empty());
   }
@@ -76,24 +76,24 @@ class TlsTest {
     identity.close();
   }
 
-  private SSLContext trusting(Path authorities) throws Exception {
+  private SSLContext sslContext(Path caFile) throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
-    store.setCertificateEntry("ca", Pem.readCertificates(authorities).getFirst());
-    TrustManagerFactory trust =
+    store.setCertificateEntry("ca", Pem.readCertificates(caFile).getFirst());
+    TrustManagerFactory trustFactory =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trust.init(store);
+    trustFactory.init(store);
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, trust.getTrustManagers(), null);
+    context.init(null, trustFactory.getTrustManagers(), null);
     return context;
   }
 
-  private HttpResponse<String> get(HttpClient client, String scheme, String... headers)
+  private HttpResponse<String> getHealth(HttpClient client, String scheme, String... headers)
       throws Exception {
-    return ask(client, scheme, "/health/live", headers);
+    return get(client, scheme, "/health/live", headers);
   }
 
-  private HttpResponse<String> ask(HttpClient client, String scheme, String path, String... headers)
+  private HttpResponse<String> get(HttpClient client, String scheme, String path, String... headers)
       throws Exception {
     HttpRequest.Builder request =
         HttpRequest.newBuilder(URI.create(scheme + "://localhost:" + server.port() + path));
@@ -104,68 +104,68 @@ class TlsTest {
   }
 
   private HttpClient client() throws Exception {
-    return HttpClient.newBuilder().sslContext(trusting(authority.certificate())).build();
+    return HttpClient.newBuilder().sslContext(sslContext(authority.certificate())).build();
   }
 
   @Test
-  void theMetricsSayWhenTheCertificateEnds() throws Exception {
-    long endSeconds =
+  void metricsReportCertificateExpiry() throws Exception {
+    long expirySeconds =
         Pem.readCertificates(certificate).getFirst().getNotAfter().toInstant().getEpochSecond();
 
     try (HttpClient client = client()) {
-      MetricsPage page = MetricsPage.parse(ask(client, "https", "/metrics").body());
+      MetricsPage page = MetricsPage.parse(get(client, "https", "/metrics").body());
 
       assertThat(page.value("ottla_certificate_expiry_timestamp_seconds", "shown_to", "clients"))
-          .isEqualTo((double) endSeconds);
+          .isEqualTo((double) expirySeconds);
     }
   }
 
   private BigInteger serialNumber() throws Exception {
     try (HttpClient client = client()) {
-      X509Certificate shown =
+      X509Certificate presented =
           (X509Certificate)
-              get(client, "https").sslSession().orElseThrow().getPeerCertificates()[0];
-      return shown.getSerialNumber();
+              getHealth(client, "https").sslSession().orElseThrow().getPeerCertificates()[0];
+      return presented.getSerialNumber();
     }
   }
 
   @Test
-  void onlyTlsOneDotThreeIsSpoken() throws Exception {
+  void acceptsOnlyTls13() throws Exception {
     try (HttpClient client = client()) {
-      HttpResponse<String> live = get(client, "https");
+      HttpResponse<String> live = getHealth(client, "https");
       assertThat(live.statusCode()).isEqualTo(200);
       assertThat(live.sslSession().orElseThrow().getProtocol()).isEqualTo("TLSv1.3");
     }
-    try (SSLSocket old =
+    try (SSLSocket legacySocket =
         (SSLSocket)
-            trusting(authority.certificate())
+            sslContext(authority.certificate())
                 .getSocketFactory()
                 .createSocket("localhost", server.port())) {
-      old.setEnabledProtocols(new String[] {"TLSv1.2"});
-      assertThatThrownBy(old::startHandshake).isInstanceOf(SSLException.class);
+      legacySocket.setEnabledProtocols(new String[] {"TLSv1.2"});
+      assertThatThrownBy(legacySocket::startHandshake).isInstanceOf(SSLException.class);
     }
   }
 
   @Test
-  void theServerNamesItsAddressAsClientsReachIt() throws Exception {
+  void advertisesHttpsUrl() throws Exception {
     try (HttpClient client = client()) {
-      assertThat(ask(client, "https", "/node").body())
+      assertThat(get(client, "https", "/node").body())
           .contains("\"url\":\"https://127.0.0.1:" + server.port() + "\"");
     }
   }
 
   @Test
-  void whoSpeaksPlainHttpIsTold() throws Exception {
+  void rejectsPlainHttpWithTlsRequired() throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
-      HttpResponse<String> answer = get(client, "http");
+      HttpResponse<String> response = getHealth(client, "http");
 
-      assertThat(answer.statusCode()).isEqualTo(400);
-      assertThat(answer.body()).contains("\"code\":\"tls_required\"", "https://");
+      assertThat(response.statusCode()).isEqualTo(400);
+      assertThat(response.body()).contains("\"code\":\"tls_required\"", "https://");
     }
   }
 
   @Test
-  void aNewCertificateIsShownWithoutARestartAndAWrongOneIsNot() throws Exception {
+  void reloadsRenewedCertificateAndIgnoresInvalidOne() throws Exception {
     BigInteger before = serialNumber();
 
     authority.issue("server", List.of("localhost"));
@@ -177,7 +177,7 @@ class TlsTest {
   }
 
   @Test
-  void filesThatDoNotFitAreRefusedAtTheStart() throws Exception {
+  void startFailsOnMismatchedKeyOrMissingCertificate() throws Exception {
     authority.issue("other", List.of("localhost"));
     Path otherKey = certificate.resolveSibling("other-key.pem");
 
@@ -190,11 +190,11 @@ class TlsTest {
         .hasMessageContaining("missing.pem");
   }
 
-  /** Returns the names of our own headers that answers have, as the description lists them. */
-  private static List<String> describedHeaders() throws IOException {
-    try (InputStream description =
+  /** Returns the names of the {@code Ottla-*} response headers in the OpenAPI specification. */
+  private static List<String> documentedHeaders() throws IOException {
+    try (InputStream spec =
         TlsTest.class.getResourceAsStream("/io/ottla/http/handler/page/openapi.yaml")) {
-      return new String(description.readAllBytes(), UTF_8)
+      return new String(spec.readAllBytes(), UTF_8)
           .lines()
           .map(String::strip)
           .filter(line -> line.matches("Ottla-[A-Za-z-]+:"))
@@ -204,25 +204,27 @@ class TlsTest {
   }
 
   @Test
-  void onlyPagesOfTheServerAndOfAllowedOriginsMayUseIt() throws Exception {
+  void acceptsOnlyOwnAndAllowedOrigins() throws Exception {
     try (HttpClient client = client()) {
-      HttpResponse<String> allowed = get(client, "https", "Origin", "https://app.example.org");
+      HttpResponse<String> allowed =
+          getHealth(client, "https", "Origin", "https://app.example.org");
       assertThat(allowed.statusCode()).isEqualTo(200);
       assertThat(allowed.headers().firstValue("Access-Control-Allow-Origin"))
           .hasValue("https://app.example.org");
       assertThat(allowed.headers().firstValue("Access-Control-Expose-Headers").orElseThrow())
-          .contains(describedHeaders());
+          .contains(documentedHeaders());
 
-      String own = "https://localhost:" + server.port();
-      assertThat(get(client, "https", "Origin", own).statusCode()).isEqualTo(200);
-      HttpResponse<String> foreign = get(client, "https", "Origin", "https://evil.example.org");
+      String ownOrigin = "https://localhost:" + server.port();
+      assertThat(getHealth(client, "https", "Origin", ownOrigin).statusCode()).isEqualTo(200);
+      HttpResponse<String> foreign =
+          getHealth(client, "https", "Origin", "https://evil.example.org");
       assertThat(foreign.statusCode()).isEqualTo(403);
       assertThat(foreign.headers().firstValue("Access-Control-Allow-Origin")).isEmpty();
     }
   }
 
   @Test
-  void aPageOfAnAllowedOriginMayPublishAlsoFromTheSameSite() throws Exception {
+  void allowedOriginMayPublishSameSiteAndCrossSite() throws Exception {
     try (HttpClient client = client()) {
       for (String site : List.of("same-site", "cross-site")) {
         HttpRequest publish =
@@ -231,16 +233,16 @@ class TlsTest {
                 .headers("Origin", "https://app.example.org", "Sec-Fetch-Site", site)
                 .build();
 
-        HttpResponse<String> answer = client.send(publish, BodyHandlers.ofString());
+        HttpResponse<String> response = client.send(publish, BodyHandlers.ofString());
 
-        // It is only refused for what it lacks.
-        assertThat(answer.statusCode()).as(site).isEqualTo(400);
+        // Rejected for its incomplete body (400), not for its origin (403).
+        assertThat(response.statusCode()).as(site).isEqualTo(400);
       }
     }
   }
 
   @Test
-  void aPageOfAnAllowedOriginMayAskBeforeItPublishes() throws Exception {
+  void acceptsPreflightFromAllowedOrigin() throws Exception {
     HttpRequest preflight =
         HttpRequest.newBuilder(URI.create("https://localhost:" + server.port() + "/events"))
             .method("OPTIONS", HttpRequest.BodyPublishers.noBody())
@@ -250,11 +252,11 @@ class TlsTest {
                 "Access-Control-Request-Headers", "authorization,content-type")
             .build();
     try (HttpClient client = client()) {
-      HttpResponse<String> answer = client.send(preflight, BodyHandlers.ofString());
+      HttpResponse<String> response = client.send(preflight, BodyHandlers.ofString());
 
-      assertThat(answer.statusCode()).isEqualTo(204);
-      assertThat(answer.headers().firstValue("Access-Control-Allow-Methods")).hasValue("POST");
-      assertThat(answer.headers().firstValue("Access-Control-Allow-Headers"))
+      assertThat(response.statusCode()).isEqualTo(204);
+      assertThat(response.headers().firstValue("Access-Control-Allow-Methods")).hasValue("POST");
+      assertThat(response.headers().firstValue("Access-Control-Allow-Headers"))
           .hasValue("authorization,content-type");
     }
   }

@@ -15,9 +15,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** {@code POST /transaction}, on a cluster of three data groups. */
+/**
+ * Tests {@code POST /transaction} on a cluster with three data groups. In request literals, {@code
+ * #} stands for the test's unique name and {@code '} for a double quote.
+ */
 class TransactionsTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
   private static final String EVENTS =
       "'events':[{'topic':'#-a','partition':0,'value':{'n':1}},{'partition':1,'topic':'#-a','value':2},"
@@ -27,7 +30,7 @@ class TransactionsTest {
 
   @BeforeAll
   static void createCluster() {
-    served.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":3}").ok(201);
+    deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":3}").ok(201);
   }
 
   @BeforeEach
@@ -39,7 +42,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aCursorIsCommittedByOneTransactionOnly() {
+  void onlyOneTransactionCommitsACursor() {
     String request = poll(false) + "," + EVENTS;
     var attempts =
         IntStream.range(0, 8)
@@ -52,12 +55,12 @@ class TransactionsTest {
         .containsOnly(201, 409)
         .containsOnlyOnce(201);
     transact(request).problem(409, "already_committed");
-    assertThat(published()).containsExactlyInAnyOrder("{\"n\":1}", "2", "3", "4");
+    assertThat(publishedValues()).containsExactlyInAnyOrder("{\"n\":1}", "2", "3", "4");
     assertThat(get("/offset?group=#").findValuesAsString("committed")).containsExactly("2");
   }
 
   @Test
-  void aSequenceMakesARepetitionSafe() {
+  void producerSequenceMakesRetriesIdempotent() {
     String producer =
         "'producer_id':" + post("/producer", "'name':'p'").ok(201).get("producer_id") + ",";
     for (String request :
@@ -68,26 +71,25 @@ class TransactionsTest {
       assertThat(transact(request).ok(201).get("repeated").asBoolean()).isTrue();
       assertThat(transact(request.replace("'k'", "'other'")).text()).contains("sequence_reused");
     }
-    assertThat(published()).hasSize(8);
+    assertThat(publishedValues()).hasSize(8);
   }
 
   @Test
-  void aWorkerPublishesOnlyIfItsLeaseHoldsAllItsEvents() {
+  void workerPublishesOnlyIfLeaseStillCoversAllEvents() {
     post("/queue", "'name':'#','topics':['#'],'from':'earliest'").ok(201);
-    JsonNode taken = post("/queue/#/take", "'max_events':2,'wait_ms':30000").ok(200);
-    post("/queue/#/ack", "'release':" + taken.at("/events/1/lease")).ok(200);
-    transact("'queue':'#','accept':" + taken.get("lease") + "," + EVENTS)
-        .problem(409, "lease_lost");
-    assertThat(published()).isEmpty();
-    String request = "'queue':'#','accept':" + taken.at("/events/0/lease") + "," + EVENTS;
+    JsonNode job = post("/queue/#/take", "'max_events':2,'wait_ms':30000").ok(200);
+    post("/queue/#/ack", "'release':" + job.at("/events/1/lease")).ok(200);
+    transact("'queue':'#','accept':" + job.get("lease") + "," + EVENTS).problem(409, "lease_lost");
+    assertThat(publishedValues()).isEmpty();
+    String request = "'queue':'#','accept':" + job.at("/events/0/lease") + "," + EVENTS;
     transact(request).ok(201);
     transact(request).problem(409, "already_committed");
-    assertThat(published()).hasSize(4);
+    assertThat(publishedValues()).hasSize(4);
     assertThat(get("/queue/#").get("accepted").asInt()).isEqualTo(1);
   }
 
   @Test
-  void aRefusalLeavesNothingBehind() {
+  void rejectedTransactionHasNoEffect() {
     String cursor = poll(false) + ",";
     Map.of(
             cursor + EVENTS.replace("#-b", "none"),
@@ -111,15 +113,15 @@ class TransactionsTest {
             "'queue':'#','accept':'?'",
             "leases")
         .forEach(
-            (request, said) ->
-                assertThat(transact(request).text()).contains(said, "\"appended\":false"));
+            (request, expectedText) ->
+                assertThat(transact(request).text()).contains(expectedText, "\"appended\":false"));
     assertThat(get("/offset?group=#").findValuesAsString("lag")).containsOnly("2");
     assertThat(transact(poll(true) + "," + EVENTS).text()).contains("auto_commit=false");
-    assertThat(published()).isEmpty();
+    assertThat(publishedValues()).isEmpty();
   }
 
   @Test
-  void largeTransactionsPassUpToTheSizeOfAnEntry() {
+  void acceptsTransactionsUpToJournalEntrySize() {
     post("/topic", "'name':'#-c','partitions':3,'compression':'none'").ok(201);
     String producer =
         "'producer_id':"
@@ -136,16 +138,17 @@ class TransactionsTest {
         .allMatch(partition -> partition.get("end_offset").asInt() == 10);
   }
 
+  /** Polls the input topic and returns the consumer id and cursor as request fields. */
   private String poll(boolean autoCommit) {
-    JsonNode read =
+    JsonNode response =
         get(
             "/events?topic=#&from=earliest&auto_commit="
                 + autoCommit
                 + (autoCommit ? "" : "&group=#"));
-    return "'consumer_id':" + read.get("consumer_id") + ",'cursor':" + read.get("cursor");
+    return "'consumer_id':" + response.get("consumer_id") + ",'cursor':" + response.get("cursor");
   }
 
-  private List<String> published() {
+  private List<String> publishedValues() {
     return Stream.of("a", "b")
         .flatMap(topic -> get("/search?topic=#-" + topic).findValues("value").stream())
         .map(JsonNode::toString)
@@ -153,15 +156,15 @@ class TransactionsTest {
   }
 
   private JsonNode get(String path) {
-    return served.api().get(path.replace("#", name)).ok(200);
+    return deployment.api().get(path.replace("#", name)).ok(200);
   }
 
-  private Api.Answer transact(String fields) {
+  private Api.Response transact(String fields) {
     return post("/transaction", fields);
   }
 
-  private Api.Answer post(String path, String fields) {
-    return served
+  private Api.Response post(String path, String fields) {
+    return deployment
         .api()
         .post(path.replace("#", name), "{" + fields.replace('\'', '"').replace("#", name) + "}");
   }

@@ -12,14 +12,17 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Reads with {@code until}, of one batch whose event n has the timestamp of second n. */
+/**
+ * Tests the {@code until} parameter on a single batch in which event n has a timestamp of n
+ * seconds.
+ */
 @Timeout(30)
 class UntilTest {
-  private static final String READ = "/events?topic=t&partition=0&";
+  private static final String READ_PATH = "/events?topic=t&partition=0&";
 
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
-  private static final Api api = served.api();
+  private static final Api api = deployment.api();
 
   @BeforeAll
   static void publish() {
@@ -43,23 +46,24 @@ class UntilTest {
     "offset=9&until=7000,        9,  9",
     "offset=10&until=latest,     10, 10"
   })
-  void aReadAndAStreamEndBeforeThatTimeWithoutWaiting(String query, int first, int next) {
-    var expected = IntStream.range(first, next).mapToObj(Integer::toString).toList();
+  void readAndStreamStopBeforeUntilTimestampWithoutWaiting(
+      String query, int firstOffset, int nextOffset) {
+    var expected = IntStream.range(firstOffset, nextOffset).mapToObj(Integer::toString).toList();
 
-    JsonNode document = api.get(READ + "wait_ms=55000&" + query).ok(200);
+    JsonNode document = api.get(READ_PATH + "wait_ms=55000&" + query).ok(200);
     String stream =
-        api.getAs("application/x-ndjson", READ + "follow=true&max_events=2&" + query).text();
+        api.getAs("application/x-ndjson", READ_PATH + "follow=true&max_events=2&" + query).text();
 
     assertThat(document.findValuesAsString("value")).isEqualTo(expected);
-    assertThat(document.get("next_offset").asInt()).isEqualTo(next);
+    assertThat(document.get("next_offset").asInt()).isEqualTo(nextOffset);
     assertThat(stream.lines().map(line -> line.replaceAll(".*\"value\":(\\d+).*", "$1")))
         .isEqualTo(expected);
   }
 
   @Test
-  void consumersAndServerSentEventsHaveNoEnd() {
+  void rejectsUntilForConsumersForSseAndIfMalformed() {
     api.get("/events?topic=t&until=latest").invalid("until");
-    api.getAs("text/event-stream", READ + "until=latest").invalid("until");
-    api.get(READ + "until=soon").invalid("until");
+    api.getAs("text/event-stream", READ_PATH + "until=latest").invalid("until");
+    api.get(READ_PATH + "until=soon").invalid("until");
   }
 }

@@ -27,56 +27,56 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import tools.jackson.databind.JsonNode;
 
-/** Webhooks end to end. Each request waits at the target until the test answers it. */
+/** End-to-end tests of webhooks. The endpoint holds each request until the test responds to it. */
 class WebhooksTest {
-  @RegisterExtension static final SharedDeployment served = new SharedDeployment();
+  @RegisterExtension static final SharedDeployment deployment = new SharedDeployment();
 
-  private final Api api = served.api();
+  private final Api api = deployment.api();
   private final String name = "w-" + UUID.randomUUID();
-  private final BlockingQueue<HttpExchange> arrived = new LinkedBlockingQueue<>();
-  private HttpServer target;
+  private final BlockingQueue<HttpExchange> requests = new LinkedBlockingQueue<>();
+  private HttpServer endpoint;
 
   @BeforeAll
   static void createCluster() {
-    served.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
+    deployment.api().post("/cluster", "{\"name\":\"c1\",\"num_brokers\":1}").ok(201);
   }
 
   @BeforeEach
-  void listen() throws IOException {
-    target =
+  void startEndpoint() throws IOException {
+    endpoint =
         HttpServer.create(
-            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100, "/", arrived::add);
-    target.start();
+            new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 100, "/", requests::add);
+    endpoint.start();
     send("POST", "/topic", "{'name':'$','partitions':1}").ok(201);
   }
 
   @AfterEach
   void stop() {
     api.delete("/topic/" + name);
-    target.stop(0);
+    endpoint.stop(0);
   }
 
   @Test
-  void theStandardsOwnLibraryAcceptsTheSignaturesOfTheOldAndTheNewSecret() throws Exception {
+  void standardWebhooksLibraryVerifiesSignaturesOfOldAndNewSecret() throws Exception {
     publish(1);
-    String old = create("").get("secret").asString();
+    String oldSecret = createWebhook("").get("secret").asString();
     String secret =
         send("PATCH", "/webhook/$", "{'new_secret':true}").ok(200).get("secret").asString();
 
     send("POST", "/events", "{'topic':'$','key':'ü\\r\\nx: y','value':{'a': 'ä'}}").ok(201);
 
-    HttpExchange request = next();
+    HttpExchange request = nextRequest();
     String body = new String(request.getRequestBody().readAllBytes(), UTF_8);
     var headers = request.getRequestHeaders();
     assertThat(body).isEqualTo("{\"a\": \"ä\"}");
     assertThat(request.getRequestURI()).hasToString("/hook?token=hidden");
     assertThat(headers.getFirst("ottla-key")).isEqualTo("%C3%BC%0D%0Ax%3A%20y");
-    assertThat(secret).isNotEqualTo(old);
+    assertThat(secret).isNotEqualTo(oldSecret);
     new Webhook(secret).verify(body, headers);
-    new Webhook(old).verify(body, headers);
+    new Webhook(oldSecret).verify(body, headers);
     assertThatThrownBy(() -> new Webhook(secret).verify(body + " ", headers))
         .isInstanceOf(WebhookVerificationException.class);
-    answer(request, 204);
+    respond(request, 204);
     awaitField("accepted", "1");
     assertThat(api.get("/audit").text()).contains("/webhook").doesNotContain("hidden");
     assertThat(api.get("/cluster/c1/backup").text())
@@ -86,42 +86,42 @@ class WebhooksTest {
   }
 
   @Test
-  void aRedirectIsNotFollowedAndItsEventComesAgainUnderTheSameId() throws Exception {
-    create(",'max_deliveries':2");
+  void redirectIsNotFollowedAndEventIsRedeliveredWithSameId() throws Exception {
+    createWebhook(",'max_deliveries':2");
     publish(1);
-    HttpExchange first = next();
+    HttpExchange first = nextRequest();
     first.getResponseHeaders().add("Location", "/inside");
 
-    answer(first, 307);
+    respond(first, 307);
 
-    HttpExchange second = next();
+    HttpExchange second = nextRequest();
     assertThat(second.getRequestURI()).isEqualTo(first.getRequestURI());
     assertThat(second.getRequestHeaders().get("webhook-id"))
         .isEqualTo(first.getRequestHeaders().get("webhook-id"));
-    answer(second, 500);
+    respond(second, 500);
     awaitField("dead", "1");
     assertThat(api.get("/queue/" + name + "/dead").text()).contains("status 500");
     send("POST", "/queue/$/redrive", "{}").ok(200);
-    answer(next(), 200);
+    respond(nextRequest(), 200);
     awaitField("accepted", "1");
   }
 
   @Test
-  void aTargetThatIsGonePausesItsWebhookAndLosesNothing() throws Exception {
-    create(",'max_deliveries':1");
+  void status410PausesWebhookWithoutLosingEvents() throws Exception {
+    createWebhook(",'max_deliveries':1");
     publish(1);
 
-    answer(next(), 410);
+    respond(nextRequest(), 410);
 
     awaitField("state", "paused");
     awaitField("new", "1");
     send("PATCH", "/webhook/$", "{'paused':false}").ok(200);
-    answer(next(), 200);
+    respond(nextRequest(), 200);
     awaitField("accepted", "1");
   }
 
   @Test
-  void targetsThatHangOrRefuseHoldUpNobodyAndKeepTheirEvents() throws Exception {
+  void hangingAndUnreachableEndpointsKeepTheirEventsAndDoNotBlockOthers() throws Exception {
     try (ServerSocket hanging = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       send(
               "POST",
@@ -132,20 +132,20 @@ class WebhooksTest {
           .ok(201);
       send("POST", "/webhook", "{'name':'refuses','topics':['$'],'url':'http://127.0.0.1:1'}")
           .ok(201);
-      create(",'ordered':true");
+      createWebhook(",'ordered':true");
 
       publish(60);
 
       for (int i = 0; i < 60; i++) {
-        HttpExchange request = next();
+        HttpExchange request = nextRequest();
         assertThat(request.getRequestBody()).hasContent(Integer.toString(i));
-        answer(request, 200);
+        respond(request, 200);
       }
       awaitField("accepted", "60");
       await()
           .until(() -> api.get("/webhook/refuses").ok(200).get("state").asString().equals("down"));
-      for (String other : List.of("hangs", "refuses")) {
-        JsonNode counts = api.get("/webhook/" + other).ok(200);
+      for (String webhook : List.of("hangs", "refuses")) {
+        JsonNode counts = api.get("/webhook/" + webhook).ok(200);
         assertThat(counts.get("in_flight").asInt()).isLessThanOrEqualTo(10);
         assertThat(counts.get("new").asInt())
             .isGreaterThan(20)
@@ -155,16 +155,16 @@ class WebhooksTest {
   }
 
   @Test
-  void anAddressInsideIsRefused() {
-    create("");
+  void rejectsPrivateAndLinkLocalAddresses() {
+    createWebhook("");
 
     send("POST", "/webhook", "{'name':'x','topics':['$'],'url':'https://169.254.169.254/'}")
         .invalid("url");
     send("PATCH", "/webhook/$", "{'url':'https://10.0.0.1/'}").invalid("url");
   }
 
-  private JsonNode create(String settings) {
-    String url = "http://127.0.0.1:" + target.getAddress().getPort() + "/hook?token=hidden";
+  private JsonNode createWebhook(String settings) {
+    String url = "http://127.0.0.1:" + endpoint.getAddress().getPort() + "/hook?token=hidden";
     return send(
             "POST", "/webhook", "{'name':'$','topics':['$'],'url':'" + url + "'" + settings + "}")
         .ok(201);
@@ -178,22 +178,23 @@ class WebhooksTest {
         .ok(201);
   }
 
-  private HttpExchange next() throws InterruptedException {
-    return Objects.requireNonNull(arrived.poll(1, TimeUnit.MINUTES), "no request has come");
+  private HttpExchange nextRequest() throws InterruptedException {
+    return Objects.requireNonNull(
+        requests.poll(1, TimeUnit.MINUTES), "no webhook request received");
   }
 
-  private static void answer(HttpExchange request, int status) throws IOException {
+  private static void respond(HttpExchange request, int status) throws IOException {
     request.sendResponseHeaders(status, -1);
     request.close();
   }
 
   private void awaitField(String field, String value) {
     await()
-        .atMost(ServedNodes.PATIENCE)
+        .atMost(EmbeddedNodes.TIMEOUT)
         .until(() -> api.get("/webhook/" + name).ok(200).get(field).asString(), value::equals);
   }
 
-  private Api.Answer send(String method, String path, String body) {
+  private Api.Response send(String method, String path, String body) {
     return api.send(method, path.replace("$", name), body.replace('\'', '"').replace("$", name));
   }
 }

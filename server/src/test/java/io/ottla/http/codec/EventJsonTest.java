@@ -27,16 +27,16 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
-/** Against Jackson's tree model, which reads what was written and knows what should be read. */
+/** Tests JSON encoding and decoding of events, using Jackson's tree model as the oracle. */
 class EventJsonTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
-  private static final int ROUNDS = 200;
+  private static final int ITERATIONS = 200;
 
   @Test
-  void writesAnEventAsTheContractShowsIt() {
+  void writesEventInDocumentedFormat() {
     StoredRecord event = new StoredRecord(17, 1732, utf8("u42"), utf8("{\"post\":99}"), List.of());
 
-    assertThat(written(event))
+    assertThat(toJson(event))
         .isEqualTo(
             "{\"topic\":\"liked\",\"partition\":1,\"offset\":17,\"timestamp\":1732,"
                 + "\"key\":\"u42\",\"value\":{\"post\":99},\"headers\":{}}");
@@ -54,8 +54,8 @@ class EventJsonTest {
         "\"é😀\"",
         "{\"a\":1,\"a\":2}"
       })
-  void showsAValueThatIsJsonByteForByte(String value) {
-    assertThat(written(new StoredRecord(0, 0, null, utf8(value), List.of())))
+  void writesJsonValueVerbatim(String value) {
+    assertThat(toJson(new StoredRecord(0, 0, null, utf8(value), List.of())))
         .contains("\"value\":" + value + ",");
   }
 
@@ -65,8 +65,8 @@ class EventJsonTest {
         "", " ", "null", " 1", "1 ", "\n{}", "{}\n", "01", "+1", ".5", "nul", "True", "{", "[1,]",
         "{\"a\"}", "\"", "\"\t\"", "'a'", "1 2", "{}{}", "\ufeff1", "NaN", "-", "/**/1", "\u0000"
       })
-  void showsAnyOtherValueInBase64(String value) {
-    JsonNode event = MAPPER.readTree(written(new StoredRecord(0, 0, null, utf8(value), List.of())));
+  void writesOtherValuesAsBase64(String value) {
+    JsonNode event = MAPPER.readTree(toJson(new StoredRecord(0, 0, null, utf8(value), List.of())));
 
     assertThat(event.has("value")).isFalse();
     assertThat(Base64.getDecoder().decode(event.get("value_base64").asString()))
@@ -74,40 +74,40 @@ class EventJsonTest {
   }
 
   @Test
-  void showsADeepValueInBase64() {
+  void writesDeeplyNestedValueAsBase64() {
     String deep = "[".repeat(600) + "]".repeat(600);
 
-    assertThat(written(new StoredRecord(0, 0, null, utf8(deep), List.of())))
+    assertThat(toJson(new StoredRecord(0, 0, null, utf8(deep), List.of())))
         .contains("value_base64");
   }
 
   @Test
-  void tellsATombstoneFromAnEmptyValueAndNoKeyFromAnEmptyOne() {
-    assertThat(written(new StoredRecord(0, 0, null, null, List.of())))
+  void distinguishesNullFromEmptyKeyAndValue() {
+    assertThat(toJson(new StoredRecord(0, 0, null, null, List.of())))
         .contains("\"key\":null,\"value\":null");
-    assertThat(written(new StoredRecord(0, 0, utf8(""), utf8(""), List.of())))
+    assertThat(toJson(new StoredRecord(0, 0, utf8(""), utf8(""), List.of())))
         .contains("\"key\":\"\",\"value_base64\":\"\"");
   }
 
   @Test
-  void writesHeadersAsAnObjectOrWhereItCannotAsAList() {
+  void writesHeadersAsObjectAndFallsBackToList() {
     Header text = new Header("a", "ü\"".getBytes(UTF_8));
     Header binary = new Header("b", new byte[] {(byte) 0xff});
-    Header none = new Header("c", null);
+    Header nullValued = new Header("c", null);
 
-    assertThat(headers(text)).contains("\"headers\":{\"a\":\"ü\\\"\"}");
-    assertThat(headers(text, text))
+    assertThat(headersJson(text)).contains("\"headers\":{\"a\":\"ü\\\"\"}");
+    assertThat(headersJson(text, text))
         .contains("\"header_list\":[{\"name\":\"a\",\"value\":\"ü\\\"\"},{\"name\":\"a\",");
-    assertThat(headers(binary, none))
+    assertThat(headersJson(binary, nullValued))
         .contains(
             "\"header_list\":[{\"name\":\"b\",\"value_base64\":\"/w==\"},"
                 + "{\"name\":\"c\",\"value\":null}]");
   }
 
   @Test
-  void writesTheOutcomesOfABatch() {
-    ServiceError failed = ServiceError.of(ErrorCode.NOT_COMMITTED, "x").possiblyAppended();
-    ServiceError refused = ServiceError.of(ErrorCode.NO_LEADER, "x").notAppended();
+  void writesBatchResultsByEvent() {
+    ServiceError inDoubt = ServiceError.of(ErrorCode.NOT_COMMITTED, "x").possiblyAppended();
+    ServiceError rejected = ServiceError.of(ErrorCode.NO_LEADER, "x").notAppended();
     JsonBuffer out = new JsonBuffer(16);
 
     EventJson.writeBatchResult(
@@ -116,8 +116,8 @@ class EventJsonTest {
             "t",
             List.of(
                 new EventResult.Committed(1, 18, 5),
-                new EventResult.Failed(0, failed),
-                new EventResult.Failed(1, refused))));
+                new EventResult.Failed(0, inDoubt),
+                new EventResult.Failed(1, rejected))));
 
     assertThat(out.toString())
         .isEqualTo(
@@ -127,30 +127,31 @@ class EventJsonTest {
   }
 
   @Test
-  void writesTheOutcomesOfABatchByPartition() {
-    ServiceError refused = ServiceError.of(ErrorCode.NO_LEADER, "x").notAppended();
-    JsonBuffer some = new JsonBuffer(16);
-    JsonBuffer all = new JsonBuffer(16);
+  void writesBatchResultsByPartition() {
+    ServiceError rejected = ServiceError.of(ErrorCode.NO_LEADER, "x").notAppended();
+    JsonBuffer partial = new JsonBuffer(16);
+    JsonBuffer complete = new JsonBuffer(16);
 
     PartitionsJson.write(
-        some,
+        partial,
         new ProduceResult(
             "t",
             List.of(
                 new EventResult.Committed(10, 18, 5),
-                new EventResult.Failed(2, refused),
+                new EventResult.Failed(2, rejected),
                 new EventResult.Committed(10, 19, 5),
-                new EventResult.Failed(2, refused),
+                new EventResult.Failed(2, rejected),
                 new EventResult.Committed(0, 7, 5))));
-    PartitionsJson.write(all, new ProduceResult("t", List.of(new EventResult.Committed(1, 18, 5))));
+    PartitionsJson.write(
+        complete, new ProduceResult("t", List.of(new EventResult.Committed(1, 18, 5))));
 
-    assertThat(some.toString())
+    assertThat(partial.toString())
         .isEqualTo(
             "{\"topic\":\"t\",\"committed\":false,\"count\":3,\"partitions\":{"
                 + "\"0\":{\"first\":7,\"last\":7,\"count\":1},"
                 + "\"2\":{\"error\":{\"code\":\"no_leader\",\"retriable\":true,\"appended\":false}},"
                 + "\"10\":{\"first\":18,\"last\":19,\"count\":2}}}");
-    assertThat(all.toString()).contains("\"committed\":true,\"count\":1,");
+    assertThat(complete.toString()).contains("\"committed\":true,\"count\":1,");
   }
 
   @ParameterizedTest
@@ -171,9 +172,9 @@ class EventJsonTest {
   }
 
   @Test
-  void writesStringsThatAnyParserReadsBack() {
-    Random random = seeded();
-    for (int round = 0; round < ROUNDS; round++) {
+  void stringsRoundTripThroughJackson() {
+    Random random = seededRandom();
+    for (int iteration = 0; iteration < ITERATIONS; iteration++) {
       String text = RandomJson.text(random);
 
       assertThat(MAPPER.readTree(new JsonBuffer(0).string(text).toString()).asString())
@@ -182,70 +183,73 @@ class EventJsonTest {
   }
 
   @Test
-  void readsWhatTheTreeModelReads() throws InvalidJsonException {
-    Random random = seeded();
-    for (int round = 0; round < ROUNDS; round++) {
+  void parsesSameEventsAsJackson() throws InvalidJsonException {
+    Random random = seededRandom();
+    for (int iteration = 0; iteration < ITERATIONS; iteration++) {
       List<RandomJson.ExpectedEvent> expected = new ArrayList<>();
       byte[] body = RandomJson.batch(random, expected).getBytes(UTF_8);
 
       List<Event> events =
-          ProduceBody.read(body, body.length, ProduceBody.Beside.NOTHING).request().events();
+          ProduceBody.read(body, body.length, ProduceBody.RequestParams.NONE).request().events();
 
       JsonNode tree = MAPPER.readTree(new String(body, UTF_8)).get("events");
       assertThat(events).hasSize(tree.size());
       for (int i = 0; i < events.size(); i++) {
-        assertSame(events.get(i), tree.get(i), expected.get(i).valueText());
+        assertMatchesTree(events.get(i), tree.get(i), expected.get(i).valueText());
       }
     }
   }
 
   @Test
-  void showsWhatItReadSoThatTheTreeModelFindsTheSame() throws InvalidJsonException {
-    Random random = seeded();
-    for (int round = 0; round < ROUNDS; round++) {
+  void eventsRoundTripThroughParserAndWriter() throws InvalidJsonException {
+    Random random = seededRandom();
+    for (int iteration = 0; iteration < ITERATIONS; iteration++) {
       byte[] body = RandomJson.batch(random, new ArrayList<>()).getBytes(UTF_8);
       JsonNode tree = MAPPER.readTree(body).get("events");
       List<Event> events =
-          ProduceBody.read(body, body.length, ProduceBody.Beside.NOTHING).request().events();
+          ProduceBody.read(body, body.length, ProduceBody.RequestParams.NONE).request().events();
       for (int i = 0; i < events.size(); i++) {
         Event event = events.get(i);
-        JsonNode shown =
+        JsonNode rendered =
             MAPPER.readTree(
-                written(new StoredRecord(i, 5, event.key(), event.value(), event.headers())));
+                toJson(new StoredRecord(i, 5, event.key(), event.value(), event.headers())));
 
-        assertThat(shown.hasNonNull("value")).isEqualTo(tree.get(i).hasNonNull("value"));
-        if (shown.hasNonNull("value")) {
-          assertThat(shown.get("value")).isEqualTo(tree.get(i).get("value"));
+        assertThat(rendered.hasNonNull("value")).isEqualTo(tree.get(i).hasNonNull("value"));
+        if (rendered.hasNonNull("value")) {
+          assertThat(rendered.get("value")).isEqualTo(tree.get(i).get("value"));
         }
-        assertThat(shown.hasNonNull("key")).isEqualTo(tree.get(i).hasNonNull("key"));
-        assertThat(shown.path("key").asString("")).isEqualTo(tree.get(i).path("key").asString(""));
+        assertThat(rendered.hasNonNull("key")).isEqualTo(tree.get(i).hasNonNull("key"));
+        assertThat(rendered.path("key").asString(""))
+            .isEqualTo(tree.get(i).path("key").asString(""));
       }
     }
   }
 
   @Test
-  void refusesOrReadsEveryDamagedBodyButNeverFails() {
-    Random random = seeded();
-    for (int round = 0; round < 5 * ROUNDS; round++) {
+  void corruptBodyIsParsedOrRejectedWithoutUnexpectedException() {
+    Random random = seededRandom();
+    for (int iteration = 0; iteration < 5 * ITERATIONS; iteration++) {
       byte[] body = RandomJson.batch(random, new ArrayList<>()).getBytes(UTF_8);
-      int at = random.nextInt(body.length);
+      int position = random.nextInt(body.length);
       switch (random.nextInt(3)) {
-        case 0 -> body[at] = (byte) random.nextInt(256);
-        case 1 -> body = Arrays.copyOf(body, at);
-        default -> System.arraycopy(body, 0, body, at, Math.min(at, body.length - at));
+        case 0 -> body[position] = (byte) random.nextInt(256);
+        case 1 -> body = Arrays.copyOf(body, position);
+        default ->
+            System.arraycopy(body, 0, body, position, Math.min(position, body.length - position));
       }
       try {
-        ProduceBody.Parsed parsed = ProduceBody.read(body, body.length, ProduceBody.Beside.NOTHING);
-        // What is read must be what the other implementation reads, too.
+        ProduceBody.Parsed parsed =
+            ProduceBody.read(body, body.length, ProduceBody.RequestParams.NONE);
+        // Any body that is accepted must also be accepted by Jackson, with the same topic.
         JsonNode tree = MAPPER.readTree(new String(body, UTF_8));
         assertThat(parsed.request().topic()).isEqualTo(tree.get("topic").asString());
-      } catch (InvalidJsonException refused) {
-        assertThat(refused.refusal().detail()).endsWith(".");
+      } catch (InvalidJsonException e) {
+        assertThat(e.error().detail()).endsWith(".");
       }
     }
   }
 
-  private static void assertSame(Event event, JsonNode tree, String valueText) {
+  private static void assertMatchesTree(Event event, JsonNode tree, String valueText) {
     if (valueText == null) {
       assertThat(event.value()).isNull();
     } else {
@@ -265,25 +269,25 @@ class EventJsonTest {
     }
   }
 
-  private static Random seeded() {
+  private static Random seededRandom() {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     System.out.println("seed: -Dottla.seed=" + seed);
     return new Random(seed);
   }
 
-  private static String headers(Header... headers) {
-    return written(new StoredRecord(0, 0, null, null, List.of(headers)));
+  private static String headersJson(Header... headers) {
+    return toJson(new StoredRecord(0, 0, null, null, List.of(headers)));
   }
 
-  private static String written(StoredRecord event) {
+  private static String toJson(StoredRecord event) {
     JsonBuffer out = new JsonBuffer(0);
     EventJson.writeEvent(out, "liked", 1, event);
     return out.toString();
   }
 
   private static ByteBuffer utf8(String text) {
-    byte[] around =
+    byte[] padded =
         ("xx" + new String(text.getBytes(UTF_8), ISO_8859_1) + "y").getBytes(ISO_8859_1);
-    return ByteBuffer.wrap(around, 2, around.length - 3).asReadOnlyBuffer();
+    return ByteBuffer.wrap(padded, 2, padded.length - 3).asReadOnlyBuffer();
   }
 }

@@ -17,15 +17,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class FieldsTest {
-  private static final Set<String> KNOWN = Set.of("text", "number", "flag", "from", "list");
+  private static final Set<String> FIELD_NAMES = Set.of("text", "number", "flag", "from", "list");
 
-  /** A getter of one field. */
+  /** Reads one field. */
   private interface Getter {
     Object get(Fields fields) throws InvalidJsonException;
   }
 
   @Test
-  void readsTheSameFromQueryAndBody() throws InvalidJsonException {
+  void readsSameValuesFromQueryAndBody() throws InvalidJsonException {
     Fields body = body("{\"text\":\"a\",\"number\":7,\"flag\":false,\"from\":\"latest\"}");
     Fields query = query(Map.of("text", "a", "number", "7", "flag", "false", "from", "latest"));
 
@@ -39,7 +39,7 @@ class FieldsTest {
   }
 
   @Test
-  void takesNullForAbsent() throws InvalidJsonException {
+  void treatsNullAsAbsent() throws InvalidJsonException {
     Fields fields =
         body("{\"text\":null,\"number\":null,\"flag\":null,\"from\":null,\"list\":null}");
 
@@ -48,7 +48,7 @@ class FieldsTest {
     assertThat(fields.integer("number", 0, 9)).isEmpty();
     assertThat(fields.bool("flag")).isEmpty();
     assertThat(fields.startFrom("from")).isEmpty();
-    assertThat(fields.objects("list", KNOWN)).isEmpty();
+    assertThat(fields.objects("list", FIELD_NAMES)).isEmpty();
   }
 
   @ParameterizedTest
@@ -64,105 +64,111 @@ class FieldsTest {
         "{}",
         "99999999999999999999999999999999"
       })
-  void refusesWhatIsNoWholeNumberInRange(String json) {
-    refusal(body("{\"number\":" + json + "}"), "number", fields -> fields.integer("number", 0, 9));
+  void rejectsInvalidOrOutOfRangeIntegerInBody(String json) {
+    assertRejected(
+        body("{\"number\":" + json + "}"), "number", fields -> fields.integer("number", 0, 9));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"10", "", "-", "7.0", "0x7", "7 ", "seven", "99999999999999999999999999"})
-  void refusesTheSameInAQuery(String text) {
-    refusal(query(Map.of("number", text)), "number", fields -> fields.integer("number", 0, 9));
+  void rejectsInvalidOrOutOfRangeIntegerInQuery(String text) {
+    assertRejected(
+        query(Map.of("number", text)), "number", fields -> fields.integer("number", 0, 9));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"NaN", "Infinity", "1d", "0x1p3", " 1", "1e999", "", "1."})
-  void refusesWhatIsNoNumber(String text) {
-    refusal(query(Map.of("number", text)), "number", fields -> fields.number("number"));
+  void rejectsInvalidNumber(String text) {
+    assertRejected(query(Map.of("number", text)), "number", fields -> fields.number("number"));
   }
 
   @Test
-  void refusesWrongTypes() {
-    refusal(body("{\"text\":1}"), "text", fields -> fields.text("text"));
-    refusal(body("{\"flag\":\"true\"}"), "flag", fields -> fields.bool("flag"));
-    refusal(query(Map.of("flag", "yes")), "flag", fields -> fields.bool("flag"));
-    refusal(body("{\"list\":{}}"), "list", fields -> fields.objects("list", KNOWN));
-    refusal(body("{\"list\":[1]}"), "list", fields -> fields.objects("list", KNOWN));
-    refusal(
+  void rejectsWrongTypes() {
+    assertRejected(body("{\"text\":1}"), "text", fields -> fields.text("text"));
+    assertRejected(body("{\"flag\":\"true\"}"), "flag", fields -> fields.bool("flag"));
+    assertRejected(query(Map.of("flag", "yes")), "flag", fields -> fields.bool("flag"));
+    assertRejected(body("{\"list\":{}}"), "list", fields -> fields.objects("list", FIELD_NAMES));
+    assertRejected(body("{\"list\":[1]}"), "list", fields -> fields.objects("list", FIELD_NAMES));
+    assertRejected(
         body("{\"list\":[{},{\"bad\":1}]}"),
         "list[1].bad",
-        fields -> fields.objects("list", KNOWN));
-    refusal(
+        fields -> fields.objects("list", FIELD_NAMES));
+    assertRejected(
         body("{\"list\":[{\"text\":1}]}"),
         "list[0].text",
-        fields -> fields.objects("list", KNOWN).getFirst().text("text"));
-    refusal(body("{}"), "text", fields -> fields.requiredText("text"));
+        fields -> fields.objects("list", FIELD_NAMES).getFirst().text("text"));
+    assertRejected(body("{}"), "text", fields -> fields.requiredText("text"));
   }
 
   @Test
-  void refusesWhatItDoesNotKnowOrGetsTwice() {
-    assertField("colour", () -> readBody("{\"colour\":1}"));
-    assertField("colour", () -> readBody("{\"colour\":null}"));
-    assertField(
-        "colour", () -> Fields.read(Map.of("colour", "1"), new byte[0], 0, KnownFields.of(KNOWN)));
-    assertField("text", () -> readBody("{\"text\":\"a\",\"text\":\"a\"}"));
-    assertField("list[0].text", () -> readBody("{\"list\":[{\"text\":\"a\",\"text\":\"b\"}]}"));
-    assertField(
+  void rejectsUnknownAndDuplicateFields() {
+    assertFieldError("colour", () -> readBody("{\"colour\":1}"));
+    assertFieldError("colour", () -> readBody("{\"colour\":null}"));
+    assertFieldError(
+        "colour",
+        () -> Fields.read(Map.of("colour", "1"), new byte[0], 0, KnownFields.of(FIELD_NAMES)));
+    assertFieldError("text", () -> readBody("{\"text\":\"a\",\"text\":\"a\"}"));
+    assertFieldError(
+        "list[0].text", () -> readBody("{\"list\":[{\"text\":\"a\",\"text\":\"b\"}]}"));
+    assertFieldError(
         "text",
         () -> {
-          byte[] both = "{\"text\":\"a\"}".getBytes(UTF_8);
-          Fields.read(Map.of("text", "a"), both, both.length, KnownFields.of(KNOWN));
+          byte[] json = "{\"text\":\"a\"}".getBytes(UTF_8);
+          Fields.read(Map.of("text", "a"), json, json.length, KnownFields.of(FIELD_NAMES));
         });
   }
 
   @Test
-  void readsTimes() throws InvalidJsonException {
-    assertThat(from("1732000000000")).isEqualTo(new StartFrom.At(1732000000000L));
-    assertThat(from("2026-01-01T00:00:00Z")).isEqualTo(new StartFrom.At(1767225600000L));
-    assertThat(from("2026-01-01T02:00:00+02:00")).isEqualTo(new StartFrom.At(1767225600000L));
-    assertThat(from("2026-01-01T02:00:00 02:00")).isEqualTo(new StartFrom.At(1767225600000L));
-    assertThat(from("earliest")).isEqualTo(new StartFrom.Earliest());
+  void parsesTimestamps() throws InvalidJsonException {
+    assertThat(parseStartFrom("1732000000000")).isEqualTo(new StartFrom.At(1732000000000L));
+    assertThat(parseStartFrom("2026-01-01T00:00:00Z")).isEqualTo(new StartFrom.At(1767225600000L));
+    assertThat(parseStartFrom("2026-01-01T02:00:00+02:00"))
+        .isEqualTo(new StartFrom.At(1767225600000L));
+    assertThat(parseStartFrom("2026-01-01T02:00:00 02:00"))
+        .isEqualTo(new StartFrom.At(1767225600000L));
+    assertThat(parseStartFrom("earliest")).isEqualTo(new StartFrom.Earliest());
     assertThat(body("{\"from\":5}").startFrom("from")).contains(new StartFrom.At(5));
     for (String bad : new String[] {"", "-1", "5.5", "soon", "2026-01-01T00:00:00"}) {
-      refusal(query(Map.of("from", bad)), "from", fields -> fields.startFrom("from"));
+      assertRejected(query(Map.of("from", bad)), "from", fields -> fields.startFrom("from"));
     }
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"[]", "1", "null", "{", "{}{}", "\"a\"", "{\"text\":}", "\u00ff"})
-  void refusesABodyThatIsNoObject(String json) {
+  void rejectsBodyThatIsNotAnObject(String json) {
     byte[] bytes = json.getBytes(ISO_8859_1);
 
     InvalidJsonException e =
         catchThrowableOfType(
             InvalidJsonException.class,
-            () -> Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(KNOWN)));
+            () -> Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES)));
 
-    assertThat(e.refusal().detail())
+    assertThat(e.error().detail())
         .containsAnyOf("The body", "Nothing may follow")
         .doesNotContain("Exception");
   }
 
   @Test
-  void refusesADeepBody() {
+  void rejectsDeeplyNestedBody() {
     String deep = "{\"list\":" + "[".repeat(100_000);
 
     InvalidJsonException e = catchThrowableOfType(InvalidJsonException.class, () -> readBody(deep));
 
-    assertThat(e.refusal().detail()).contains("deeper");
+    assertThat(e.error().detail()).contains("deeper");
   }
 
-  private static StartFrom from(String text) throws InvalidJsonException {
+  private static StartFrom parseStartFrom(String text) throws InvalidJsonException {
     return query(Map.of("from", text)).startFrom("from").orElseThrow();
   }
 
-  private static void refusal(Fields fields, String field, Getter getter) {
-    assertField(field, () -> getter.get(fields));
+  private static void assertRejected(Fields fields, String field, Getter getter) {
+    assertFieldError(field, () -> getter.get(fields));
   }
 
-  private static void assertField(String field, ThrowingCallable call) {
+  private static void assertFieldError(String field, ThrowingCallable call) {
     InvalidJsonException e = catchThrowableOfType(InvalidJsonException.class, call);
     assertThat(e).as(field).isNotNull();
-    assertThat(e.refusal().attributes()).contains(new ErrorDetail.Field(field));
+    assertThat(e.error().attributes()).contains(new ErrorDetail.Field(field));
   }
 
   private static Fields body(String json) {
@@ -175,12 +181,12 @@ class FieldsTest {
 
   private static Fields readBody(String json) throws InvalidJsonException {
     byte[] bytes = json.getBytes(UTF_8);
-    return Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(KNOWN));
+    return Fields.read(Map.of(), bytes, bytes.length, KnownFields.of(FIELD_NAMES));
   }
 
   private static Fields query(Map<String, String> parameters) {
     try {
-      return Fields.read(parameters, new byte[0], 0, KnownFields.of(KNOWN));
+      return Fields.read(parameters, new byte[0], 0, KnownFields.of(FIELD_NAMES));
     } catch (InvalidJsonException e) {
       throw new AssertionError(e);
     }

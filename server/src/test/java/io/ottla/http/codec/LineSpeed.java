@@ -7,12 +7,12 @@ import io.ottla.http.json.KeyPointer;
 import java.util.Random;
 
 /**
- * Measures how fast lines become events, without network or log: {@code main} prints lines per
- * second of one thread for each form. Run by hand.
+ * Manual benchmark of NDJSON line parsing, without network or storage. {@code main} prints the
+ * single-threaded throughput for each line format.
  */
 final class LineSpeed {
   private static final int LINES = 10_000;
-  private static final int ROUNDS = 400;
+  private static final int ITERATIONS = 400;
 
   private LineSpeed() {}
 
@@ -39,7 +39,7 @@ final class LineSpeed {
       measure("values, key=/user", new ValueLine(KeyPointer.parse("key", "/user"), null), values);
       measure("values, key=/score", new ValueLine(KeyPointer.parse("key", "/score"), null), values);
       measure("events", new EventLine(), events);
-      measure("events, by the parser", new EventLine()::parseAny, events);
+      measure("events, full parser", new EventLine()::parseFull, events);
       measure("events, key last", new EventLine(), keysLast);
     }
   }
@@ -47,27 +47,27 @@ final class LineSpeed {
   private static void measure(String name, LineParser parser, String[] lines)
       throws InvalidJsonException {
     byte[] bytes = String.join("\n", lines).concat("\n").getBytes(UTF_8);
-    long keys = 0;
-    long begun = System.nanoTime();
-    for (int round = 0; round < ROUNDS; round++) {
+    long valueBytes = 0;
+    long startNanos = System.nanoTime();
+    for (int iteration = 0; iteration < ITERATIONS; iteration++) {
       int from = 0;
       while (from < bytes.length) {
         int to = from;
         while (bytes[to] != '\n') {
           to++;
         }
-        keys += parser.parse(bytes, from, to).value().remaining();
+        valueBytes += parser.parse(bytes, from, to).value().remaining();
         from = to + 1;
       }
     }
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     System.out.printf(
         "%-24s %,12.0f lines/s  %,6.0f MB/s  %.3f us/line  (%d bytes each, %d)%n",
         name,
-        LINES * ROUNDS / seconds,
-        (double) bytes.length * ROUNDS / seconds / 1e6,
-        seconds * 1e6 / LINES / ROUNDS,
+        LINES * ITERATIONS / seconds,
+        (double) bytes.length * ITERATIONS / seconds / 1e6,
+        seconds * 1e6 / LINES / ITERATIONS,
         bytes.length / LINES,
-        keys % 10);
+        valueBytes % 10);
   }
 }

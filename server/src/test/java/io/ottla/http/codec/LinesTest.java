@@ -27,12 +27,12 @@ import tools.jackson.core.JsonParser;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.ObjectMapper;
 
-/** Lines as events and as values, against Jackson. */
+/** Tests the parsing of NDJSON lines as events and as values, using Jackson as the oracle. */
 class LinesTest {
   private static final EventLine PARSER = new EventLine();
-  private static final int LINES = Effort.of(1_000, 8_000);
+  private static final int LINE_COUNT = Effort.of(1_000, 8_000);
   private static final ObjectMapper MAPPER = new ObjectMapper();
-  private static final String PARTS = "{}[]\",:.-+e019 \t\\/ubnrtlsf\u0001\u007fé€";
+  private static final String MUTATION_CHARS = "{}[]\",:.-+e019 \t\\/ubnrtlsf\u0001\u007fé€";
 
   static LongStream seeds() {
     Long fixed = Long.getLong("ottla.seed");
@@ -43,36 +43,36 @@ class LinesTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void theScanReadsAnEventAsTheParserDoes(long seed) {
+  void fastPathParsesSameEventAsFullParser(long seed) {
     Random random = new Random(seed);
-    int simple = 0;
-    int invalid = 0;
-    for (int i = 0; i < LINES; i++) {
-      byte[] line = surrounded(random, changed(random, event(random)));
-      int from = Json.afterSpace(line, 3, line.length - 3);
-      int to = Json.beforeSpace(line, from, line.length - 3);
-      Event scanned = EventLine.parseSimple(line, from, to);
-      Event parsed = parsedOrNull(line, from, to);
+    int fastPathCount = 0;
+    int invalidCount = 0;
+    for (int i = 0; i < LINE_COUNT; i++) {
+      byte[] line = pad(random, mutate(random, randomEvent(random)));
+      int from = Json.skipWhitespace(line, 3, line.length - 3);
+      int to = Json.skipTrailingWhitespace(line, from, line.length - 3);
+      Event scanned = EventLine.parseFast(line, from, to);
+      Event parsed = parseOrNull(line, from, to);
 
       if (scanned != null) {
         assertThat(scanned).as("seed %d: %s", seed, new String(line, UTF_8)).isEqualTo(parsed);
-        simple++;
+        fastPathCount++;
       }
-      invalid += parsed == null ? 1 : 0;
+      invalidCount += parsed == null ? 1 : 0;
     }
-    assertThat(simple).isGreaterThan(LINES / 10);
-    assertThat(invalid).isBetween(LINES / 20, LINES * 9 / 10);
+    assertThat(fastPathCount).isGreaterThan(LINE_COUNT / 10);
+    assertThat(invalidCount).isBetween(LINE_COUNT / 20, LINE_COUNT * 9 / 10);
   }
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void takesAValueLineIfTheParserDoes(long seed) {
+  void acceptsValueLineExactlyIfJacksonDoes(long seed) {
     Random random = new Random(seed);
-    for (int i = 0; i < LINES; i++) {
-      String text = changed(random, RandomJson.value(random, 0).replaceAll("[\r\n]", " "));
-      byte[] line = surrounded(random, text);
-      int from = Json.afterSpace(line, 3, line.length - 3);
-      int to = Json.beforeSpace(line, from, line.length - 3);
+    for (int i = 0; i < LINE_COUNT; i++) {
+      String text = mutate(random, RandomJson.value(random, 0).replaceAll("[\r\n]", " "));
+      byte[] line = pad(random, text);
+      int from = Json.skipWhitespace(line, 3, line.length - 3);
+      int to = Json.skipTrailingWhitespace(line, from, line.length - 3);
       boolean valid = isJson(line, from, to);
       if (from < to) {
         assertThat(isValueLine(line, from, to)).as("seed %d: %s", seed, text).isEqualTo(valid);
@@ -82,30 +82,30 @@ class LinesTest {
 
   @ParameterizedTest(name = "seed {0}")
   @MethodSource("seeds")
-  void findsWhatATreeFindsAtAPointer(long seed) throws InvalidJsonException {
+  void resolvesJsonPointerLikeJackson(long seed) throws InvalidJsonException {
     Random random = new Random(seed);
-    int found = 0;
-    for (int i = 0; i < LINES; i++) {
+    int foundCount = 0;
+    for (int i = 0; i < LINE_COUNT; i++) {
       String text = RandomJson.value(random, 0);
       JsonNode tree = MAPPER.readTree(text);
-      String pointer = somewhere(random, tree);
+      String pointer = randomPointer(random, tree);
       JsonNode expected = tree.at(pointer);
       byte[] line = text.getBytes(UTF_8);
-      KeyPointer read = KeyPointer.parse("key", pointer);
+      KeyPointer keyPointer = KeyPointer.parse("key", pointer);
 
       if (expected.isString()) {
-        assertThat(text(read.textIn(line, 0, line.length, false)))
+        assertThat(text(keyPointer.extractKey(line, 0, line.length, false)))
             .as("seed %d: %s in %s", seed, pointer, text)
             .isEqualTo(expected.asString());
-        found++;
+        foundCount++;
       } else if (!expected.isNumber()) {
-        assertThat(catchInvalid(read, text)).as("%s in %s", pointer, text).isNotNull();
+        assertThat(catchInvalid(keyPointer, text)).as("%s in %s", pointer, text).isNotNull();
       }
     }
-    assertThat(found).isGreaterThan(LINES / 20);
+    assertThat(foundCount).isGreaterThan(LINE_COUNT / 20);
   }
 
-  private static String somewhere(Random random, JsonNode tree) {
+  private static String randomPointer(Random random, JsonNode tree) {
     StringBuilder pointer = new StringBuilder();
     JsonNode node = tree;
     while (node.isContainer() && !node.isEmpty() && random.nextInt(8) > 0) {
@@ -141,7 +141,7 @@ class LinesTest {
         "/0        | {\"0\":1}                           | 1",
         "''        | 12                                  | 12"
       })
-  void takesTheKeyOutOfAValue(String pointer, String line, String key) throws InvalidJsonException {
+  void extractsKeyFromValue(String pointer, String line, String key) throws InvalidJsonException {
     byte[] bytes = line.getBytes(UTF_8);
 
     Event event = new ValueLine(KeyPointer.parse("key", pointer), 4).parse(bytes, 0, bytes.length);
@@ -169,23 +169,24 @@ class LinesTest {
         "/a   | null",
         "/a   | {\"a\":\"\\ud800\"}"
       })
-  void refusesALineWithoutItsKey(String pointer, String line) throws InvalidJsonException {
-    InvalidJsonException refused = catchInvalid(KeyPointer.parse("key", pointer), line);
+  void rejectsLineWithoutValidKeyAtPointer(String pointer, String line)
+      throws InvalidJsonException {
+    InvalidJsonException exception = catchInvalid(KeyPointer.parse("key", pointer), line);
 
-    assertThat(refused.refusal().attributes()).contains(new ErrorDetail.Field("key"));
+    assertThat(exception.error().attributes()).contains(new ErrorDetail.Field("key"));
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "a/b", "/~", "/~2", "/a~", "#/a"})
-  void refusesWhatIsNoPointer(String pointer) {
-    InvalidJsonException refused =
+  void rejectsInvalidJsonPointer(String pointer) {
+    InvalidJsonException exception =
         catchThrowableOfType(InvalidJsonException.class, () -> KeyPointer.parse("key", pointer));
 
-    assertThat(refused.refusal().attributes()).contains(new ErrorDetail.Field("key"));
+    assertThat(exception.error().attributes()).contains(new ErrorDetail.Field("key"));
   }
 
   @Test
-  void aNullIsATombstone() throws InvalidJsonException {
+  void nullValueIsTombstone() throws InvalidJsonException {
     byte[] line = "null{\"key\":\"k\",\"value\":null}".getBytes(UTF_8);
 
     Event value = new ValueLine(null, null).parse(line, 0, 4);
@@ -209,24 +210,24 @@ class LinesTest {
         "{\"value\":}                    | The line is not valid JSON at byte",
         "{} {}                           | Nothing may follow"
       })
-  void saysWhatIsWrongWithALine(String line, String detail) {
+  void describesErrorInInvalidLine(String line, String detail) {
     byte[] bytes = line.getBytes(UTF_8);
 
-    InvalidJsonException refused =
+    InvalidJsonException exception =
         catchThrowableOfType(
             InvalidJsonException.class, () -> new EventLine().parse(bytes, 0, bytes.length));
 
-    assertThat(refused.refusal().detail()).contains(detail);
+    assertThat(exception.error().detail()).contains(detail);
   }
 
   @Test
-  void refusesTheSameDepthsInBothWays() {
+  void fastPathAndFullParserHaveSameDepthLimit() {
     for (int depth : new int[] {Json.MAX_DEPTH - 1, Json.MAX_DEPTH}) {
       String value = "[".repeat(depth) + "]".repeat(depth);
       byte[] line = ("{\"value\":" + value + "}").getBytes(UTF_8);
 
-      assertThat(EventLine.parseSimple(line, 0, line.length) != null)
-          .isEqualTo(parsedOrNull(line, 0, line.length) != null)
+      assertThat(EventLine.parseFast(line, 0, line.length) != null)
+          .isEqualTo(parseOrNull(line, 0, line.length) != null)
           .isEqualTo(depth < Json.MAX_DEPTH);
     }
   }
@@ -234,10 +235,10 @@ class LinesTest {
   private static InvalidJsonException catchInvalid(KeyPointer pointer, String text) {
     byte[] line = text.getBytes(UTF_8);
     return catchThrowableOfType(
-        InvalidJsonException.class, () -> pointer.textIn(line, 0, line.length, false));
+        InvalidJsonException.class, () -> pointer.extractKey(line, 0, line.length, false));
   }
 
-  private static String event(Random random) {
+  private static String randomEvent(Random random) {
     String value = RandomJson.value(random, 0).replaceAll("[\r\n]", " ");
     String key = RandomJson.value(random, 5).replaceAll("[\r\n]", " ");
     return switch (random.nextInt(8)) {
@@ -252,22 +253,25 @@ class LinesTest {
     };
   }
 
-  private static String changed(Random random, String text) {
-    StringBuilder changed = new StringBuilder(text);
-    for (int change = random.nextInt(8) - 5; change > 0; change--) {
-      int at = random.nextInt(changed.length());
-      char other = PARTS.charAt(random.nextInt(PARTS.length()));
+  private static String mutate(Random random, String text) {
+    StringBuilder mutated = new StringBuilder(text);
+    for (int remaining = random.nextInt(8) - 5; remaining > 0; remaining--) {
+      int position = random.nextInt(mutated.length());
+      char randomChar = MUTATION_CHARS.charAt(random.nextInt(MUTATION_CHARS.length()));
       switch (random.nextInt(3)) {
-        case 0 -> changed.setCharAt(at, other);
-        case 1 -> changed.insert(at, other);
-        default -> changed.deleteCharAt(at).append(' ');
+        case 0 -> mutated.setCharAt(position, randomChar);
+        case 1 -> mutated.insert(position, randomChar);
+        default -> mutated.deleteCharAt(position).append(' ');
       }
     }
-    return changed.toString();
+    return mutated.toString();
   }
 
-  /** Other text around it, which must not be looked at; sometimes a byte of it is broken. */
-  private static byte[] surrounded(Random random, String text) {
+  /**
+   * Pads the text on each side with three bytes that the parser must ignore, and occasionally
+   * corrupts a byte of the text.
+   */
+  private static byte[] pad(Random random, String text) {
     byte[] bytes = ("\"1}" + text + "}\"1").getBytes(UTF_8);
     if (random.nextInt(20) == 0) {
       bytes[3 + random.nextInt(bytes.length - 6)] = (byte) random.nextInt(256);
@@ -275,9 +279,9 @@ class LinesTest {
     return bytes;
   }
 
-  private static Event parsedOrNull(byte[] line, int from, int to) {
+  private static Event parseOrNull(byte[] line, int from, int to) {
     try {
-      return PARSER.parseAny(line, from, to);
+      return PARSER.parseFull(line, from, to);
     } catch (InvalidJsonException e) {
       return null;
     }

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.codec.ProduceBody.Beside;
-import io.ottla.http.codec.ProduceBody.Results;
+import io.ottla.http.codec.ProduceBody.RequestParams;
+import io.ottla.http.codec.ProduceBody.ResultFormat;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ErrorDetail;
@@ -31,7 +31,7 @@ class ProduceBodyTest {
     ProduceBody.Parsed parsed =
         read("{\"topic\":\"liked\",\"key\":\"u42\",\"value\":{\"post\":99}}");
 
-    assertThat(parsed.results()).isEqualTo(Results.SINGLE);
+    assertThat(parsed.resultFormat()).isEqualTo(ResultFormat.SINGLE);
     assertThat(parsed.request().topic()).isEqualTo("liked");
     assertThat(parsed.request().cluster()).isEmpty();
     assertThat(parsed.request().timeout()).isEqualTo(Duration.ofSeconds(10));
@@ -56,7 +56,7 @@ class ProduceBodyTest {
              "timeout_ms":1, "cluster":"c", "topic":"t"}
             """);
 
-    assertThat(parsed.results()).isEqualTo(Results.EVENTS);
+    assertThat(parsed.resultFormat()).isEqualTo(ResultFormat.EVENTS);
     assertThat(parsed.request().cluster()).contains("c");
     assertThat(parsed.request().timeout()).isEqualTo(Duration.ofMillis(1));
     assertThat(parsed.request().events()).hasSize(4);
@@ -96,8 +96,8 @@ class ProduceBodyTest {
         "{ \"a\" : { \"b\" : [ ] } , \"a\":1 }",
         "\"\\ud800\""
       })
-  void keepsAValueAsItsBytesCameIn(String value) throws InvalidJsonException {
-    for (String shape :
+  void preservesValueBytesVerbatim(String value) throws InvalidJsonException {
+    for (String template :
         new String[] {
           "{\"topic\":\"t\",\"value\":%s}",
           "{\"value\":%s,\"topic\":\"t\"}",
@@ -105,14 +105,14 @@ class ProduceBodyTest {
           "\ufeff{\"topic\":\"t\",\"events\":[ {\"value\": %s } ]}",
           "{\"topic\":\"ü\",\"events\":[{\"value\":0},{\"key\":\"ü\",\"value\":%s,\"timestamp\":1}]}"
         }) {
-      Event last = read(shape.formatted(value)).request().events().getLast();
+      Event last = read(template.formatted(value)).request().events().getLast();
 
       assertThat(last.value()).isEqualTo(ByteBuffer.wrap(value.getBytes(UTF_8)));
     }
   }
 
   @Test
-  void readsAProducersSequence() throws InvalidJsonException {
+  void readsProducerSequence() throws InvalidJsonException {
     String single = "{\"producer_id\":12,\"sequence\":0,\"topic\":\"t\",\"value\":1}";
     String batch =
         "{\"topic\":\"t\",\"sequence\":999999999999999999,\"results\":\"partitions\","
@@ -123,25 +123,26 @@ class ProduceBodyTest {
     assertThat(read(single).request().producer()).contains(new ProducerSequence(12, 0));
     assertThat(parsed.request().producer())
         .contains(new ProducerSequence(1, 999_999_999_999_999_999L));
-    assertThat(parsed.results()).isEqualTo(Results.PARTITIONS);
+    assertThat(parsed.resultFormat()).isEqualTo(ResultFormat.PARTITIONS);
     assertThat(read("{\"topic\":\"t\",\"producer_id\":null}").request().producer()).isEmpty();
   }
 
   @Test
-  void aSequenceIsARequestsAndNotAnEvents() {
-    ServiceError refusal =
-        refusal(
-            "{\"topic\":\"t\",\"events\":[{},{\"sequence\":1}]}".getBytes(UTF_8), Beside.NOTHING);
+  void rejectsSequenceInsideEvent() {
+    ServiceError error =
+        parseError(
+            "{\"topic\":\"t\",\"events\":[{},{\"sequence\":1}]}".getBytes(UTF_8),
+            RequestParams.NONE);
 
-    assertThat(refusal.attributes())
+    assertThat(error.attributes())
         .contains(new ErrorDetail.Field("sequence"), new ErrorDetail.Index(1));
   }
 
   @Test
   void readsKeysWithAndWithoutEscapes() throws InvalidJsonException {
-    assertThat(text(key("\"\""))).isEmpty();
-    assertThat(text(key("\"a\\u0062\\n\""))).isEqualTo("ab\n");
-    assertThat(key("\"\\ud83d\\ude00é\"")).isEqualTo(ByteBuffer.wrap("😀é".getBytes(UTF_8)));
+    assertThat(text(readKey("\"\""))).isEmpty();
+    assertThat(text(readKey("\"a\\u0062\\n\""))).isEqualTo("ab\n");
+    assertThat(readKey("\"\\ud83d\\ude00é\"")).isEqualTo(ByteBuffer.wrap("😀é".getBytes(UTF_8)));
   }
 
   @ParameterizedTest
@@ -215,30 +216,32 @@ class ProduceBodyTest {
         "value        | {\"topic\":\"a\",\"events\":[{}],\"value\":1}",
         "key          | {\"topic\":\"a\",\"key\":\"k\",\"events\":[{}]}"
       })
-  void namesTheFieldThatIsWrong(String field, String body) {
-    ServiceError refusal = refusal(body.getBytes(UTF_8));
+  void reportsInvalidField(String field, String body) {
+    ServiceError error = parseError(body.getBytes(UTF_8));
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-    assertThat(refusal.attributes())
+    assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+    assertThat(error.attributes())
         .contains(new ErrorDetail.Field(field))
         .noneMatch(ErrorDetail.Index.class::isInstance);
-    assertThat(refusal.detail()).doesNotContain("Exception", "tools.", "io.ottla").endsWith(".");
+    assertThat(error.detail()).doesNotContain("Exception", "tools.", "io.ottla").endsWith(".");
   }
 
   @Test
-  void namesTheIndexOfABadEventOfABatch() {
-    ServiceError unknown =
-        refusal("{\"topic\":\"a\",\"events\":[{},{\"value\":1},{\"keys\":1},{}]}".getBytes(UTF_8));
-    ServiceError noObject = refusal("{\"topic\":\"a\",\"events\":[{},7]}".getBytes(UTF_8));
-    ServiceError broken = refusal("{\"topic\":\"a\",\"events\":[{\"value\":tru}]}".getBytes(UTF_8));
+  void reportsIndexOfInvalidEvent() {
+    ServiceError unknownField =
+        parseError(
+            "{\"topic\":\"a\",\"events\":[{},{\"value\":1},{\"keys\":1},{}]}".getBytes(UTF_8));
+    ServiceError notAnObject = parseError("{\"topic\":\"a\",\"events\":[{},7]}".getBytes(UTF_8));
+    ServiceError malformed =
+        parseError("{\"topic\":\"a\",\"events\":[{\"value\":tru}]}".getBytes(UTF_8));
     ServiceError topicInEvent =
-        refusal("{\"topic\":\"a\",\"events\":[{\"topic\":\"a\"}]}".getBytes(UTF_8));
+        parseError("{\"topic\":\"a\",\"events\":[{\"topic\":\"a\"}]}".getBytes(UTF_8));
 
-    assertThat(unknown.attributes())
+    assertThat(unknownField.attributes())
         .contains(new ErrorDetail.Field("keys"), new ErrorDetail.Index(2));
-    assertThat(noObject.attributes())
+    assertThat(notAnObject.attributes())
         .contains(new ErrorDetail.Field("events"), new ErrorDetail.Index(1));
-    assertThat(broken.attributes()).contains(new ErrorDetail.Index(0));
+    assertThat(malformed.attributes()).contains(new ErrorDetail.Index(0));
     assertThat(topicInEvent.attributes())
         .contains(new ErrorDetail.Index(0), new ErrorDetail.Field("topic"));
   }
@@ -277,22 +280,22 @@ class ProduceBodyTest {
         "\u0000{\"topic\":\"a\"}",
         "a=b"
       })
-  void refusesWhatIsNotJson(String body) {
-    ServiceError refusal = refusal(body.getBytes(UTF_8));
+  void rejectsBodyThatIsNotAValidJsonObject(String body) {
+    ServiceError error = parseError(body.getBytes(UTF_8));
 
-    assertThat(refusal.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
-    assertThat(refusal.detail()).doesNotContain("Exception", "tools.", "Json").endsWith(".");
+    assertThat(error.code()).isEqualTo(ErrorCode.INVALID_REQUEST);
+    assertThat(error.detail()).doesNotContain("Exception", "tools.", "Json").endsWith(".");
   }
 
   @Test
-  void refusesWhatIsNotUtf8() {
+  void rejectsInvalidUtf8() {
 
-    String[] bad = {
+    String[] invalidSequences = {
       "\u00ff", "\u00c0\u00af", "\u00ed\u00a0\u0080", "\u00f5\u0080\u0080\u0080", "\u00e2\u0082"
     };
-    for (String bytes : bad) {
+    for (String bytes : invalidSequences) {
       assertThat(
-              refusal(("{\"topic\":\"a\",\"value\":\"" + bytes + "\"}").getBytes(ISO_8859_1))
+              parseError(("{\"topic\":\"a\",\"value\":\"" + bytes + "\"}").getBytes(ISO_8859_1))
                   .detail())
           .contains("UTF-8");
     }
@@ -301,35 +304,37 @@ class ProduceBodyTest {
   }
 
   @Test
-  void refusesWhatIsTooDeepOrTooMuch() {
+  void rejectsExcessiveNestingEventsAndHeaders() {
     String deep =
         "{\"topic\":\"a\",\"value\":" + "[".repeat(1_000_000) + "]".repeat(1_000_000) + "}";
     String deepObjects = "{\"topic\":\"a\",\"value\":" + "{\"a\":".repeat(1_000_000);
-    String many = "{\"topic\":\"a\",\"events\":[" + "{},".repeat(ProduceBody.MAX_EVENTS) + "{}]}";
-    String headers =
+    String tooManyEvents =
+        "{\"topic\":\"a\",\"events\":[" + "{},".repeat(ProduceBody.MAX_EVENTS) + "{}]}";
+    String tooManyHeaders =
         "{\"topic\":\"a\",\"header_list\":["
             + "{\"name\":\"\",\"value\":\"\"},".repeat(100_001)
             + "]}";
 
-    assertThat(refusal(deep.getBytes(UTF_8)).detail()).contains("deeper");
-    assertThat(refusal(deepObjects.getBytes(UTF_8)).detail()).contains("deeper");
-    assertThat(refusal(many.getBytes(UTF_8)).code()).isEqualTo(ErrorCode.BATCH_TOO_LARGE);
-    assertThat(refusal(headers.getBytes(UTF_8)).attributes())
+    assertThat(parseError(deep.getBytes(UTF_8)).detail()).contains("deeper");
+    assertThat(parseError(deepObjects.getBytes(UTF_8)).detail()).contains("deeper");
+    assertThat(parseError(tooManyEvents.getBytes(UTF_8)).code())
+        .isEqualTo(ErrorCode.BATCH_TOO_LARGE);
+    assertThat(parseError(tooManyHeaders.getBytes(UTF_8)).attributes())
         .contains(new ErrorDetail.Field("header_list"));
   }
 
   @Test
-  void takesFieldsBesideTheBodyUnlessTheBodyHasThemToo() throws InvalidJsonException {
-    Beside beside =
-        new Beside(
+  void acceptsQueryFieldsUnlessRepeatedInBody() throws InvalidJsonException {
+    RequestParams queryFields =
+        new RequestParams(
             Optional.of("t"),
             Optional.of("c"),
             OptionalInt.of(7),
-            new ProducerNumbers(OptionalLong.of(3), OptionalLong.of(0)),
+            new ProducerParams(OptionalLong.of(3), OptionalLong.of(0)),
             Optional.empty());
     byte[] body = "{\"value\":1}".getBytes(UTF_8);
 
-    ProduceBody.Parsed parsed = ProduceBody.read(body, body.length, beside);
+    ProduceBody.Parsed parsed = ProduceBody.read(body, body.length, queryFields);
 
     assertThat(parsed.request().topic()).isEqualTo("t");
     assertThat(parsed.request().cluster()).contains("c");
@@ -337,12 +342,13 @@ class ProduceBodyTest {
     for (String field :
         new String[] {"topic", "cluster", "timeout_ms", "producer_id", "sequence"}) {
       String value = field.equals("topic") || field.equals("cluster") ? "\"t\"" : "1";
-      byte[] twice = ("{\"" + field + "\":" + value + "}").getBytes(UTF_8);
-      assertThat(refusal(twice, beside).attributes()).contains(new ErrorDetail.Field(field));
+      byte[] duplicate = ("{\"" + field + "\":" + value + "}").getBytes(UTF_8);
+      assertThat(parseError(duplicate, queryFields).attributes())
+          .contains(new ErrorDetail.Field(field));
     }
   }
 
-  private static ByteBuffer key(String json) throws InvalidJsonException {
+  private static ByteBuffer readKey(String json) throws InvalidJsonException {
     return read("{\"topic\":\"t\",\"key\":" + json + "}").request().events().getFirst().key();
   }
 
@@ -351,19 +357,19 @@ class ProduceBodyTest {
   }
 
   private static ProduceBody.Parsed read(byte[] body) throws InvalidJsonException {
-    return ProduceBody.read(body, body.length, Beside.NOTHING);
+    return ProduceBody.read(body, body.length, RequestParams.NONE);
   }
 
-  private static ServiceError refusal(byte[] body) {
-    return refusal(body, Beside.NOTHING);
+  private static ServiceError parseError(byte[] body) {
+    return parseError(body, RequestParams.NONE);
   }
 
-  private static ServiceError refusal(byte[] body, Beside beside) {
+  private static ServiceError parseError(byte[] body, RequestParams queryFields) {
     InvalidJsonException e =
         catchThrowableOfType(
-            InvalidJsonException.class, () -> ProduceBody.read(body, body.length, beside));
+            InvalidJsonException.class, () -> ProduceBody.read(body, body.length, queryFields));
     assertThat(e).as(new String(body, 0, Math.min(100, body.length), UTF_8)).isNotNull();
-    return e.refusal();
+    return e.error();
   }
 
   private static String text(ByteBuffer bytes) {

@@ -26,8 +26,8 @@ class IsoTimeTest {
     "2025-12-31T20:30:00-0330,         2026-01-01T00:00:00Z",
     "2026-01-01T14:00:00+14:00,        2026-01-01T00:00:00Z"
   })
-  void readsWhatPeopleAndProgramsWrite(String text, String time) {
-    assertThat(IsoTime.parse(text)).contains(Instant.parse(time));
+  void parsesCommonIso8601Variants(String text, String expected) {
+    assertThat(IsoTime.parse(text)).contains(Instant.parse(expected));
   }
 
   @ParameterizedTest
@@ -56,7 +56,7 @@ class IsoTimeTest {
         "٢٠٢٦-01-01",
         " 2026-01-01"
       })
-  void refusesWhatIsNoTimeOrHasNoZone(String text) {
+  void rejectsInvalidTimeOrMissingZone(String text) {
     assertThat(IsoTime.parse(text)).isEmpty();
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.http.json;
 import java.util.List;
 import java.util.Random;
 
-/** Random JSON text, in as many spellings as there are. */
+/** Generates random JSON text with varied whitespace, escapes and number formats. */
 public final class RandomJson {
   private static final String[] SPACES = {"", "", "", " ", "\n", "\t ", "\r\n"};
   private static final String[] NUMBERS = {
@@ -12,19 +12,27 @@ public final class RandomJson {
 
   private RandomJson() {}
 
-  /** What an event of a batch must be read as: its value's text; null for none. */
+  /**
+   * The expected result of parsing a generated event.
+   *
+   * @param valueText the JSON text of the value, or null if the value is absent or JSON null
+   */
   public record ExpectedEvent(String valueText) {}
 
+  /**
+   * Returns a produce request body with 1 to 8 events, and adds an entry for each to {@code
+   * expected}.
+   */
   public static String batch(Random random, List<ExpectedEvent> expected) {
     StringBuilder out = new StringBuilder();
     out.append(space(random)).append("{");
     boolean topicFirst = random.nextBoolean();
     if (topicFirst) {
-      out.append(space(random)).append("\"topic\":").append(quoted(random, "töpic")).append(",");
+      out.append(space(random)).append("\"topic\":").append(quote(random, "töpic")).append(",");
     }
     out.append(space(random)).append("\"events\"").append(space(random)).append(":[");
-    int events = 1 + random.nextInt(8);
-    for (int i = 0; i < events; i++) {
+    int eventCount = 1 + random.nextInt(8);
+    for (int i = 0; i < eventCount; i++) {
       out.append(i > 0 ? "," : "").append(space(random));
       expected.add(event(random, out));
       out.append(space(random));
@@ -48,22 +56,27 @@ public final class RandomJson {
     }
     if (random.nextBoolean()) {
       out.append(comma).append(space(random)).append("\"key\":").append(space(random));
-      out.append(random.nextInt(5) == 0 ? "null" : quoted(random, text(random)));
+      out.append(random.nextInt(5) == 0 ? "null" : quote(random, text(random)));
       comma = ",";
     }
     if (random.nextInt(4) == 0) {
-      out.append(comma).append("\"headers\":{\"a\":").append(quoted(random, text(random)));
-      out.append(",\"b\" : ").append(quoted(random, "")).append("}");
+      out.append(comma).append("\"headers\":{\"a\":").append(quote(random, text(random)));
+      out.append(",\"b\" : ").append(quote(random, "")).append("}");
     }
     out.append(space(random)).append("}");
     return new ExpectedEvent(hasValue && !value.equals("null") ? value : null);
   }
 
+  /**
+   * Returns a random JSON value.
+   *
+   * @param depth current nesting depth; above 4, only scalars are generated
+   */
   public static String value(Random random, int depth) {
     return switch (random.nextInt(depth > 4 ? 4 : 6)) {
       case 0 -> NUMBERS[random.nextInt(NUMBERS.length)];
       case 1 -> random.nextBoolean() ? "true" : "false";
-      case 2, 3 -> quoted(random, text(random));
+      case 2, 3 -> quote(random, text(random));
       case 4 -> {
         StringBuilder list = new StringBuilder("[").append(space(random));
         int size = random.nextInt(4);
@@ -77,7 +90,7 @@ public final class RandomJson {
         int size = random.nextInt(4);
         for (int i = 0; i < size; i++) {
           object.append(i > 0 ? "," : "").append(space(random));
-          object.append(quoted(random, i + text(random))).append(space(random)).append(":");
+          object.append(quote(random, i + text(random))).append(space(random)).append(":");
           object.append(space(random)).append(value(random, depth + 1));
         }
         yield object.append("}").toString();
@@ -85,7 +98,7 @@ public final class RandomJson {
     };
   }
 
-  /** Text of any characters, pairs of surrogates included. */
+  /** Returns a random string that may include control characters and surrogate pairs. */
   public static String text(Random random) {
     StringBuilder text = new StringBuilder();
     int size = random.nextInt(random.nextInt(20) == 0 ? 3000 : 12);
@@ -102,16 +115,19 @@ public final class RandomJson {
     return text.toString();
   }
 
-  private static String quoted(Random random, String text) {
+  private static String quote(Random random, String text) {
     StringBuilder out = new StringBuilder("\"");
     for (int c : text.codePoints().toArray()) {
       if (c < 0x20 || c == '"' || c == '\\' || random.nextInt(12) == 0) {
-        boolean simple = (c == '"' || c == '\\' || c == '/') && random.nextBoolean();
-        if (simple) {
+        boolean shortEscape = (c == '"' || c == '\\' || c == '/') && random.nextBoolean();
+        if (shortEscape) {
           out.append('\\').append((char) c);
         } else {
-          // Both halves of a pair, or none: a parser need not join a half with what follows it.
-          Character.toString(c).chars().forEach(half -> out.append("\\u%04x".formatted(half)));
+          // Escape both surrogates of a pair or neither: a parser need not combine an escaped
+          // surrogate with a literal one.
+          Character.toString(c)
+              .chars()
+              .forEach(codeUnit -> out.append("\\u%04x".formatted(codeUnit)));
         }
       } else {
         out.appendCodePoint(c);

@@ -19,8 +19,8 @@ class ProblemTest {
 
   @ParameterizedTest
   @EnumSource
-  void givesEveryRefusalAStatusAndADocument(ErrorCode code) {
-    Reply.Whole reply = Reply.problem(Problem.of(ServiceError.of(code, "a \"sentence\"\n")));
+  void mapsEveryErrorCodeToStatusAndProblemDocument(ErrorCode code) {
+    Reply.Buffered reply = Reply.problem(Problem.of(ServiceError.of(code, "a \"sentence\"\n")));
     JsonNode document = MAPPER.readTree(reply.body().toByteArray());
 
     assertThat(reply.status()).isBetween(400, 599);
@@ -33,7 +33,7 @@ class ProblemTest {
   }
 
   @Test
-  void writesTheFactsOfARefusalInTheirOrder() {
+  void writesErrorDetailsInOrder() {
     Problem problem =
         Problem.of(
             ServiceError.of(ErrorCode.CLUSTER_REQUIRED, "x")
@@ -67,9 +67,9 @@ class ProblemTest {
   }
 
   @Test
-  void sendsTheRetryAfterOfTheRefusal() {
-    ServiceError refusal = ServiceError.of(ErrorCode.OVERLOADED, "x").retryAfterSeconds(7);
+  void setsRetryAfterHeaderFromError() {
+    ServiceError error = ServiceError.of(ErrorCode.OVERLOADED, "x").retryAfterSeconds(7);
 
-    assertThat(Reply.problem(Problem.of(refusal)).headers()).containsEntry("Retry-After", "7");
+    assertThat(Reply.problem(Problem.of(error)).headers()).containsEntry("Retry-After", "7");
   }
 }

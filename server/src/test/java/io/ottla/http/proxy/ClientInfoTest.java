@@ -23,50 +23,51 @@ import org.junit.jupiter.api.io.TempDir;
 class ClientInfoTest {
   @TempDir private Path directory;
 
-  private static byte[] written(ClientInfo info) throws IOException {
+  private static byte[] serialize(ClientInfo info) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     info.write(new DataOutputStream(bytes));
     return bytes.toByteArray();
   }
 
-  private static ClientInfo read(byte[] bytes) throws IOException {
+  private static ClientInfo deserialize(byte[] bytes) throws IOException {
     return ClientInfo.read(new DataInputStream(new ByteArrayInputStream(bytes)));
   }
 
   @Test
-  void theLeadingNodeSeesTheClientsAddressAndCertificate() throws Exception {
+  void clientAddressAndCertificateSurviveSerialization() throws Exception {
     Path file = TestCertificates.copyTo(directory).certificate().resolveSibling("shop.pem");
-    Certificate own;
+    Certificate certificate;
     try (var in = Files.newInputStream(file)) {
-      own = CertificateFactory.getInstance("X.509").generateCertificate(in);
+      certificate = CertificateFactory.getInstance("X.509").generateCertificate(in);
     }
-    InetSocketAddress end = new InetSocketAddress(InetAddress.ofLiteral("2001:db8::7"), 65_000);
+    InetSocketAddress address = new InetSocketAddress(InetAddress.ofLiteral("2001:db8::7"), 65_000);
 
-    ClientInfo seen = read(written(new ClientInfo(end, true, new Certificate[] {own})));
+    ClientInfo decoded =
+        deserialize(serialize(new ClientInfo(address, true, new Certificate[] {certificate})));
 
-    assertThat(seen.address()).isEqualTo(end);
-    assertThat(seen.isSecure()).isTrue();
-    assertThat(seen.tlsCertificates().orElseThrow()).containsExactly(own);
-    assertThat(seen.tlsPrincipal().orElseThrow().getName()).contains("shop");
+    assertThat(decoded.address()).isEqualTo(address);
+    assertThat(decoded.isSecure()).isTrue();
+    assertThat(decoded.tlsCertificates().orElseThrow()).containsExactly(certificate);
+    assertThat(decoded.tlsPrincipal().orElseThrow().getName()).contains("shop");
   }
 
   @Test
-  void halfOfItIsRefused() throws IOException {
-    byte[] whole =
-        written(
+  void rejectsTruncatedInput() throws IOException {
+    byte[] serialized =
+        serialize(
             new ClientInfo(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 80),
                 false,
                 new Certificate[0]));
 
-    for (int length = 0; length < whole.length; length++) {
-      byte[] half = Arrays.copyOf(whole, length);
-      assertThatThrownBy(() -> read(half)).isInstanceOf(EOFException.class);
+    for (int length = 0; length < serialized.length; length++) {
+      byte[] truncated = Arrays.copyOf(serialized, length);
+      assertThatThrownBy(() -> deserialize(truncated)).isInstanceOf(EOFException.class);
     }
   }
 
   @Test
-  void aCertificateOfAnySizeIsNotBelieved() throws IOException {
+  void rejectsOversizedCertificateLength() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     DataOutputStream out = new DataOutputStream(bytes);
     out.writeByte(4);
@@ -76,7 +77,7 @@ class ClientInfoTest {
     out.writeByte(1);
     out.writeInt(Integer.MAX_VALUE);
 
-    assertThatThrownBy(() -> read(bytes.toByteArray()))
+    assertThatThrownBy(() -> deserialize(bytes.toByteArray()))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("2147483647 bytes");
   }

@@ -18,59 +18,59 @@ class AddressQuotasTest {
     return new InetSocketAddress(InetAddress.ofLiteral(address), port);
   }
 
-  private static AddressQuotas within(AddressLimit limit) {
+  private static AddressQuotas newQuotas(AddressLimit limit) {
     return new AddressQuotas("too_many_connections", "connections", limit);
   }
 
   @Test
-  void eachAddressHasItsOwnLimitWhateverThePort() {
-    AddressQuotas addresses = within(AddressLimit.of(1, List.of()));
+  void limitAppliesPerAddressRegardlessOfPort() {
+    AddressQuotas quotas = newQuotas(AddressLimit.of(1, List.of()));
 
-    assertThat(addresses.enter(CLIENT)).isTrue();
-    assertThat(addresses.enter(SAME_CLIENT)).isFalse();
-    assertThat(addresses.enter(OTHER_CLIENT)).isTrue();
+    assertThat(quotas.tryAcquire(CLIENT)).isTrue();
+    assertThat(quotas.tryAcquire(SAME_CLIENT)).isFalse();
+    assertThat(quotas.tryAcquire(OTHER_CLIENT)).isTrue();
 
-    addresses.leave(CLIENT);
-    assertThat(addresses.enter(SAME_CLIENT)).isTrue();
+    quotas.release(CLIENT);
+    assertThat(quotas.tryAcquire(SAME_CLIENT)).isTrue();
   }
 
   @Test
-  void allAddressesOfAnIpv6NetworkShareALimit() {
-    AddressQuotas addresses = within(AddressLimit.of(1, List.of()));
+  void limitAppliesPerIpv6Subnet() {
+    AddressQuotas quotas = newQuotas(AddressLimit.of(1, List.of()));
 
-    assertThat(addresses.enter(client("2001:db8:0:1::1", 1))).isTrue();
-    assertThat(addresses.enter(client("2001:db8:0:1::2", 1))).isFalse();
-    assertThat(addresses.enter(client("2001:db8:0:2::1", 1))).isTrue();
+    assertThat(quotas.tryAcquire(client("2001:db8:0:1::1", 1))).isTrue();
+    assertThat(quotas.tryAcquire(client("2001:db8:0:1::2", 1))).isFalse();
+    assertThat(quotas.tryAcquire(client("2001:db8:0:2::1", 1))).isTrue();
   }
 
   @Test
-  void byDefaultAnotherMachineHasHalfAndThisOneHasAll() {
-    AddressQuotas addresses = within(AddressLimit.halfOf(2, List.of()));
+  void defaultLimitIsHalfOfTotalAndExemptsLoopback() {
+    AddressQuotas quotas = newQuotas(AddressLimit.halfOf(2, List.of()));
 
-    assertThat(addresses.enter(client("10.0.0.1", 1))).isTrue();
-    assertThat(addresses.enter(client("10.0.0.1", 2))).isFalse();
-    assertThat(addresses.enter(client("10.0.0.2", 1))).isTrue();
-    assertThat(addresses.enter(CLIENT)).isTrue();
-    assertThat(addresses.enter(SAME_CLIENT)).isTrue();
+    assertThat(quotas.tryAcquire(client("10.0.0.1", 1))).isTrue();
+    assertThat(quotas.tryAcquire(client("10.0.0.1", 2))).isFalse();
+    assertThat(quotas.tryAcquire(client("10.0.0.2", 1))).isTrue();
+    assertThat(quotas.tryAcquire(CLIENT)).isTrue();
+    assertThat(quotas.tryAcquire(SAME_CLIENT)).isTrue();
   }
 
   @Test
-  void aProxyHasNoLimit() {
+  void proxyIsExemptFromLimit() {
     InetAddress proxy = InetAddress.ofLiteral("2001:db8::7");
-    AddressQuotas addresses = within(AddressLimit.of(1, List.of(proxy)));
+    AddressQuotas quotas = newQuotas(AddressLimit.of(1, List.of(proxy)));
 
-    assertThat(addresses.enter(new InetSocketAddress(proxy, 1))).isTrue();
-    assertThat(addresses.enter(new InetSocketAddress(proxy, 2))).isTrue();
-    assertThat(addresses.enter(client("2001:db8::8", 1))).isTrue();
-    assertThat(addresses.enter(client("2001:db8::8", 2))).isFalse();
+    assertThat(quotas.tryAcquire(new InetSocketAddress(proxy, 1))).isTrue();
+    assertThat(quotas.tryAcquire(new InetSocketAddress(proxy, 2))).isTrue();
+    assertThat(quotas.tryAcquire(client("2001:db8::8", 1))).isTrue();
+    assertThat(quotas.tryAcquire(client("2001:db8::8", 2))).isFalse();
   }
 
   @Test
-  void aClientWithoutAnAddressIsLetIn() {
-    AddressQuotas addresses = within(AddressLimit.of(1, List.of()));
+  void clientWithoutIpAddressIsExemptFromLimit() {
+    AddressQuotas quotas = newQuotas(AddressLimit.of(1, List.of()));
     SocketAddress socket = UnixDomainSocketAddress.of("socket");
 
-    assertThat(addresses.enter(socket)).isTrue();
-    assertThat(addresses.enter(socket)).isTrue();
+    assertThat(quotas.tryAcquire(socket)).isTrue();
+    assertThat(quotas.tryAcquire(socket)).isTrue();
   }
 }

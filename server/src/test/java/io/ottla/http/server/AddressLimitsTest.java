@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.Route;
 import io.ottla.http.security.AddressLimit;
-import io.ottla.http.server.RawHttp.Answer;
+import io.ottla.http.server.RawHttp.Response;
 import io.ottla.http.wire.head.AllowedOrigins;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.StreamBody;
@@ -35,21 +35,27 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** What one address may have at once, and that others are served while it has all of that. */
+/**
+ * Tests the per-address limits on connections and streams, and that other addresses are served
+ * while one is at its limit.
+ */
 @Timeout(60)
-@Isolated("the neighbour's handshake has only two seconds, too")
+@Isolated("the two-second handshake timeout also applies to the well-behaved client")
 class AddressLimitsTest {
-  /** The server looks at itself from 127.0.0.1, which would be counted. */
-  private static final String GREEDY = "127.0.0.3";
+  /**
+   * Not 127.0.0.1, because the server's self-probe connects from there and would count against the
+   * limit.
+   */
+  private static final String GREEDY_CLIENT = "127.0.0.3";
 
-  private static final String NEIGHBOUR = "127.0.0.2";
-  private static final String GET = " HTTP/1.1\r\nHost: localhost\r\n\r\n";
-  private static final AddressLimit TWO = AddressLimit.of(2, List.of());
+  private static final String OTHER_CLIENT = "127.0.0.2";
+  private static final String REQUEST_SUFFIX = " HTTP/1.1\r\nHost: localhost\r\n\r\n";
+  private static final AddressLimit LIMIT_OF_TWO = AddressLimit.of(2, List.of());
 
   @TempDir private Path directory;
 
-  /** Writes a line, and then nothing until it is ended. */
-  private static final class Silent implements StreamBody {
+  /** Writes one line, and then blocks until it is ended. */
+  private static final class IdleStream implements StreamBody {
     private final CountDownLatch ended = new CountDownLatch(1);
 
     @Override
@@ -73,7 +79,7 @@ class AddressLimitsTest {
       AddressLimit connections,
       AddressLimit addressStreams,
       Optional<TlsIdentity> tls) {
-    HttpServer.Config usual = new HttpServer.Config("127.0.0.1", 0);
+    HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
     HttpServer.ClientLimits limits =
         new HttpServer.ClientLimits(
             streams,
@@ -85,11 +91,11 @@ class AddressLimitsTest {
             Duration.ofMinutes(5));
     return HttpServer.start(
         new HttpServer.Config(
-            usual.host(),
+            defaults.host(),
             0,
-            usual.maxConnections(),
-            usual.memory(),
-            usual.onDeaf(),
+            defaults.maxConnections(),
+            defaults.memory(),
+            defaults.onListenerFailure(),
             limits,
             new HttpServer.Security(
                 AuthenticatorChain.OPEN,
@@ -103,61 +109,63 @@ class AddressLimitsTest {
                     "GET",
                     "/stream",
                     request -> {
-                      request.streams().beginStream();
-                      return Reply.lineStream(new Silent(), Map.of());
+                      request.streamLimit().beginStream();
+                      return Reply.lineStream(new IdleStream(), Map.of());
                     }))));
   }
 
-  private static Socket connect(HttpServer server, String from) throws IOException {
+  private static Socket connect(HttpServer server, String sourceAddress) throws IOException {
     return new Socket(
-        InetAddress.getLoopbackAddress(), server.port(), InetAddress.ofLiteral(from), 0);
+        InetAddress.getLoopbackAddress(), server.port(), InetAddress.ofLiteral(sourceAddress), 0);
   }
 
-  private static RawHttp ask(HttpServer server, String from, String path) throws IOException {
-    return new RawHttp(connect(server, from)).send("GET " + path + GET);
+  private static RawHttp sendGet(HttpServer server, String sourceAddress, String path)
+      throws IOException {
+    return new RawHttp(connect(server, sourceAddress)).send("GET " + path + REQUEST_SUFFIX);
   }
 
-  private static Answer answer(HttpServer server, String from, String path) throws IOException {
-    try (RawHttp http = ask(server, from, path)) {
-      return http.readToEnd().only();
+  private static Response get(HttpServer server, String sourceAddress, String path)
+      throws IOException {
+    try (RawHttp http = sendGet(server, sourceAddress, path)) {
+      return http.readUntilIdle().only();
     }
   }
 
   @Test
-  void anAddressWithAllItsConnectionsIsRefusedAndItsNeighbourServed() throws IOException {
-    HttpServer server = start(10, TWO, AddressLimit.NONE, Optional.empty());
-    try (RawHttp first = ask(server, GREEDY, "/one");
-        RawHttp second = ask(server, GREEDY, "/one")) {
-      assertThat(first.readToEnd().only().status()).isEqualTo(200);
-      assertThat(second.readToEnd().only().status()).isEqualTo(200);
+  void rejectsAddressAtConnectionLimitAndServesOthers() throws IOException {
+    HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.empty());
+    try (RawHttp first = sendGet(server, GREEDY_CLIENT, "/one");
+        RawHttp second = sendGet(server, GREEDY_CLIENT, "/one")) {
+      assertThat(first.readUntilIdle().only().status()).isEqualTo(200);
+      assertThat(second.readUntilIdle().only().status()).isEqualTo(200);
 
-      Answer refused = answer(server, GREEDY, "/one");
+      Response rejected = get(server, GREEDY_CLIENT, "/one");
 
-      assertThat(refused.status()).isEqualTo(429);
-      assertThat(refused.header("Retry-After")).isNotNull();
-      assertThat(refused.body()).contains("too_many_connections", "\"appended\":false");
-      assertThat(answer(server, NEIGHBOUR, "/one").status()).isEqualTo(200);
+      assertThat(rejected.status()).isEqualTo(429);
+      assertThat(rejected.header("Retry-After")).isNotNull();
+      assertThat(rejected.body()).contains("too_many_connections", "\"appended\":false");
+      assertThat(get(server, OTHER_CLIENT, "/one").status()).isEqualTo(200);
     } finally {
       server.stop();
     }
   }
 
   @Test
-  void anAddressWithAllItsStreamsIsRefusedAndItsNeighbourServed() throws IOException {
-    HttpServer server = start(3, AddressLimit.NONE, TWO, Optional.empty());
-    try (RawHttp first = ask(server, GREEDY, "/stream");
-        RawHttp second = ask(server, GREEDY, "/stream")) {
-      assertThat(first.readToEnd().only().status()).isEqualTo(200);
-      assertThat(second.readToEnd().only().status()).isEqualTo(200);
+  void rejectsAddressAtStreamLimitAndServesOthers() throws IOException {
+    HttpServer server = start(3, AddressLimit.NONE, LIMIT_OF_TWO, Optional.empty());
+    try (RawHttp first = sendGet(server, GREEDY_CLIENT, "/stream");
+        RawHttp second = sendGet(server, GREEDY_CLIENT, "/stream")) {
+      assertThat(first.readUntilIdle().only().status()).isEqualTo(200);
+      assertThat(second.readUntilIdle().only().status()).isEqualTo(200);
 
-      Answer refused = answer(server, GREEDY, "/stream");
+      Response rejected = get(server, GREEDY_CLIENT, "/stream");
 
-      assertThat(refused.status()).isEqualTo(429);
-      assertThat(refused.body()).contains("too_many_streams", "An address");
-      assertThat(answer(server, GREEDY, "/one").status()).isEqualTo(200);
-      try (RawHttp neighbour = ask(server, NEIGHBOUR, "/stream")) {
-        assertThat(neighbour.readToEnd().only().status()).isEqualTo(200);
-        assertThat(answer(server, "127.0.0.4", "/stream").body())
+      assertThat(rejected.status()).isEqualTo(429);
+      assertThat(rejected.body()).contains("too_many_streams", "An address");
+      assertThat(get(server, GREEDY_CLIENT, "/one").status()).isEqualTo(200);
+      try (RawHttp otherClient = sendGet(server, OTHER_CLIENT, "/stream")) {
+        assertThat(otherClient.readUntilIdle().only().status()).isEqualTo(200);
+        assertThat(get(server, "127.0.0.4", "/stream").body())
             .contains("too_many_streams", "This server");
       }
     } finally {
@@ -166,57 +174,59 @@ class AddressLimitsTest {
   }
 
   @Test
-  void whoeverBeginsNoHandshakeIsClosedAndKeepsNobodyOut() throws Exception {
+  void stalledTlsHandshakesTimeOutAndDoNotBlockOthers() throws Exception {
     CertificateAuthority authority = TestCertificates.copyTo(directory);
     Path certificate = authority.certificate().resolveSibling("server.pem");
     try (TlsIdentity identity =
         TlsIdentity.start(
             new TlsFiles(
                 certificate, certificate.resolveSibling("server-key.pem"), Optional.empty()))) {
-      HttpServer server = start(10, TWO, AddressLimit.NONE, Optional.of(identity));
-      try (Socket silent = connect(server, GREEDY);
-          Socket half = connect(server, GREEDY)) {
-        half.getOutputStream().write(new byte[] {22, 3, 1, 2, 0});
+      HttpServer server = start(10, LIMIT_OF_TWO, AddressLimit.NONE, Optional.of(identity));
+      try (Socket silent = connect(server, GREEDY_CLIENT);
+          Socket partialHandshake = connect(server, GREEDY_CLIENT)) {
+        partialHandshake.getOutputStream().write(new byte[] {22, 3, 1, 2, 0});
 
-        assertThat(isClosed(connect(server, GREEDY))).isTrue();
-        assertThat(isServed(server, authority, NEIGHBOUR)).isTrue();
+        assertThat(isClosed(connect(server, GREEDY_CLIENT))).isTrue();
+        assertThat(isServed(server, authority, OTHER_CLIENT)).isTrue();
 
         assertThat(isClosed(silent)).isTrue();
-        assertThat(isClosed(half)).isTrue();
-        await().until(() -> isServed(server, authority, GREEDY));
+        assertThat(isClosed(partialHandshake)).isTrue();
+        await().until(() -> isServed(server, authority, GREEDY_CLIENT));
       } finally {
         server.stop();
       }
     }
   }
 
-  /** Waits until the server closes a connection on which it has said nothing. */
+  /**
+   * Blocks on a read and returns whether the server closed the connection without sending anything.
+   */
   private static boolean isClosed(Socket socket) throws IOException {
     try (socket) {
       socket.setSoTimeout(10_000);
       return socket.getInputStream().read() < 0;
     } catch (java.net.SocketException e) {
-      return true; // it was reset
+      return true; // connection reset
     }
   }
 
-  private static boolean isServed(HttpServer server, CertificateAuthority authority, String from)
-      throws Exception {
+  private static boolean isServed(
+      HttpServer server, CertificateAuthority authority, String sourceAddress) throws Exception {
     KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
     store.load(null, null);
     store.setCertificateEntry("ca", Pem.readCertificates(authority.certificate()).getFirst());
-    TrustManagerFactory trust =
+    TrustManagerFactory trustFactory =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
-    trust.init(store);
+    trustFactory.init(store);
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(null, trust.getTrustManagers(), null);
-    Socket plain = connect(server, from);
+    context.init(null, trustFactory.getTrustManagers(), null);
+    Socket plain = connect(server, sourceAddress);
     try (RawHttp http =
         new RawHttp(
             context.getSocketFactory().createSocket(plain, "localhost", server.port(), true))) {
-      return http.send("GET /one" + GET).readToEnd().only().status() == 200;
+      return http.send("GET /one" + REQUEST_SUFFIX).readUntilIdle().only().status() == 200;
     } catch (AssertionError e) {
-      return false; // no answer
+      return false; // no response
     }
   }
 }

@@ -12,7 +12,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.wire.head.RequestHeaders;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -33,20 +33,20 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * What bodies cost that are made to cost much: a body sixteen times as long may take sixteen times
- * as much of the processor. Quadratic work would take 256 times as much. The thread's own processor
- * time is compared, so that other load does not matter.
+ * Tests that parsing time is linear in the size of adversarial request bodies. A body 16 times as
+ * large should take about 16 times the CPU time, whereas quadratic work would take 256 times as
+ * much. Thread CPU time is measured, so other load on the machine has no effect.
  */
 class BodyCostTest {
   private static final ThreadMXBean THREADS = ManagementFactory.getThreadMXBean();
   private static final int SMALL_BYTES = 8 * 1024;
   private static final int LARGE_BYTES = 16 * SMALL_BYTES;
-  private static final int MOST_TIMES_AS_MUCH = 64;
+  private static final int MAX_CPU_RATIO = 64;
 
-  /** Less than this is no trouble, whatever it grows like. */
-  private static final long NOTHING_NANOS = Duration.ofMillis(30).toNanos();
+  /** CPU time below this threshold is acceptable, regardless of how it grows. */
+  private static final long NEGLIGIBLE_NANOS = Duration.ofMillis(30).toNanos();
 
-  private static final int TRIES = 5;
+  private static final int MAX_ATTEMPTS = 5;
 
   @TempDir static Path directory;
 
@@ -60,74 +60,78 @@ class BodyCostTest {
                       body.getValue().apply(LARGE_BYTES).getBytes(UTF_8)))
           .toList();
 
-  private static EmptyDeployment server;
+  private static EmptyDeployment deployment;
 
-  /** A body of either size. */
+  /** The small and the large variant of an adversarial body. */
   @SuppressWarnings("ArrayRecordComponent")
   private record Body(String name, byte[] small, byte[] large) {}
 
-  /** Something that reads bytes, and may refuse them. */
-  private interface Reading {
+  /** Parses a body, and throws if it is rejected. */
+  private interface BodyParser {
     void read(byte[] body) throws Exception;
   }
 
   @BeforeAll
   static void open() throws IOException {
-    server = new EmptyDeployment(directory);
+    deployment = new EmptyDeployment(directory);
   }
 
   @AfterAll
   static void close() throws IOException {
-    server.close();
+    deployment.close();
   }
 
-  /** Bodies of about a size; each is the worst that one part of reading can meet. */
+  /**
+   * Returns named generators that take an approximate size in bytes. Each produces the worst case
+   * for one part of the parser.
+   */
   private static Map<String, IntFunction<String>> bodies() {
     Map<String, IntFunction<String>> bodies = new LinkedHashMap<>();
     bodies.put("a long name", n -> "{\"" + "n".repeat(n) + "\":1}");
     bodies.put("a long name with escapes", n -> "{\"" + "\\u00e9".repeat(n / 6) + "\":1}");
-    bodies.put("many names", n -> "{" + numbered(n, 10, i -> "\"n" + i + "\":1") + "}");
-    bodies.put("one name many times", n -> "{" + numbered(n, 10, _ -> "\"name\":1") + "}");
+    bodies.put("many names", n -> "{" + joinItems(n, 10, i -> "\"n" + i + "\":1") + "}");
+    bodies.put("one name many times", n -> "{" + joinItems(n, 10, _ -> "\"name\":1") + "}");
     for (String field : new String[] {"offsets", "topics", "events", "value", "headers", "name"}) {
-      String begin = "{\"" + field + "\":";
-      bodies.put(field + ": many numbers", n -> begin + "[" + "1,".repeat(n / 2) + "1]}");
-      bodies.put(field + ": a long number", n -> begin + "1".repeat(n) + "}");
-      bodies.put(field + ": escapes", n -> begin + "\"" + "\\n".repeat(n / 2) + "\"}");
-      bodies.put(field + ": deep", n -> begin + "[".repeat(n));
-      bodies.put(field + ": deep again and again", n -> begin + "[" + deep(n) + "]}");
+      String prefix = "{\"" + field + "\":";
+      bodies.put(field + ": many numbers", n -> prefix + "[" + "1,".repeat(n / 2) + "1]}");
+      bodies.put(field + ": a long number", n -> prefix + "1".repeat(n) + "}");
+      bodies.put(field + ": escapes", n -> prefix + "\"" + "\\n".repeat(n / 2) + "\"}");
+      bodies.put(field + ": deep nesting", n -> prefix + "[".repeat(n));
+      bodies.put(field + ": repeated deep nesting", n -> prefix + "[" + nestedArrays(n) + "]}");
       bodies.put(
-          field + ": many objects", n -> begin + "[" + numbered(n, 10, _ -> "{\"key\":1}") + "]}");
+          field + ": many objects",
+          n -> prefix + "[" + joinItems(n, 10, _ -> "{\"key\":1}") + "]}");
       bodies.put(
           field + ": a long name around many values",
-          n -> begin + "[{\"" + "n".repeat(n / 2) + "\":[" + "1,".repeat(n / 4) + "1]}]}");
+          n -> prefix + "[{\"" + "n".repeat(n / 2) + "\":[" + "1,".repeat(n / 4) + "1]}]}");
       bodies.put(
           field + ": many names",
-          n -> begin + "{" + numbered(n, 10, i -> "\"n" + i + "\":\"\"") + "}}");
+          n -> prefix + "{" + joinItems(n, 10, i -> "\"n" + i + "\":\"\"") + "}}");
     }
     bodies.put("space", n -> "{" + " ".repeat(n) + "}");
     return bodies;
   }
 
-  private static String numbered(int bytes, int bytesOfEach, IntFunction<String> each) {
+  private static String joinItems(int bytes, int itemBytes, IntFunction<String> item) {
     return String.join(
-        ",", IntStream.range(0, bytes / bytesOfEach).mapToObj(each).toArray(String[]::new));
+        ",", IntStream.range(0, bytes / itemBytes).mapToObj(item).toArray(String[]::new));
   }
 
-  private static String deep(int bytes) {
-    return numbered(bytes, 801, _ -> "[".repeat(400) + "]".repeat(400));
+  private static String nestedArrays(int bytes) {
+    return joinItems(bytes, 801, _ -> "[".repeat(400) + "]".repeat(400));
   }
 
   private static Stream<Route> routes() {
-    return server.routes().stream();
+    return deployment.routes().stream();
   }
 
   @ParameterizedTest
   @MethodSource("routes")
-  void aRoutesWorkGrowsNoFasterThanItsBody(Route route) {
+  void routeCpuTimeIsLinearInBodySize(Route route) {
     List<String> parameters = List.of("7", "7");
     RequestHeaders headers = RequestHeaders.of(Map.of());
-    for (Handling handling : route.handlings().values()) {
-      if (handling instanceof Handling.OfWhole(RequestHandler handler, int _)) {
+    for (BodyHandler handling : route.handlers().values()) {
+      if (handling instanceof BodyHandler.Buffered(RequestHandler handler, int _)) {
         BODIES.forEach(
             body ->
                 assertLinear(
@@ -141,7 +145,7 @@ class BodyCostTest {
   }
 
   @Test
-  void aLinesWorkGrowsNoFasterThanTheLine() throws InvalidJsonException {
+  void lineParserCpuTimeIsLinearInLineSize() throws InvalidJsonException {
     Map<String, LineParser> parsers =
         Map.of(
             "event", new EventLine(),
@@ -159,30 +163,34 @@ class BodyCostTest {
                         bytes -> parser.parse(bytes, 0, bytes.length))));
   }
 
-  /** Several tries, as one may meet the compiler or a pause; quadratic work fails them all. */
-  private static void assertLinear(String what, Body body, Reading reading) {
+  /**
+   * Asserts roughly linear CPU time. Retries because JIT compilation or a pause can distort one
+   * attempt; quadratic work fails every attempt.
+   */
+  private static void assertLinear(String description, Body body, BodyParser parser) {
     long smallNanos = 0;
     long largeNanos = 0;
-    for (int i = 0; i < TRIES; i++) {
-      smallNanos = nanos(body.small(), reading);
-      largeNanos = nanos(body.large(), reading);
-      if (largeNanos < NOTHING_NANOS + MOST_TIMES_AS_MUCH * smallNanos) {
+    for (int i = 0; i < MAX_ATTEMPTS; i++) {
+      smallNanos = cpuNanos(body.small(), parser);
+      largeNanos = cpuNanos(body.large(), parser);
+      if (largeNanos < NEGLIGIBLE_NANOS + MAX_CPU_RATIO * smallNanos) {
         return;
       }
     }
     throw new AssertionError(
-        "%s: %d ns, and %d ns for a sixteenth of it".formatted(what, largeNanos, smallNanos));
+        "%s: %d ns for the large body, %d ns for the small body"
+            .formatted(description, largeNanos, smallNanos));
   }
 
-  private static long nanos(byte[] body, Reading reading) {
-    long before = THREADS.getCurrentThreadCpuTime();
+  private static long cpuNanos(byte[] body, BodyParser parser) {
+    long startNanos = THREADS.getCurrentThreadCpuTime();
     try {
-      reading.read(body);
+      parser.read(body);
     } catch (InvalidJsonException | ProblemException e) {
       assertThat(e.getMessage()).hasSizeLessThan(1_000);
     } catch (Exception e) {
       throw new AssertionError(e);
     }
-    return THREADS.getCurrentThreadCpuTime() - before;
+    return THREADS.getCurrentThreadCpuTime() - startNanos;
   }
 }

@@ -17,10 +17,13 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
 
-/** All routes over a deployment without clusters: requests are read, and then find nothing. */
+/**
+ * Provides all routes for a deployment without clusters, so requests are parsed but find no
+ * resources.
+ */
 final class EmptyDeployment implements AutoCloseable {
   private final Deployment deployment;
-  private final Services useCases;
+  private final Services services;
   private final Tokens tokens;
 
   EmptyDeployment(Path directory) throws IOException {
@@ -36,7 +39,7 @@ final class EmptyDeployment implements AutoCloseable {
                 new SystemDisk(),
                 InstantSource.system(),
                 settings));
-    useCases = Services.of(deployment, InstantSource.system());
+    services = Services.of(deployment, InstantSource.system());
     tokens =
         new Tokens(
             new TokenFile(new SystemDisk(), directory.resolve("tokens.json")),
@@ -45,13 +48,13 @@ final class EmptyDeployment implements AutoCloseable {
 
   List<Route> routes() {
     return Routes.of(
-            useCases, new ServerCounts(), new AuditEntries(), Optional.of(tokens), List.of(), "")
+            services, new ServerCounts(), new AuditEntries(), Optional.of(tokens), List.of(), "")
         .routes();
   }
 
   @Override
   public void close() throws IOException {
-    useCases.close();
+    services.close();
     deployment.close();
   }
 }

@@ -24,62 +24,62 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * The listener lives as long as the server does, and takes no more connections than it may. No
- * other test runs beside it: it looks for its server's thread among all there are.
+ * Tests that the listener is restarted after a failure and enforces its connection limit. Runs in
+ * isolation because it searches all JVM threads for the listener thread.
  */
 @Isolated
 @Timeout(60)
 class ListenerTest {
-  private static final Duration BACK_WITHIN = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   @Test
-  void aListenerThatEndedByItselfListensAgainAtTheSamePort() {
-    Set<Thread> before = Thread.getAllStackTraces().keySet();
+  void failedListenerRestartsOnSamePort() {
+    Set<Thread> existingThreads = Thread.getAllStackTraces().keySet();
     HttpServer server = start(100);
     int port = server.port();
     try {
-      assertThat(isAnswered(port)).isTrue();
+      assertThat(responds(port)).isTrue();
 
-      // Its accept fails, as it does without a descriptor.
+      // Make accept() fail, as it does when file descriptors are exhausted.
       List<Thread> listeners =
           Thread.getAllStackTraces().keySet().stream()
-              .filter(thread -> !before.contains(thread))
+              .filter(thread -> !existingThreads.contains(thread))
               .filter(thread -> thread.getName().contains("-listener"))
               .toList();
       assertThat(listeners).hasSize(1);
       listeners.getFirst().interrupt();
 
-      await().atMost(BACK_WITHIN).until(() -> !isAnswered(port));
-      await().atMost(BACK_WITHIN).until(() -> isAnswered(port));
+      await().atMost(TIMEOUT).until(() -> !responds(port));
+      await().atMost(TIMEOUT).until(() -> responds(port));
       assertThat(server.port()).isEqualTo(port);
     } finally {
       server.stop();
     }
-    assertThat(isAnswered(port)).isFalse();
+    assertThat(responds(port)).isFalse();
   }
 
   @Test
-  void connectionsBeyondTheLimitWaitAndTheOthersAreServed() throws IOException {
+  void excessConnectionsWaitWhileOthersAreServed() throws IOException {
     HttpServer server = start(4);
     List<Socket> sockets = new ArrayList<>();
     try {
       for (int i = 0; i < 4; i++) {
         Socket socket = connect(server.port());
-        assertThat(isAnswered(socket)).isTrue();
+        assertThat(responds(socket)).isTrue();
         sockets.add(socket);
       }
-      Socket late = connect(server.port());
-      sockets.add(late);
+      Socket excess = connect(server.port());
+      sockets.add(excess);
 
       for (Socket socket : sockets.subList(0, 4)) {
-        assertThat(isAnswered(socket)).isTrue();
+        assertThat(responds(socket)).isTrue();
       }
-      late.setSoTimeout(200);
-      assertThat(isAnswered(late)).isFalse();
+      excess.setSoTimeout(200);
+      assertThat(responds(excess)).isFalse();
 
       sockets.getFirst().close();
-      late.setSoTimeout(10_000);
-      assertThat(late.getInputStream().read()).isEqualTo('H');
+      excess.setSoTimeout(10_000);
+      assertThat(excess.getInputStream().read()).isEqualTo('H');
     } finally {
       for (Socket socket : sockets) {
         socket.close();
@@ -89,66 +89,67 @@ class ListenerTest {
   }
 
   @Test
-  void aCloseDoesNotWaitForAWatchThatHangsAndItsLateServerIsStopped() throws Exception {
-    var hangs = new CompletableFuture<Thread>();
-    var late = new CompletableFuture<WebServer>();
+  void closeDoesNotWaitForBlockedMonitorAndLateServerIsStopped() throws Exception {
+    var blockedThread = new CompletableFuture<Thread>();
+    var lateServer = new CompletableFuture<WebServer>();
     Listener listener =
-        deafListener(
+        failedListener(
             Duration.ofHours(1),
             () -> {},
             _ -> {
-              hangs.complete(Thread.currentThread());
-              return late.join();
+              blockedThread.complete(Thread.currentThread());
+              return lateServer.join();
             });
-    Thread watch = hangs.get();
+    Thread monitor = blockedThread.get();
 
     try {
-      assertThat(Thread.ofVirtual().start(listener::close).join(BACK_WITHIN)).isTrue();
+      assertThat(Thread.ofVirtual().start(listener::close).join(TIMEOUT)).isTrue();
     } finally {
-      late.complete(webServer());
+      lateServer.complete(webServer());
     }
 
-    watch.join();
-    assertThat(late.get().isRunning()).isFalse();
+    monitor.join();
+    assertThat(lateServer.get().isRunning()).isFalse();
   }
 
   @Test
-  void aDeafListenerSaysSoWithoutANewThreadAndAgainIfThatFails() {
-    var watch = new CompletableFuture<Thread>();
-    List<Thread> callers = new CopyOnWriteArrayList<>();
-    Runnable onDeaf =
+  void failureCallbackRunsOnMonitorThreadAndIsRetriedIfItThrows() {
+    var monitor = new CompletableFuture<Thread>();
+    List<Thread> callbackThreads = new CopyOnWriteArrayList<>();
+    Runnable onFailure =
         () -> {
-          callers.add(Thread.currentThread());
-          if (callers.size() == 1) {
+          callbackThreads.add(Thread.currentThread());
+          if (callbackThreads.size() == 1) {
             throw new OutOfMemoryError("Java heap space");
           }
         };
-    IntFunction<WebServer> withoutThreads =
+    IntFunction<WebServer> failingFactory =
         _ -> {
-          watch.complete(Thread.currentThread());
+          monitor.complete(Thread.currentThread());
           throw new OutOfMemoryError("unable to create native thread");
         };
 
-    try (Listener _ = deafListener(Duration.ZERO, onDeaf, withoutThreads)) {
-      await().atMost(BACK_WITHIN).until(() -> callers.size() == 2);
+    try (Listener _ = failedListener(Duration.ZERO, onFailure, failingFactory)) {
+      await().atMost(TIMEOUT).until(() -> callbackThreads.size() == 2);
     }
 
-    assertThat(callers).containsOnly(watch.resultNow());
+    assertThat(callbackThreads).containsOnly(monitor.resultNow());
   }
 
   /**
-   * Returns a listener whose first web server has ended, and which gets others from {@code next}.
+   * Returns a listener whose first web server has stopped, and which creates replacements with the
+   * given factory.
    */
-  private static Listener deafListener(
-      Duration patience, Runnable onDeaf, IntFunction<WebServer> next) {
+  private static Listener failedListener(
+      Duration timeout, Runnable onFailure, IntFunction<WebServer> serverFactory) {
     WebServer first = webServer();
     Listener listener =
         Listener.start(
             "127.0.0.1",
             0,
-            port -> port == 0 ? first : next.apply(port),
-            patience,
-            onDeaf,
+            port -> port == 0 ? first : serverFactory.apply(port),
+            timeout,
+            onFailure,
             () -> true);
     first.stop();
     return listener;
@@ -167,7 +168,7 @@ class ListenerTest {
             maxConnections,
             MemoryBudget.ofThisProcess(),
             () -> {},
-            HttpServer.ClientLimits.USUAL,
+            HttpServer.ClientLimits.DEFAULT,
             HttpServer.Security.none("127.0.0.1")),
         new RouteTable(List.of(route)));
   }
@@ -176,22 +177,22 @@ class ListenerTest {
     return new Socket(InetAddress.getLoopbackAddress(), port);
   }
 
-  private static boolean isAnswered(int port) {
+  private static boolean responds(int port) {
     try (Socket socket = connect(port)) {
-      return isAnswered(socket);
+      return responds(socket);
     } catch (IOException e) {
       return false;
     }
   }
 
-  private static boolean isAnswered(Socket socket) {
+  private static boolean responds(Socket socket) {
     try {
       socket
           .getOutputStream()
           .write("GET / HTTP/1.1\r\nHost: localhost\r\n\r\n".getBytes(US_ASCII));
-      byte[] answer = new byte[1024];
-      int length = socket.getInputStream().read(answer);
-      return length > 0 && new String(answer, 0, length, US_ASCII).startsWith("HTTP/1.1 200");
+      byte[] response = new byte[1024];
+      int length = socket.getInputStream().read(response);
+      return length > 0 && new String(response, 0, length, US_ASCII).startsWith("HTTP/1.1 200");
     } catch (IOException e) {
       return false;
     }

@@ -9,7 +9,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
+import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.wire.head.RequestHeaders;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.testkit.openapi.ApiDescription;
@@ -35,50 +35,53 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * {@code /openapi.yaml} has every route with its fields, and every code of a problem. It has
- * nothing else.
+ * Tests that {@code /openapi.yaml} documents exactly the server's routes and error codes, and every
+ * field of each route.
  */
 class OpenApiReferenceTest {
   private static final Path SOURCES = Path.of("src/main/java/io/ottla/http");
-  private static final Path PAGES = Path.of("../docs");
+  private static final Path DOCS = Path.of("../docs");
 
-  /** A code follows its status, except for those of the limits per address. */
+  /**
+   * Matches an error code after its HTTP status. The codes of the per-address limits appear without
+   * a status.
+   */
   private static final Pattern CODE_IN_SOURCE =
       Pattern.compile("(?:\\b[45]\\d\\d,\\s*|(?=\"too_many_))\"([a-z_]+)\"");
 
-  private static final Pattern CODE_IN_PAGE = Pattern.compile("`[45]\\d\\d ([a-z_]+)`");
-  private static final Pattern ROUTE_IN_PAGE = Pattern.compile("`([A-Z]+ /[^`? ]*)");
-  private static final String KNOWN = "Known here: ";
+  private static final Pattern CODE_IN_DOCS = Pattern.compile("`[45]\\d\\d ([a-z_]+)`");
+  private static final Pattern ROUTE_IN_DOCS = Pattern.compile("`([A-Z]+ /[^`? ]*)");
+  private static final String ALLOWED_FIELDS_PREFIX = "Known here: ";
 
   @TempDir static Path directory;
 
-  private static ApiDescription api;
+  private static ApiDescription spec;
 
   @BeforeAll
-  static void read() throws IOException {
+  static void loadSpec() throws IOException {
     try (InputStream in = PageRoutes.class.getResourceAsStream("openapi.yaml")) {
-      api = ApiDescription.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
+      spec = ApiDescription.parse(new String(in.readAllBytes(), StandardCharsets.UTF_8));
     }
   }
 
   @Test
-  void hasTheRoutesOfTheServer() throws IOException {
-    try (EmptyDeployment server = new EmptyDeployment(directory.resolve("routes"))) {
-      assertThat(api.operations().stream().map(Operation::toString))
+  void documentsExactlyTheServerRoutes() throws IOException {
+    try (EmptyDeployment deployment = new EmptyDeployment(directory.resolve("routes"))) {
+      assertThat(spec.operations().stream().map(Operation::toString))
           .containsExactlyInAnyOrderElementsOf(
-              server.routes().stream().map(OpenApiReferenceTest::nameOf).toList());
+              deployment.routes().stream().map(OpenApiReferenceTest::nameOf).toList());
     }
   }
 
   @Test
-  void hasEveryFieldOfEveryRoute() throws IOException {
+  void documentsEveryFieldOfEveryRoute() throws IOException {
     List<String> missing = new ArrayList<>();
-    try (EmptyDeployment server = new EmptyDeployment(directory.resolve("fields"))) {
-      for (Route route : server.routes()) {
-        Set<String> described = fieldsOf(nameOf(route));
-        for (Handling handling : route.handlings().values()) {
-          for (String field : knownFields(handling)) {
-            if (!described.contains(field)) {
+    try (EmptyDeployment deployment = new EmptyDeployment(directory.resolve("fields"))) {
+      for (Route route : deployment.routes()) {
+        Set<String> documented = fieldsOf(nameOf(route));
+        for (BodyHandler handling : route.handlers().values()) {
+          for (String field : allowedFields(handling)) {
+            if (!documented.contains(field)) {
               missing.add(nameOf(route) + ": " + field);
             }
           }
@@ -90,65 +93,71 @@ class OpenApiReferenceTest {
   }
 
   @Test
-  void hasTheCodesOfTheServer() throws IOException {
+  void documentsExactlyTheServerErrorCodes() throws IOException {
     Set<String> codes = find(CODE_IN_SOURCE, SOURCES, Integer.MAX_VALUE);
     Arrays.stream(ErrorCode.values()).map(Problem::nameOf).forEach(codes::add);
 
-    assertThat(describedCodes()).containsExactlyInAnyOrderElementsOf(codes);
+    assertThat(documentedCodes()).containsExactlyInAnyOrderElementsOf(codes);
   }
 
   @Test
-  void hasEveryRouteAndCodeThatThePagesForUsersName() throws IOException {
-    assertThat(find(CODE_IN_PAGE, PAGES, 1)).isNotEmpty().isSubsetOf(describedCodes());
-    assertThat(find(ROUTE_IN_PAGE, PAGES, 1))
+  void documentsEveryRouteAndCodeMentionedInUserDocs() throws IOException {
+    assertThat(find(CODE_IN_DOCS, DOCS, 1)).isNotEmpty().isSubsetOf(documentedCodes());
+    assertThat(find(ROUTE_IN_DOCS, DOCS, 1))
         .isNotEmpty()
-        .isSubsetOf(api.operations().stream().map(Operation::toString).toList());
+        .isSubsetOf(spec.operations().stream().map(Operation::toString).toList());
   }
 
   private static String nameOf(Route route) {
     return route.method() + " /" + String.join("/", route.segments());
   }
 
-  /** Returns the names of the parameters of an operation, and of the members of its bodies. */
+  /** Returns the names of an operation's parameters and request body properties. */
   private static Set<String> fieldsOf(String name) {
     Operation operation =
-        api.operations().stream()
-            .filter(one -> one.toString().equals(name))
+        spec.operations().stream()
+            .filter(candidate -> candidate.toString().equals(name))
             .findFirst()
             .orElseThrow();
     Set<String> fields = new TreeSet<>();
     operation.parameters().stream().map(Parameter::name).forEach(fields::add);
     for (JsonNode content : operation.bodies().values()) {
-      fields.addAll(api.resolve(content.required("schema")).path("properties").propertyNames());
+      fields.addAll(spec.resolve(content.required("schema")).path("properties").propertyNames());
     }
-    JsonNode item = api.root().path("paths").path(operation.path());
-    JsonNode described = item.path(operation.method().toLowerCase(Locale.ROOT));
-    fields.addAll(described.path("x-json-body").path("properties").propertyNames());
+    JsonNode item = spec.root().path("paths").path(operation.path());
+    JsonNode documented = item.path(operation.method().toLowerCase(Locale.ROOT));
+    fields.addAll(documented.path("x-json-body").path("properties").propertyNames());
     return fields;
   }
 
-  private static Set<String> describedCodes() {
+  private static Set<String> documentedCodes() {
     Set<String> codes = new TreeSet<>();
-    for (JsonNode some : api.root().findValues("x-codes")) {
-      some.forEach(one -> codes.add(one.asString()));
+    for (JsonNode codeList : spec.root().findValues("x-codes")) {
+      codeList.forEach(code -> codes.add(code.asString()));
     }
     return codes;
   }
 
-  /** Returns the first group of each match in the files of a directory, down to that depth. */
+  /**
+   * Returns the first capturing group of each match in the Java and Markdown files under a
+   * directory, up to the given depth.
+   */
   private static Set<String> find(Pattern pattern, Path directory, int depth) throws IOException {
-    Set<String> found = new TreeSet<>();
+    Set<String> matches = new TreeSet<>();
     try (Stream<Path> files = Files.walk(directory, depth)) {
-      for (Path file : files.filter(one -> one.toString().matches(".*\\.(java|md)")).toList()) {
-        pattern.matcher(Files.readString(file)).results().forEach(one -> found.add(one.group(1)));
+      for (Path file : files.filter(path -> path.toString().matches(".*\\.(java|md)")).toList()) {
+        pattern
+            .matcher(Files.readString(file))
+            .results()
+            .forEach(match -> matches.add(match.group(1)));
       }
     }
-    return found;
+    return matches;
   }
 
-  /** Returns the fields that the server lists when it refuses an unknown one. */
-  private static List<String> knownFields(Handling handling) {
-    if (!(handling instanceof Handling.OfWhole(RequestHandler handler, int _))) {
+  /** Returns the allowed fields, as listed in the handler's error message for an unknown field. */
+  private static List<String> allowedFields(BodyHandler handling) {
+    if (!(handling instanceof BodyHandler.Buffered(RequestHandler handler, int _))) {
       return List.of();
     }
     Request request =
@@ -162,12 +171,14 @@ class OpenApiReferenceTest {
       handler.handle(request);
       return List.of();
     } catch (InvalidJsonException e) {
-      String detail = e.refusal().detail();
-      int from = detail.indexOf(KNOWN);
+      String detail = e.error().detail();
+      int from = detail.indexOf(ALLOWED_FIELDS_PREFIX);
       return from < 0
           ? List.of()
           : List.of(
-              detail.substring(from + KNOWN.length(), detail.indexOf('.', from)).split(", ", -1));
+              detail
+                  .substring(from + ALLOWED_FIELDS_PREFIX.length(), detail.indexOf('.', from))
+                  .split(", ", -1));
     } catch (ProblemException | InterruptedException e) {
       throw new AssertionError(e);
     }

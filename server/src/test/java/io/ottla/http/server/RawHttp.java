@@ -12,38 +12,44 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** A client that sends whatever bytes it is told to. */
+/** An HTTP test client that writes arbitrary bytes to a socket. */
 final class RawHttp implements AutoCloseable {
-  /** How long it waits for a server on a busy machine. No test takes it for the server's limit. */
+  /**
+   * Read timeout, generous enough for a busy machine. No test uses it to verify a server timeout.
+   */
   private static final int TIMEOUT_MS = 30_000;
 
-  private static final int SILENCE_MS = 80;
+  private static final int IDLE_TIMEOUT_MS = 80;
 
   private final Socket socket;
 
-  /** Whether the last request was a HEAD. Its answer names a length, but has no body. */
-  private boolean bodiless;
+  /** Whether the last request was HEAD, whose response has a Content-Length but no body. */
+  private boolean isHeadRequest;
 
-  /** Whether a close that an answer announces is awaited. An endless stream announces one, too. */
+  /**
+   * Whether to wait for the close after {@code Connection: close}. Off by default, because endless
+   * streams also send that header.
+   */
   private boolean awaitsClose;
 
-  /** What came back: the answers in order, and whether the connection was closed after them. */
-  record Exchange(List<Answer> answers, boolean closed) {
-    Answer only() {
-      if (answers.size() != 1) {
-        throw new AssertionError("not one answer: " + answers);
+  /** The received responses in order, and whether the server then closed the connection. */
+  record Exchange(List<Response> responses, boolean closed) {
+    Response only() {
+      if (responses.size() != 1) {
+        throw new AssertionError("expected exactly one response: " + responses);
       }
-      return answers.getFirst();
+      return responses.getFirst();
     }
   }
 
   /**
-   * One answer.
+   * A parsed response.
    *
-   * @param body without the line feed that ends a document
+   * @param head the status line and headers
+   * @param body the body without its trailing line feed
    */
-  record Answer(int status, String head, String body) {
-    Answer {
+  record Response(int status, String head, String body) {
+    Response {
       body = body.endsWith("\n") ? body.substring(0, body.length() - 1) : body;
     }
 
@@ -66,24 +72,28 @@ final class RawHttp implements AutoCloseable {
     socket.setSoTimeout(TIMEOUT_MS);
   }
 
-  /** Sends a request and reads until the server closes or falls silent. */
+  /**
+   * Sends a request and reads until the server closes the connection, or has responded and is idle.
+   */
   static Exchange exchange(int port, String request) throws IOException {
     try (RawHttp http = new RawHttp(port)) {
       http.send(request);
-      return http.readToEnd();
+      return http.readUntilIdle();
     }
   }
 
-  /** Does as {@link #exchange}, but waits for the close if the answer announces one. */
-  static Exchange exchangeAsAnnounced(int port, String request) throws IOException {
+  /**
+   * Like {@link #exchange}, but waits for the close if the response has {@code Connection: close}.
+   */
+  static Exchange exchangeHonoringClose(int port, String request) throws IOException {
     try (RawHttp http = new RawHttp(port)) {
       http.awaitsClose = true;
-      return http.send(request).readToEnd();
+      return http.send(request).readUntilIdle();
     }
   }
 
-  /** Sends a request and reads until the server closes. */
-  static Exchange exchangeToTheEnd(int port, String request) throws IOException {
+  /** Sends a request and reads until the server closes the connection. */
+  static Exchange exchangeUntilClosed(int port, String request) throws IOException {
     try (RawHttp http = new RawHttp(port)) {
       http.send(request);
       return http.readUntilClosed();
@@ -91,7 +101,7 @@ final class RawHttp implements AutoCloseable {
   }
 
   RawHttp send(String request) throws IOException {
-    bodiless = request.startsWith("HEAD ");
+    isHeadRequest = request.startsWith("HEAD ");
     return send(request.getBytes(ISO_8859_1));
   }
 
@@ -100,35 +110,38 @@ final class RawHttp implements AutoCloseable {
       socket.getOutputStream().write(bytes);
       socket.getOutputStream().flush();
     } catch (IOException e) {
-      // The server may have closed already; what it said is read all the same.
+      // The server may already have closed the connection. The caller still reads its response.
       return this;
     }
     return this;
   }
 
-  /** Closes this side of the connection; the other one stays open. */
-  void sendNoMore() throws IOException {
+  /** Half-closes the connection. Responses can still be read. */
+  void shutdownOutput() throws IOException {
     socket.shutdownOutput();
   }
 
-  /** Returns whether the server has sent something that was not read yet. */
-  boolean hasUnread() throws IOException {
+  /** Returns whether bytes can be read without blocking. */
+  boolean hasUnreadBytes() throws IOException {
     return socket.getInputStream().available() > 0;
   }
 
-  /** Reads until the server closes, or has answered and is silent for a while. */
-  Exchange readToEnd() throws IOException {
-    return readAnswers(1);
+  /** Reads until the server closes the connection, or has responded and is briefly idle. */
+  Exchange readUntilIdle() throws IOException {
+    return readResponses(1);
   }
 
-  /** Reads until the server closes, however long it has been silent. */
+  /** Reads until the server closes the connection or {@link #TIMEOUT_MS} passes without data. */
   Exchange readUntilClosed() throws IOException {
-    return readAnswers(Integer.MAX_VALUE);
+    return readResponses(Integer.MAX_VALUE);
   }
 
-  /** Reads until the server closes, or has given that many answers and is silent for a while. */
-  Exchange readAnswers(int count) throws IOException {
-    ByteArrayOutputStream read = new ByteArrayOutputStream();
+  /**
+   * Reads until the server closes the connection, or has sent {@code count} responses and is
+   * briefly idle.
+   */
+  Exchange readResponses(int count) throws IOException {
+    ByteArrayOutputStream received = new ByteArrayOutputStream();
     boolean closed = false;
     InputStream in = socket.getInputStream();
     byte[] buffer = new byte[65536];
@@ -137,14 +150,14 @@ final class RawHttp implements AutoCloseable {
         int length = in.read(buffer);
         closed = length < 0;
         if (!closed) {
-          read.write(buffer, 0, length);
+          received.write(buffer, 0, length);
         }
-        // Each look copies all that was read, so a long answer is looked at only when it pauses.
+        // Each check copies all received bytes, so check only when no more are available.
         if (!closed && in.available() == 0) {
-          String text = read.toString(ISO_8859_1);
-          boolean isToClose = awaitsClose && text.contains("\r\nConnection: close\r\n");
-          boolean enough = wholeAnswers(text) >= count && !isToClose;
-          socket.setSoTimeout(enough ? SILENCE_MS : TIMEOUT_MS);
+          String text = received.toString(ISO_8859_1);
+          boolean closeExpected = awaitsClose && text.contains("\r\nConnection: close\r\n");
+          boolean complete = countCompleteResponses(text) >= count && !closeExpected;
+          socket.setSoTimeout(complete ? IDLE_TIMEOUT_MS : TIMEOUT_MS);
         }
       }
     } catch (SocketTimeoutException e) {
@@ -152,53 +165,52 @@ final class RawHttp implements AutoCloseable {
     } catch (IOException e) {
       closed = true;
     }
-    return new Exchange(parse(read.toString(ISO_8859_1)), closed);
+    return new Exchange(parse(received.toString(ISO_8859_1)), closed);
   }
 
-  private int wholeAnswers(String read) {
-    int whole = 0;
+  private int countCompleteResponses(String received) {
+    int count = 0;
     int from = 0;
-    while (read.startsWith("HTTP/1.1 ", from)) {
-      int end = read.indexOf("\r\n\r\n", from);
+    while (received.startsWith("HTTP/1.1 ", from)) {
+      int end = received.indexOf("\r\n\r\n", from);
       if (end < 0) {
         break;
       }
-      Answer head = new Answer(status(read, from), read.substring(from, end), "");
-      String length = head.header("Content-Length");
-      from = end + 4 + (length == null || bodiless ? 0 : Integer.parseInt(length));
-      if (from <= read.length() && head.status() != 100) {
-        whole++;
+      Response response = new Response(status(received, from), received.substring(from, end), "");
+      String length = response.header("Content-Length");
+      from = end + 4 + (length == null || isHeadRequest ? 0 : Integer.parseInt(length));
+      if (from <= received.length() && response.status() != 100) {
+        count++;
       }
     }
-    return whole;
+    return count;
   }
 
-  private static int status(String read, int from) {
-    return Integer.parseInt(read.substring(from + 9, from + 12));
+  private static int status(String received, int from) {
+    return Integer.parseInt(received.substring(from + 9, from + 12));
   }
 
-  private static List<Answer> parse(String text) {
-    List<Answer> answers = new ArrayList<>();
+  private static List<Response> parse(String text) {
+    List<Response> responses = new ArrayList<>();
     int from = 0;
     while (from < text.length()) {
       int end = text.indexOf("\r\n\r\n", from);
       if (end < 0) {
-        throw new AssertionError("no answer: " + text.substring(from));
+        throw new AssertionError("incomplete response headers: " + text.substring(from));
       }
       String head = text.substring(from, end);
       int status = status(text, from);
-      Answer answer = new Answer(status, head, "");
-      String length = answer.header("Content-Length");
-      boolean endsWithConnection = length == null && status == 200;
+      Response response = new Response(status, head, "");
+      String length = response.header("Content-Length");
+      boolean closeDelimited = length == null && status == 200;
       int lengthBytes = length == null ? 0 : Integer.parseInt(length);
-      int bodyEnd =
-          endsWithConnection ? text.length() : Math.min(text.length(), end + 4 + lengthBytes);
+      int bodyEnd = closeDelimited ? text.length() : Math.min(text.length(), end + 4 + lengthBytes);
       if (status != 100) {
-        answers.add(new Answer(status, head, text.substring(end + 4, bodyEnd)));
+        responses.add(new Response(status, head, text.substring(end + 4, bodyEnd)));
       }
       from = bodyEnd;
     }
-    return answers;
+    return responses;
   }
 
   @Override

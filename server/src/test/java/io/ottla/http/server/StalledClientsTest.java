@@ -8,7 +8,7 @@ import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.routing.RequestHandler;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
 import java.io.IOException;
@@ -24,22 +24,27 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Clients that ask for an endless answer and do not take it. */
+/** Tests clients that request a large or endless response and do not read it. */
 @Timeout(60)
-@Isolated("a reader that gets no processor for 250 ms counts as stalled")
+@Isolated("a reader that is not scheduled for 250 ms counts as stalled")
 class StalledClientsTest {
   private static final byte[] LINE = ("x".repeat(16 * 1024 - 1) + "\n").getBytes(US_ASCII);
 
-  /** More than the system's buffers take of an answer that nobody reads. */
+  /**
+   * Larger than the kernel's socket buffers, so that the write blocks if the client does not read.
+   */
   private static final int LARGE_BYTES = 12 << 20;
 
-  /** Ends every JSON answer; without room for it a buffer would grow to twice its size. */
+  /**
+   * Every JSON response ends with a line feed. Without capacity for it, the buffer would double in
+   * size.
+   */
   private static final int LINE_BREAK_BYTES = 1;
 
-  private final AtomicInteger largeAnswers = new AtomicInteger();
+  private final AtomicInteger largeResponses = new AtomicInteger();
 
-  /** Writes without an end. */
-  private static final class Endless implements StreamBody {
+  /** Writes lines until it is ended. */
+  private static final class EndlessStream implements StreamBody {
     private volatile boolean ended;
 
     @Override
@@ -59,30 +64,31 @@ class StalledClientsTest {
     public void close() {}
   }
 
-  private static JsonBuffer spaces(int bytes) {
+  private static JsonBuffer bodyOfSize(int bytes) {
     return new JsonBuffer(bytes + LINE_BREAK_BYTES).raw(new byte[bytes], 0, bytes);
   }
 
-  private HttpServer start(Duration piece, long heldBytes) {
-    Route endless = Route.of("GET", "/endless", _ -> Reply.lineStream(new Endless(), Map.of()));
+  private HttpServer start(Duration writeTimeout, long maxBufferedBytes) {
+    Route endless =
+        Route.of("GET", "/endless", _ -> Reply.lineStream(new EndlessStream(), Map.of()));
     RequestHandler listing =
         _ -> {
-          largeAnswers.incrementAndGet();
-          return Reply.json(200, spaces(LARGE_BYTES));
+          largeResponses.incrementAndGet();
+          return Reply.json(200, bodyOfSize(LARGE_BYTES));
         };
     Route large = Route.listing("/large", listing);
     return HttpServer.start(
         new HttpServer.Config("127.0.0.1", 0),
         new RouteTable(List.of(endless, large)),
-        new SlowClients.HttpTimeouts(
-            Duration.ofSeconds(60), piece, Duration.ofMinutes(5), heldBytes));
+        new SlowClientMonitor.HttpTimeouts(
+            Duration.ofSeconds(60), writeTimeout, Duration.ofMinutes(5), maxBufferedBytes));
   }
 
-  private static Socket ask(HttpServer server) throws IOException {
-    return ask(server, "/endless");
+  private static Socket sendGet(HttpServer server) throws IOException {
+    return sendGet(server, "/endless");
   }
 
-  private static Socket ask(HttpServer server, String path) throws IOException {
+  private static Socket sendGet(HttpServer server, String path) throws IOException {
     Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port());
     socket
         .getOutputStream()
@@ -91,12 +97,12 @@ class StalledClientsTest {
   }
 
   @Test
-  void areClosedWhenTheirTimeIsOver() throws IOException {
+  void closesStalledClientAfterWriteTimeout() throws IOException {
     HttpServer server = start(Duration.ofMillis(200), Long.MAX_VALUE);
-    try (Socket stalled = ask(server)) {
-      await().until(() -> server.requestsUnderWay() == 1);
+    try (Socket stalled = sendGet(server)) {
+      await().until(() -> server.requestsInFlight() == 1);
 
-      await().atMost(Duration.ofSeconds(20)).until(() -> server.requestsUnderWay() == 0);
+      await().atMost(Duration.ofSeconds(20)).until(() -> server.requestsInFlight() == 0);
 
       assertThat(stalled.isConnected()).isTrue();
     } finally {
@@ -105,20 +111,20 @@ class StalledClientsTest {
   }
 
   @Test
-  void makeRoomForThoseWhoRead() throws IOException {
+  void evictsStalledStreamsToFreeMemoryForActiveReaders() throws IOException {
     HttpServer server = start(Duration.ofMinutes(10), 4L * LINE.length);
     List<Socket> stalled = new ArrayList<>();
-    try (Socket reading = ask(server)) {
+    try (Socket reader = sendGet(server)) {
       for (int i = 0; i < 12; i++) {
-        stalled.add(ask(server));
+        stalled.add(sendGet(server));
       }
-      InputStream in = reading.getInputStream();
+      InputStream in = reader.getInputStream();
       byte[] buffer = new byte[LINE.length];
 
       await()
           .atMost(Duration.ofSeconds(30))
           .pollInterval(Duration.ofMillis(1))
-          .until(() -> in.read(buffer) > 0 && server.requestsUnderWay() <= 6);
+          .until(() -> in.read(buffer) > 0 && server.requestsInFlight() <= 6);
 
       assertThat(in.readNBytes(10 * LINE.length)).hasSize(10 * LINE.length);
     } finally {
@@ -130,22 +136,22 @@ class StalledClientsTest {
   }
 
   @Test
-  void makeRoomForWhoeverWantsAnAnswerAsAWhole() throws IOException {
+  void evictsStalledClientsToFreeMemoryForBufferedResponses() throws IOException {
     HttpServer server = start(Duration.ofMinutes(10), 2L * (LARGE_BYTES + LINE_BREAK_BYTES));
     List<Socket> stalled = new ArrayList<>();
     try {
       for (int i = 0; i < 6; i++) {
-        stalled.add(ask(server, "/large"));
+        stalled.add(sendGet(server, "/large"));
       }
-      // Those that wait have others closed, until there is room for all that are left.
+      // Requests that wait for memory evict stalled clients until the remaining responses fit.
       await()
           .atMost(Duration.ofSeconds(30))
-          .until(() -> largeAnswers.get() == 6 && server.requestsUnderWay() <= 2);
+          .until(() -> largeResponses.get() == 6 && server.requestsInFlight() <= 2);
 
-      try (Socket reading = ask(server, "/large")) {
-        byte[] head = reading.getInputStream().readNBytes(15);
-        assertThat(new String(head, US_ASCII)).isEqualTo("HTTP/1.1 200 OK");
-        assertThat(reading.getInputStream().readNBytes(LARGE_BYTES)).hasSize(LARGE_BYTES);
+      try (Socket reader = sendGet(server, "/large")) {
+        byte[] statusLine = reader.getInputStream().readNBytes(15);
+        assertThat(new String(statusLine, US_ASCII)).isEqualTo("HTTP/1.1 200 OK");
+        assertThat(reader.getInputStream().readNBytes(LARGE_BYTES)).hasSize(LARGE_BYTES);
       }
     } finally {
       for (Socket socket : stalled) {

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.routing.Route;
-import io.ottla.http.server.RawHttp.Answer;
 import io.ottla.http.server.RawHttp.Exchange;
+import io.ottla.http.server.RawHttp.Response;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
@@ -16,14 +16,14 @@ import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a server says before it has anything to serve, and when it stops. */
+/** Tests the HTTP server's responses during startup and shutdown. */
 @Timeout(60)
 class StartAndStopTest {
-  private static final String OK = " HTTP/1.1\r\nHost: localhost\r\n";
+  private static final String VERSION_AND_HOST = " HTTP/1.1\r\nHost: localhost\r\n";
   private static final HttpServer.Config ANY_PORT = new HttpServer.Config("127.0.0.1", 0);
 
-  /** Says nothing until it is ended. */
-  private static final class Silent implements StreamBody {
+  /** Writes nothing and blocks until it is ended. */
+  private static final class IdleStream implements StreamBody {
     private final CountDownLatch ended = new CountDownLatch(1);
 
     @Override
@@ -41,15 +41,19 @@ class StartAndStopTest {
   }
 
   @Test
-  void saysThatItIsStartingUntilThereIsSomethingToServe() throws IOException {
+  void reportsNotReadyDuringStartup() throws IOException {
     HttpServer server = HttpServer.start(ANY_PORT);
     try {
-      Answer live = RawHttp.exchange(server.port(), "GET /health/live" + OK + "\r\n").only();
-      Answer ready = RawHttp.exchange(server.port(), "GET /health/ready" + OK + "\r\n").only();
-      Answer publish = RawHttp.exchange(server.port(), "POST /events" + OK + "\r\n").only();
+      Response live =
+          RawHttp.exchange(server.port(), "GET /health/live" + VERSION_AND_HOST + "\r\n").only();
+      Response ready =
+          RawHttp.exchange(server.port(), "GET /health/ready" + VERSION_AND_HOST + "\r\n").only();
+      Response publish =
+          RawHttp.exchange(server.port(), "POST /events" + VERSION_AND_HOST + "\r\n").only();
       Exchange browser =
-          RawHttp.exchangeToTheEnd(
-              server.port(), "GET /events" + OK + "Accept: text/event-stream\r\n\r\n");
+          RawHttp.exchangeUntilClosed(
+              server.port(),
+              "GET /events" + VERSION_AND_HOST + "Accept: text/event-stream\r\n\r\n");
 
       assertThat(live.status()).isEqualTo(200);
       assertThat(ready.status()).isEqualTo(503);
@@ -58,8 +62,9 @@ class StartAndStopTest {
       assertThat(publish.header("Retry-After")).isEqualTo("1");
       assertThat(publish.body())
           .contains("\"code\":\"not_ready\"", "\"retriable\":true", "\"appended\":false");
-      // An answer would end a browser's EventSource for good; a closed connection does not.
-      assertThat(browser.answers()).isEmpty();
+      // A browser's EventSource stops permanently on an error status, but reconnects after a closed
+      // connection.
+      assertThat(browser.responses()).isEmpty();
       assertThat(browser.closed()).isTrue();
     } finally {
       server.stop();
@@ -67,29 +72,29 @@ class StartAndStopTest {
   }
 
   @Test
-  void endsStreamsAndGivesUpWhatHasNotArrivedWhenItStops() throws Exception {
-    Silent silent = new Silent();
+  void stopEndsStreamsAndRejectsIncompleteRequests() throws Exception {
+    IdleStream idleStream = new IdleStream();
     HttpServer server =
         HttpServer.start(
             ANY_PORT,
             new RouteTable(
                 List.of(
-                    Route.of("GET", "/events", _ -> Reply.lineStream(silent, Map.of())),
+                    Route.of("GET", "/events", _ -> Reply.lineStream(idleStream, Map.of())),
                     Route.of("POST", "/events", _ -> Reply.noContent()))));
     try (RawHttp stream = new RawHttp(server.port());
         RawHttp slow = new RawHttp(server.port())) {
-      stream.send("GET /events" + OK + "\r\n");
-      slow.send("POST /events" + OK + "Content-Length: 9\r\n\r\nab");
-      await().until(() -> server.requestsUnderWay() == 2);
+      stream.send("GET /events" + VERSION_AND_HOST + "\r\n");
+      slow.send("POST /events" + VERSION_AND_HOST + "Content-Length: 9\r\n\r\nab");
+      await().until(() -> server.requestsInFlight() == 2);
 
       server.stop();
 
-      assertThat(server.requestsUnderWay()).isZero();
-      assertThat(silent.ended.getCount()).isZero();
+      assertThat(server.requestsInFlight()).isZero();
+      assertThat(idleStream.ended.getCount()).isZero();
       assertThat(stream.readUntilClosed().only().status()).isEqualTo(200);
-      Answer answer = slow.readUntilClosed().only();
-      assertThat(answer.status()).isEqualTo(503);
-      assertThat(answer.body()).contains("stopping", "\"retriable\":true", "\"appended\":false");
+      Response response = slow.readUntilClosed().only();
+      assertThat(response.status()).isEqualTo(503);
+      assertThat(response.body()).contains("stopping", "\"retriable\":true", "\"appended\":false");
     }
   }
 }

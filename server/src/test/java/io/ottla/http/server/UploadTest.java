@@ -7,12 +7,12 @@ import static org.awaitility.Awaitility.await;
 
 import io.ottla.http.handler.upload.PostEventLines;
 import io.ottla.http.routing.Route;
-import io.ottla.http.routing.Route.Handling;
-import io.ottla.http.server.RawHttp.Answer;
+import io.ottla.http.routing.Route.BodyHandler;
 import io.ottla.http.server.RawHttp.Exchange;
-import io.ottla.http.wire.head.Media;
+import io.ottla.http.server.RawHttp.Response;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
-import io.ottla.http.wire.response.SlowClients;
+import io.ottla.http.wire.response.SlowClientMonitor;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.service.produce.ProducerSequence;
@@ -33,12 +33,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Uploads of lines, from a client that sends whatever it likes. */
+/** Tests streaming NDJSON uploads with a raw socket client. */
 @Timeout(60)
 class UploadTest {
-  private static final String VALUES = "/events?topic=t&lines=value";
+  private static final String VALUES_PATH = "/events?topic=t&lines=value";
 
-  private FakeStream stream;
+  private FakeProduceStream stream;
   private HttpServer server;
 
   @BeforeEach
@@ -46,20 +46,22 @@ class UploadTest {
     start(Duration.ofSeconds(60), Duration.ofMinutes(5));
   }
 
-  private void start(Duration arrival, Duration silence) {
-    stream = new FakeStream();
+  private void start(Duration requestTimeout, Duration idleTimeout) {
+    stream = new FakeProduceStream();
     Route route =
         Route.of(
             "POST",
             "/events",
             Map.of(
-                Media.LINES,
-                new Handling.OfArriving(new PostEventLines((_, s) -> stream.open(s)))));
+                MediaType.NDJSON,
+                new BodyHandler.Streaming(
+                    new PostEventLines((_, request) -> stream.open(request)))));
     server =
         HttpServer.start(
             new HttpServer.Config("127.0.0.1", 0),
             new RouteTable(List.of(route, Route.of("POST", "/whole", _ -> Reply.noContent()))),
-            new SlowClients.HttpTimeouts(arrival, Duration.ofSeconds(30), silence, 1 << 20));
+            new SlowClientMonitor.HttpTimeouts(
+                requestTimeout, Duration.ofSeconds(30), idleTimeout, 1 << 20));
   }
 
   @AfterEach
@@ -67,7 +69,7 @@ class UploadTest {
     server.stop();
   }
 
-  private static String head(String path, String headers) {
+  private static String requestHead(String path, String headers) {
     return "POST "
         + path
         + " HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/x-ndjson\r\n"
@@ -75,14 +77,14 @@ class UploadTest {
         + "\r\n";
   }
 
-  private Answer post(String path, String body) throws IOException {
+  private Response post(String path, String body) throws IOException {
     return post(path, "", body.getBytes(UTF_8)).only();
   }
 
   private Exchange post(String path, String headers, byte[] body) throws IOException {
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(path, headers + "Content-Length: " + body.length + "\r\n"));
-      return http.send(body).readToEnd();
+      http.send(requestHead(path, headers + "Content-Length: " + body.length + "\r\n"));
+      return http.send(body).readUntilIdle();
     }
   }
 
@@ -103,8 +105,8 @@ class UploadTest {
   }
 
   @Test
-  void commitsEveryLineAndSaysWhere() throws IOException {
-    Answer answer =
+  void commitsEveryLineAndReportsOffsets() throws IOException {
+    Response response =
         post(
             "/events?topic=t",
             """
@@ -117,38 +119,38 @@ class UploadTest {
             {"value":"é"}\
             """);
 
-    assertThat(answer.status()).isEqualTo(201);
-    assertThat(answer.body())
+    assertThat(response.status()).isEqualTo(201);
+    assertThat(response.body())
         .isEqualTo(
             "{\"topic\":\"t\",\"committed\":true,\"count\":4,\"partitions\":{"
                 + "\"0\":{\"first\":0,\"last\":2,\"count\":3},"
                 + "\"2\":{\"first\":0,\"last\":0,\"count\":1}}}");
     assertThat(stream.values).containsExactly("{\"n\":1}", "2", "", "\"é\"");
     assertThat(stream.keys).containsExactly("a", "b", "c", "");
-    assertThat(stream.lines).containsExactly(0L, 3L, 5L, 6L);
+    assertThat(stream.lineNumbers).containsExactly(0L, 3L, 5L, 6L);
     assertThat(stream.finished).isTrue();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"", "\n", " \r\n\n", "\ufeff"})
-  void aBodyWithoutEventsIsACountOfNone(String body) throws IOException {
-    Answer answer = post(VALUES, body);
+  void bodyWithoutEventsReportsCountZero(String body) throws IOException {
+    Response response = post(VALUES_PATH, body);
 
-    assertThat(answer.status()).isEqualTo(201);
-    assertThat(answer.body()).contains("\"count\":0,\"partitions\":{}");
+    assertThat(response.status()).isEqualTo(201);
+    assertThat(response.body()).contains("\"count\":0,\"partitions\":{}");
   }
 
   @Test
-  void takesKeysOutOfValues() throws IOException {
-    Answer answer = post(VALUES + "&key=/u/id&partition=1", "{\"u\":{\"id\":7}}\nnull\n");
+  void extractsKeysFromValues() throws IOException {
+    Response response = post(VALUES_PATH + "&key=/u/id&partition=1", "{\"u\":{\"id\":7}}\nnull\n");
 
-    assertThat(answer.status()).isEqualTo(400);
-    assertThat(answer.body()).contains("\"field\":\"key\"", "\"line\":2", "\"count\":1");
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body()).contains("\"field\":\"key\"", "\"line\":2", "\"count\":1");
     assertThat(stream.keys).containsExactly("7");
   }
 
   @Test
-  void passesOnWhatTheQueryAndHeadersSay() throws IOException {
+  void passesQueryAndHeaderOptionsToService() throws IOException {
     post(
         "/events?topic=t&cluster=c&timeout_ms=77&sequence=5",
         "Producer-Id: 12\r\n",
@@ -161,11 +163,11 @@ class UploadTest {
 
   @ParameterizedTest
   @CsvSource({"'', 10000", "&timeout_ms=1, 1", "&timeout_ms=60000, 60000"})
-  void aPieceMayTakeTenSecondsUnlessTheQuerySaysOtherwise(String query, long timeoutMs)
+  void chunkTimeoutDefaultsToTenSecondsAndCanBeOverridden(String query, long timeoutMs)
       throws IOException {
-    Answer answer = post("/events?topic=t" + query, "{}\n");
+    Response response = post("/events?topic=t" + query, "{}\n");
 
-    assertThat(answer.status()).isEqualTo(201);
+    assertThat(response.status()).isEqualTo(201);
     assertThat(stream.request.timeout()).isEqualTo(Duration.ofMillis(timeoutMs));
   }
 
@@ -188,10 +190,10 @@ class UploadTest {
         "results     | /events?topic=t&results=events",
         "x           | /events?topic=t&x=1"
       })
-  void refusesAQueryBeforeItReadsTheBody(String field, String path) throws IOException {
+  void rejectsInvalidQueryBeforeReadingBody(String field, String path) throws IOException {
     Exchange exchange =
         RawHttp.exchange(
-            server.port(), head(path, "Content-Length: 9\r\nExpect: 100-continue\r\n"));
+            server.port(), requestHead(path, "Content-Length: 9\r\nExpect: 100-continue\r\n"));
 
     assertThat(exchange.only().status()).isEqualTo(400);
     assertThat(exchange.only().body())
@@ -206,31 +208,31 @@ class UploadTest {
     "Producer-Id: x, Producer-Id",
     "Producer-Sequence: -1, Producer-Sequence",
   })
-  void namesTheHeaderThatIsWrong(String header, String field) throws IOException {
-    Answer answer = post("/events?topic=t", header + "\r\n", new byte[0]).only();
+  void reportsInvalidProducerHeader(String header, String field) throws IOException {
+    Response response = post("/events?topic=t", header + "\r\n", new byte[0]).only();
 
-    assertThat(answer.status()).isEqualTo(400);
-    assertThat(answer.body()).contains("\"field\":\"" + field + "\"");
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body()).contains("\"field\":\"" + field + "\"");
   }
 
   @Test
-  void refusesAProducerThatIsSaidTwice() throws IOException {
-    Answer both =
+  void rejectsProducerIdSpecifiedTwice() throws IOException {
+    Response queryAndHeader =
         post("/events?topic=t&producer_id=1&sequence=1", "Producer-Id: 1\r\n", new byte[0]).only();
-    Answer twice =
+    Response repeatedHeader =
         post("/events?topic=t&sequence=1", "Producer-Id: 1\r\nProducer-Id: 1\r\n", new byte[0])
             .only();
 
-    assertThat(both.body()).contains("\"field\":\"producer_id\"");
-    assertThat(twice.body()).contains("\"field\":\"Producer-Id\"");
+    assertThat(queryAndHeader.body()).contains("\"field\":\"producer_id\"");
+    assertThat(repeatedHeader.body()).contains("\"field\":\"Producer-Id\"");
   }
 
   @Test
-  void saysAtOnceThatThereIsNoSuchTopic() throws IOException {
+  void reportsUnknownTopicBeforeReadingBody() throws IOException {
     Exchange exchange =
         RawHttp.exchange(
             server.port(),
-            head("/events?topic=none", "Content-Length: 9\r\nExpect: 100-continue\r\n"));
+            requestHead("/events?topic=none", "Content-Length: 9\r\nExpect: 100-continue\r\n"));
 
     assertThat(exchange.only().status()).isEqualTo(404);
     assertThat(exchange.only().body()).contains("topic_not_found", "\"appended\":false");
@@ -246,25 +248,27 @@ class UploadTest {
         "{\"sequence\":1}                       | invalid_request",
         "[]                                     | invalid_request"
       })
-  void aBadLineStopsTheStreamBehindAllBeforeIt(String bad, String code) throws IOException {
-    Answer answer = post("/events?topic=t", "{\"value\":1}\n\n{\"value\":2}\n" + bad + "\n{}\n");
+  void invalidLineStopsUploadAfterCommittingPrecedingLines(String invalidLine, String code)
+      throws IOException {
+    Response response =
+        post("/events?topic=t", "{\"value\":1}\n\n{\"value\":2}\n" + invalidLine + "\n{}\n");
 
-    assertThat(answer.status()).isBetween(400, 413);
-    assertThat(answer.body())
+    assertThat(response.status()).isBetween(400, 413);
+    assertThat(response.body())
         .contains("\"code\":\"" + code, "\"line\":4", "\"count\":2", "\"appended\":false")
         .contains("\"partitions\":{\"0\":{\"first\":0,\"last\":0,\"count\":1},\"2\":");
     assertThat(stream.values).containsExactly("1", "2");
   }
 
   @Test
-  void cutsLinesWhereverTheBytesAreDivided() throws IOException {
+  void splitsLinesRegardlessOfChunkBoundaries() throws IOException {
     byte[] body =
         "{\"key\":\"é\",\"value\":1}\r\n\n{\"value\":\"\\n\"}\n{\"key\":\"k\"}".getBytes(UTF_8);
     for (int first = 1; first < body.length - 1; first += 2) {
       for (int second = first + 1; second < body.length; second += 7) {
-        stream = new FakeStream();
+        stream = new FakeProduceStream();
         try (RawHttp http = new RawHttp(server.port())) {
-          http.send(head("/events?topic=t", "Transfer-Encoding: chunked\r\n"));
+          http.send(requestHead("/events?topic=t", "Transfer-Encoding: chunked\r\n"));
           http.send(chunk(body, 0, first));
           http.send(chunk(body, first, second));
           http.send(chunk(body, second, body.length));
@@ -272,17 +276,17 @@ class UploadTest {
               "0\r\n\r\nPOST /events HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n");
           Exchange exchange = http.readUntilClosed();
 
-          // The second request shows that the connection stands behind the first one's body.
-          assertThat(exchange.answers()).extracting(Answer::status).containsExactly(201, 400);
+          // The second response shows that the server consumed exactly the first request's body.
+          assertThat(exchange.responses()).extracting(Response::status).containsExactly(201, 400);
         }
         assertThat(stream.values).containsExactly("1", "\"\\n\"", "");
-        assertThat(stream.lines).containsExactly(0L, 2L, 3L);
+        assertThat(stream.lineNumbers).containsExactly(0L, 2L, 3L);
       }
     }
   }
 
   @Test
-  void cutsRandomLinesOfAllSizes() throws IOException {
+  void splitsRandomLinesOfAllSizes() throws IOException {
     Random random = new Random(7);
     List<String> values = new ArrayList<>();
     StringBuilder body = new StringBuilder();
@@ -294,22 +298,22 @@ class UploadTest {
     }
     byte[] bytes = body.toString().getBytes(UTF_8);
 
-    Answer plain = post(VALUES, "", bytes).only();
-    List<String> ofPlain = List.copyOf(stream.values);
-    stream = new FakeStream();
-    Answer zipped = post(VALUES, "Content-Encoding: gzip\r\n", gzip(bytes)).only();
+    Response plain = post(VALUES_PATH, "", bytes).only();
+    List<String> plainValues = List.copyOf(stream.values);
+    stream = new FakeProduceStream();
+    Response gzipped = post(VALUES_PATH, "Content-Encoding: gzip\r\n", gzip(bytes)).only();
 
     assertThat(plain.status()).isEqualTo(201);
-    assertThat(zipped.status()).as(zipped.body()).isEqualTo(201);
-    assertThat(ofPlain).isEqualTo(values);
+    assertThat(gzipped.status()).as(gzipped.body()).isEqualTo(201);
+    assertThat(plainValues).isEqualTo(values);
     assertThat(List.copyOf(stream.values)).isEqualTo(values);
-    await().until(() -> server.bodiesBytes() == 0);
+    await().until(() -> server.reservedRequestBytes() == 0);
   }
 
   @Test
   void commitsALineBeforeTheNextOneIsSent() throws IOException {
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n"));
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n"));
       for (int i = 0; i < 5; i++) {
         http.send("2\r\n" + i + "\n\r\n");
         int expected = i + 1;
@@ -317,72 +321,72 @@ class UploadTest {
       }
       http.send("0\r\n\r\n");
 
-      assertThat(http.readToEnd().only().status()).isEqualTo(201);
+      assertThat(http.readUntilIdle().only().status()).isEqualTo(201);
     }
-    assertThat(stream.pieces).containsOnly(1);
+    assertThat(stream.chunkSizes).containsOnly(1);
   }
 
   @Test
-  void anUploadMayTakeLongerThanOtherRequests() throws IOException {
+  void uploadIsExemptFromRequestTimeout() throws IOException {
     server.stop();
     start(Duration.ofMillis(100), Duration.ofMinutes(5));
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n") + "2\r\n0\n\r\n");
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "2\r\n0\n\r\n");
       await().until(() -> stream.count == 1);
       Exchange slow =
-          RawHttp.exchangeToTheEnd(
+          RawHttp.exchangeUntilClosed(
               server.port(),
               "POST /whole HTTP/1.1\r\nHost: localhost\r\nContent-Length: 9\r\n\r\n");
       http.send("2\r\n1\n\r\n0\r\n\r\n");
 
       assertThat(slow.only().status()).isEqualTo(408);
-      assertThat(http.readToEnd().only().status()).isEqualTo(201);
+      assertThat(http.readUntilIdle().only().status()).isEqualTo(201);
     }
   }
 
   @Test
-  void whoeverIsRefusedAndSaysNoMoreIsLeft() throws IOException {
+  void rejectedUploadEndsIfClientSendsNothingMore() throws IOException {
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head("/events?topic=none", "Content-Length: 9\r\n") + "1\n");
+      http.send(requestHead("/events?topic=none", "Content-Length: 9\r\n") + "1\n");
 
-      assertThat(http.readToEnd().only().status()).isEqualTo(404);
-      await().atMost(Duration.ofSeconds(30)).until(() -> server.requestsUnderWay() == 0);
+      assertThat(http.readUntilIdle().only().status()).isEqualTo(404);
+      await().atMost(Duration.ofSeconds(30)).until(() -> server.requestsInFlight() == 0);
     }
   }
 
   @Test
-  void gathersTheNextPieceWhileOneIsCommitted() throws IOException {
-    stream.gate.drainPermits();
+  void accumulatesNextChunkDuringCommit() throws IOException {
+    stream.appendPermits.drainPermits();
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n"));
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n"));
       http.send("2\r\n0\n\r\n");
-      await().until(() -> stream.gate.hasQueuedThreads());
+      await().until(() -> stream.appendPermits.hasQueuedThreads());
       for (int i = 1; i < 10; i++) {
         http.send("2\r\n" + i + "\n\r\n");
       }
       http.send("0\r\n\r\n");
-      stream.gate.release();
-      await().until(() -> stream.count == 1 && stream.gate.hasQueuedThreads());
-      stream.gate.release(20);
+      stream.appendPermits.release();
+      await().until(() -> stream.count == 1 && stream.appendPermits.hasQueuedThreads());
+      stream.appendPermits.release(20);
 
-      assertThat(http.readToEnd().only().status()).isEqualTo(201);
+      assertThat(http.readUntilIdle().only().status()).isEqualTo(201);
     }
     assertThat(stream.values).hasSize(10);
-    assertThat(stream.pieces.getFirst()).isEqualTo(1);
+    assertThat(stream.chunkSizes.getFirst()).isEqualTo(1);
   }
 
   @Test
-  void aBodyThatIsCutIsCommittedUpToItsLastWholeLine() throws IOException {
+  void truncatedBodyIsCommittedUpToLastCompleteLine() throws IOException {
     for (String framing :
         new String[] {
           "Content-Length: 100\r\n\r\n1\n2\n3",
           "Transfer-Encoding: chunked\r\n\r\n5\r\n1\n2\n3\r\n",
           "Transfer-Encoding: chunked\r\n\r\n9\r\n1\n2\n3"
         }) {
-      stream = new FakeStream();
+      stream = new FakeProduceStream();
       try (RawHttp http = new RawHttp(server.port())) {
-        http.send(head(VALUES, framing).replaceFirst("\r\n$", ""));
-        http.sendNoMore();
+        http.send(requestHead(VALUES_PATH, framing).replaceFirst("\r\n$", ""));
+        http.shutdownOutput();
         Exchange exchange = http.readUntilClosed();
 
         assertThat(exchange.only().status()).isEqualTo(400);
@@ -396,37 +400,39 @@ class UploadTest {
   }
 
   @Test
-  void gzipThatIsCutOrBrokenCommitsWhatItHolds() throws IOException {
-    byte[] zipped = gzip("1\n2\n3\n".getBytes(UTF_8));
-    byte[] broken = zipped.clone();
-    broken[zipped.length - 5] ^= 1; // its size
+  void truncatedOrCorruptGzipCommitsLinesDecodedSoFar() throws IOException {
+    byte[] gzipped = gzip("1\n2\n3\n".getBytes(UTF_8));
+    byte[] corruptBytes = gzipped.clone();
+    corruptBytes[gzipped.length - 5] ^= 1; // last byte of the trailer's CRC-32
     String gzip = "Content-Encoding: gzip\r\n";
 
-    Answer cut = post(VALUES, gzip, java.util.Arrays.copyOf(zipped, zipped.length - 3)).only();
-    Answer wrong = post(VALUES, gzip, broken).only();
-    Answer none = post(VALUES, gzip, "1\n2\n".getBytes(UTF_8)).only();
+    Response truncated =
+        post(VALUES_PATH, gzip, java.util.Arrays.copyOf(gzipped, gzipped.length - 3)).only();
+    Response corrupt = post(VALUES_PATH, gzip, corruptBytes).only();
+    Response notGzip = post(VALUES_PATH, gzip, "1\n2\n".getBytes(UTF_8)).only();
 
-    assertThat(cut.body()).contains("body_incomplete", "\"count\":3", "\"status\":400");
-    assertThat(wrong.body()).contains("invalid_gzip", "\"count\":6", "\"status\":400");
-    assertThat(none.body()).contains("invalid_gzip", "\"appended\":false");
+    assertThat(truncated.body()).contains("body_incomplete", "\"count\":3", "\"status\":400");
+    assertThat(corrupt.body()).contains("invalid_gzip", "\"count\":6", "\"status\":400");
+    assertThat(notGzip.body()).contains("invalid_gzip", "\"appended\":false");
   }
 
   @Test
-  void gzipMembersMayFollowEachOther() throws IOException {
+  void acceptsConcatenatedGzipMembers() throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
     body.writeBytes(gzip("1\n2".getBytes(UTF_8)));
     body.writeBytes(gzip(new byte[0]));
     body.writeBytes(gzip("0\n3\n".getBytes(UTF_8)));
 
-    Answer answer = post(VALUES, "Content-Encoding: x-gzip\r\n", body.toByteArray()).only();
+    Response response =
+        post(VALUES_PATH, "Content-Encoding: x-gzip\r\n", body.toByteArray()).only();
 
-    assertThat(answer.status()).isEqualTo(201);
+    assertThat(response.status()).isEqualTo(201);
     assertThat(stream.values).containsExactly("1", "20", "3");
   }
 
   @Test
-  void aGzipBombIsFoundWhileItIsDecoded() throws IOException {
-    stream.keeps = false;
+  void detectsGzipBombDuringDecompression() throws IOException {
+    stream.retainEvents = false;
     byte[] line = ("\"" + "x".repeat(1 << 20) + "\"\n").getBytes(UTF_8);
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (GZIPOutputStream gzip = new GZIPOutputStream(out)) {
@@ -435,56 +441,56 @@ class UploadTest {
       }
     }
 
-    Answer answer = post(VALUES, "Content-Encoding: gzip\r\n", out.toByteArray()).only();
+    Response response = post(VALUES_PATH, "Content-Encoding: gzip\r\n", out.toByteArray()).only();
 
-    assertThat(answer.status()).isEqualTo(413);
-    assertThat(answer.body()).contains("body_too_large", "\"appended\":false", "\"count\":");
+    assertThat(response.status()).isEqualTo(413);
+    assertThat(response.body()).contains("body_too_large", "\"appended\":false", "\"count\":");
     assertThat(stream.count).isBetween(60L, 200L);
   }
 
   @Test
-  void aLongUploadNeedsNoMoreMemoryThanAShortOne() throws IOException {
-    stream.keeps = false;
+  void longUploadUsesBoundedMemory() throws IOException {
+    stream.retainEvents = false;
     byte[] lines = ("\"" + "x".repeat(1000) + "\"\n").repeat(1000).getBytes(UTF_8);
-    long mostBytes = 0;
+    long maxBytes = 0;
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n"));
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n"));
       for (int i = 0; i < 128; i++) {
         http.send(chunk(lines, 0, lines.length));
-        mostBytes = Math.max(mostBytes, server.bodiesBytes());
+        maxBytes = Math.max(maxBytes, server.reservedRequestBytes());
       }
       http.send("0\r\n\r\n");
 
-      assertThat(http.readToEnd().only().status()).isEqualTo(201);
+      assertThat(http.readUntilIdle().only().status()).isEqualTo(201);
     }
     assertThat(stream.count).isEqualTo(128_000);
-    assertThat(mostBytes).isLessThan(8 << 20);
+    assertThat(maxBytes).isLessThan(8 << 20);
   }
 
   @Test
-  void aLineMayHaveEightMebibytes() throws IOException {
-    stream.keeps = false;
-    String longest = "\"" + "x".repeat(8 * 1024 * 1024 - 2) + "\"";
+  void lineIsLimitedToEightMebibytes() throws IOException {
+    stream.retainEvents = false;
+    String maxLine = "\"" + "x".repeat(8 * 1024 * 1024 - 2) + "\"";
 
-    Answer fits = post(VALUES, "1\n" + longest + "\r\n2\n");
-    long fitting = stream.count;
-    Answer tooLong = post(VALUES, "1\n" + longest.replaceFirst("x", "xx") + "\n2\n");
+    Response atLimit = post(VALUES_PATH, "1\n" + maxLine + "\r\n2\n");
+    long committedCount = stream.count;
+    Response tooLong = post(VALUES_PATH, "1\n" + maxLine.replaceFirst("x", "xx") + "\n2\n");
 
-    assertThat(fits.status()).as(fits.body()).isEqualTo(201);
-    assertThat(fitting).isEqualTo(3);
+    assertThat(atLimit.status()).as(atLimit.body()).isEqualTo(201);
+    assertThat(committedCount).isEqualTo(3);
     assertThat(tooLong.status()).isEqualTo(413);
     assertThat(tooLong.body()).contains("record_too_large", "\"line\":2", "\"appended\":false");
-    await().until(() -> server.bodiesBytes() == 0);
+    await().until(() -> server.reservedRequestBytes() == 0);
   }
 
   @Test
-  void whatIsRefusedIsAnsweredWhileTheClientGoesOnSending() throws IOException {
-    stream.keeps = false;
-    stream.refusesFrom = 0;
-    stream.refusal = ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").possiblyAppended();
+  void returnsErrorWhileClientKeepsSending() throws IOException {
+    stream.retainEvents = false;
+    stream.failAfterEvents = 0;
+    stream.error = ServiceError.of(ErrorCode.NOT_COMMITTED, "injected error").possiblyAppended();
     byte[] lines = "12345\n".repeat(20_000).getBytes(UTF_8);
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n"));
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n"));
       for (int i = 0; i < 100; i++) {
         http.send(chunk(lines, 0, lines.length));
       }
@@ -497,72 +503,77 @@ class UploadTest {
           .contains("not_committed", "\"appended\":\"unknown\"", "\"count\":0,\"partitions\":{}");
       assertThat(exchange.closed()).isTrue();
     }
-    await().until(() -> server.requestsUnderWay() == 0);
-    assertThat(server.bodiesBytes()).isZero();
+    await().until(() -> server.requestsInFlight() == 0);
+    assertThat(server.reservedRequestBytes()).isZero();
   }
 
   @Test
-  void aClientThatIsSilentIsToldAndLeft() throws IOException {
+  void idleUploadTimesOutWith408() throws IOException {
     server.stop();
     start(Duration.ofSeconds(60), Duration.ofMillis(300));
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n") + "4\r\n1\n2\n\r\n");
-      Exchange exchange = http.readToEnd();
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "4\r\n1\n2\n\r\n");
+      Exchange exchange = http.readUntilIdle();
 
       assertThat(exchange.only().status()).isEqualTo(408);
       assertThat(exchange.only().body())
           .contains("request_timeout", "\"count\":2", "\"appended\":false");
     }
-    await().atMost(Duration.ofSeconds(20)).until(() -> server.requestsUnderWay() == 0);
+    await().atMost(Duration.ofSeconds(20)).until(() -> server.requestsInFlight() == 0);
   }
 
   @Test
-  void aServerThatStopsSaysWhatIsCommitted() throws IOException, InterruptedException {
-    Thread stop = Thread.ofVirtual().unstarted(server::stop);
+  void stoppingServerReportsCommittedCount() throws IOException, InterruptedException {
+    Thread stopThread = Thread.ofVirtual().unstarted(server::stop);
     try (RawHttp http = new RawHttp(server.port())) {
-      http.send(head(VALUES, "Transfer-Encoding: chunked\r\n") + "4\r\n1\n2\n\r\n");
+      http.send(requestHead(VALUES_PATH, "Transfer-Encoding: chunked\r\n") + "4\r\n1\n2\n\r\n");
       await().until(() -> stream.count == 2);
-      stop.start();
-      Exchange exchange = http.readToEnd();
+      stopThread.start();
+      Exchange exchange = http.readUntilIdle();
 
       assertThat(exchange.only().status()).isEqualTo(503);
       assertThat(exchange.only().body()).contains("not_ready", "\"count\":2", "\"appended\":false");
     }
-    stop.join();
+    stopThread.join();
   }
 
   @Test
-  void manyStalledUploadsHoldLittleAndOthersGoOn() throws IOException {
+  void stalledUploadsUseBoundedMemoryAndDoNotBlockOthers() throws IOException {
     List<RawHttp> stalled = new ArrayList<>();
-    byte[] begun = ("\"" + "x".repeat(1 << 20)).getBytes(UTF_8);
+    byte[] partialLine = ("\"" + "x".repeat(1 << 20)).getBytes(UTF_8);
     try {
       for (int i = 0; i < 120; i++) {
         RawHttp http = new RawHttp(server.port());
         stalled.add(http);
-        http.send(head(VALUES, "Content-Length: 9000000\r\n"));
-        http.send(begun);
+        http.send(requestHead(VALUES_PATH, "Content-Length: 9000000\r\n"));
+        http.send(partialLine);
       }
-      await().until(() -> server.bodiesBytes() > 48 << 20);
+      await().until(() -> server.reservedRequestBytes() > 48 << 20);
 
-      assertThat(post(VALUES, "1\n2\n").status()).isEqualTo(201);
-      assertThat(server.bodiesBytes()).isLessThanOrEqualTo(96 << 20);
-      await().until(() -> answered(stalled).isPresent());
-      Answer refused = answered(stalled).orElseThrow().readToEnd().answers().getFirst();
-      assertThat(refused.status()).isEqualTo(503);
-      assertThat(refused.header("Retry-After")).isEqualTo("1");
-      assertThat(refused.body()).contains("overloaded", "\"count\":", "\"appended\":false");
+      assertThat(post(VALUES_PATH, "1\n2\n").status()).isEqualTo(201);
+      assertThat(server.reservedRequestBytes()).isLessThanOrEqualTo(96 << 20);
+      await().until(() -> findClientWithResponse(stalled).isPresent());
+      Response rejected =
+          findClientWithResponse(stalled).orElseThrow().readUntilIdle().responses().getFirst();
+      assertThat(rejected.status()).isEqualTo(503);
+      assertThat(rejected.header("Retry-After")).isEqualTo("1");
+      assertThat(rejected.body()).contains("overloaded", "\"count\":", "\"appended\":false");
     } finally {
       for (RawHttp http : stalled) {
         http.close();
       }
     }
-    await().atMost(Duration.ofSeconds(30)).until(() -> server.bodiesBytes() == 0);
+    await().atMost(Duration.ofSeconds(30)).until(() -> server.reservedRequestBytes() == 0);
   }
 
-  /** Returns a client that has an answer. The order in which they came does not say which has. */
-  private static Optional<RawHttp> answered(List<RawHttp> clients) throws IOException {
+  /**
+   * Returns any client that has received a response. Which one is rejected does not follow from the
+   * connection order.
+   */
+  private static Optional<RawHttp> findClientWithResponse(List<RawHttp> clients)
+      throws IOException {
     for (RawHttp http : clients) {
-      if (http.hasUnread()) {
+      if (http.hasUnreadBytes()) {
         return Optional.of(http);
       }
     }

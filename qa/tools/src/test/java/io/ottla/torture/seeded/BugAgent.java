@@ -157,7 +157,7 @@ public final class BugAgent {
   private static void installForDuties(SeededBug bug, Instrumentation in) {
     switch (bug) {
       case REQUEST_GOES_ROUND ->
-          put(in, "io.ottla.http.wire.body.CountedInput", named("isPassed"), Advices.No.class);
+          put(in, "io.ottla.http.wire.body.MeteredConnection", named("isPassed"), Advices.No.class);
       case CALL_REPEATED ->
           put(in, "io.ottla.replication.rpc.PeerClient", named("call"), Advices.Repeat.class);
       case PROMISE_FORGOTTEN ->

@@ -37,17 +37,17 @@ enum SeededBug {
   /** A deposed leader answers reads, as if it had proven that it still leads. */
   PROOF_SKIPPED(
       new Trial.OfDuty(
-          "io.ottla.http.server.RelayedRequestsTest#aNodeThatLeadsNoMoreKeepsItsAnswerToItself")),
+          "io.ottla.http.server.RequestForwardingTest#formerControllerDiscardsItsResponse")),
   /** A round whose answer was lost counts as not appended. The node sends it again, or says so. */
   LOST_ANSWER_TOLD_AS_NOT_APPENDED(new Trial.ThreeNodes(), Anomaly.DUPLICATE, Anomaly.ABORTED_READ),
   /** A publish whose answer was lost between two nodes is sent to the next leader. */
   PUBLISH_PASSED_ON_TWICE(
       new Trial.OfDuty(
-          "io.ottla.http.server.RelayedRequestsTest"
-              + "#aPublishWhoseAnswerIsLostIsUnknownAndNotSentAgain")),
+          "io.ottla.http.server.RequestForwardingTest"
+              + "#publishWithLostResponseReportsUnknownOutcomeAndIsNotRetried")),
   /** A request that another node has passed on is passed on again. */
   REQUEST_GOES_ROUND(
-      new Trial.OfDuty("io.ottla.http.server.RelayedRequestsTest#aRequestIsPassedOnOnlyOnce")),
+      new Trial.OfDuty("io.ottla.http.server.RequestForwardingTest#requestIsForwardedOnlyOnce")),
   /** A call to another node is repeated when its answer is lost. */
   CALL_REPEATED(
       new Trial.OfDuty(

@@ -12,53 +12,55 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * The newest entries of this process' audit log, in memory. The changes and the refusals have a
- * bound each, so that a caller who is refused again and again does not displace the changes.
- * Thread-safe.
+ * An in-memory buffer of this process's most recent audit log entries. Changes and denied requests
+ * are bounded separately, so that repeated denials cannot evict the changes. Thread-safe.
  */
 public final class AuditEntries {
-  /** The number of entries of each kind that are kept. Their texts are short. */
-  static final int MOST_OF_A_KIND = 1_000;
+  /** The number of entries retained per kind. Each entry is small. */
+  static final int MAX_ENTRIES_PER_KIND = 1_000;
 
   private final Instant since = Instant.now().truncatedTo(ChronoUnit.MILLIS);
 
-  /** The entries of each kind, the oldest first. Guarded by this. */
-  private final Map<AuditKind, Deque<NumberedEntry>> kept = new EnumMap<>(AuditKind.class);
+  /** The entries of each kind, oldest first. Guarded by {@code this}. */
+  private final Map<AuditKind, Deque<SequencedEntry>> entriesByKind =
+      new EnumMap<>(AuditKind.class);
 
-  /** The number of the next entry. Guarded by this. */
-  private long next;
+  /** Guarded by {@code this}. */
+  private long nextSequence;
 
-  /** An entry with its place among all entries, as clocks may jump. */
-  private record NumberedEntry(long number, AuditEntry entry) {}
+  /**
+   * An entry with a sequence number. Timestamps cannot order entries, because the clock may jump.
+   */
+  private record SequencedEntry(long sequence, AuditEntry entry) {}
 
-  /** Creates a list without entries. */
+  /** Creates an empty buffer. */
   public AuditEntries() {
     for (AuditKind outcome : AuditKind.values()) {
-      kept.put(outcome, new ArrayDeque<>());
+      entriesByKind.put(outcome, new ArrayDeque<>());
     }
   }
 
-  /** The time from which on entries were kept. */
+  /** Returns the time at which recording started. */
   Instant since() {
     return since;
   }
 
-  /** Adds an entry. The oldest of its kind is forgotten if there are too many. */
+  /** Adds an entry, evicting the oldest entry of the same kind if the limit is reached. */
   public synchronized void add(AuditEntry entry) {
-    Deque<NumberedEntry> ofKind = kept.get(entry.outcome());
-    if (ofKind.size() == MOST_OF_A_KIND) {
-      ofKind.removeFirst();
+    Deque<SequencedEntry> entries = entriesByKind.get(entry.outcome());
+    if (entries.size() == MAX_ENTRIES_PER_KIND) {
+      entries.removeFirst();
     }
-    ofKind.addLast(new NumberedEntry(next++, entry));
+    entries.addLast(new SequencedEntry(nextSequence++, entry));
   }
 
-  /** Returns the newest entries of these kinds, at most {@code most} of them, the newest first. */
-  synchronized List<AuditEntry> newest(Set<AuditKind> outcomes, int most) {
+  /** Returns up to {@code maxEntries} entries of the given kinds, newest first. */
+  synchronized List<AuditEntry> newest(Set<AuditKind> outcomes, int maxEntries) {
     return outcomes.stream()
-        .flatMap(outcome -> kept.get(outcome).stream())
-        .sorted(Comparator.comparingLong(NumberedEntry::number).reversed())
-        .limit(most)
-        .map(NumberedEntry::entry)
+        .flatMap(outcome -> entriesByKind.get(outcome).stream())
+        .sorted(Comparator.comparingLong(SequencedEntry::sequence).reversed())
+        .limit(maxEntries)
+        .map(SequencedEntry::entry)
         .toList();
   }
 }

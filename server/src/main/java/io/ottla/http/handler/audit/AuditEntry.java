@@ -4,14 +4,15 @@ import com.fasterxml.jackson.annotation.JsonValue;
 import java.time.Instant;
 
 /**
- * An entry of the audit log. Its texts are as the log has them, and hold no secrets. Immutable.
+ * An audit log entry. The values are exactly those that are logged, and contain no secrets.
+ * Immutable.
  *
- * @param outcome whether the caller was refused; the log has it as the entry's message
- * @param caller the caller's name, or {@code -} if it is not known
- * @param credential the part of the caller's credentials that is no secret
- * @param remote the address of the client
- * @param fields the JSON of a change, or its beginning; empty if there is none
- * @param status the status of the answer
+ * @param outcome whether the request was denied; used as the log message
+ * @param caller the principal's name, or {@code -} if unknown
+ * @param credential the non-secret identifier of the credentials
+ * @param remote the client's address
+ * @param fields the JSON body of a change, possibly truncated; empty if there is none
+ * @param status the response status
  */
 public record AuditEntry(
     Instant time,
@@ -25,9 +26,9 @@ public record AuditEntry(
     int status) {
   /** The two kinds of entries. */
   public enum AuditKind {
-    /** An operator or administrator has changed something, or has tried to. */
+    /** An operator or administrator made or attempted a change. */
     CHANGED("changed"),
-    /** The request was refused because of its caller. */
+    /** The request failed authentication or authorization. */
     DENIED("denied");
 
     private final String text;
@@ -36,7 +37,7 @@ public record AuditEntry(
       this.text = text;
     }
 
-    /** The name of this kind in the log and in answers. */
+    /** Returns the name used in the log and in HTTP responses. */
     @JsonValue
     public String text() {
       return text;

@@ -21,9 +21,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** The routes about who calls, and who has called. Thread-safe. */
+/** Routes that return the current principal and the audit log. Thread-safe. */
 public final class CallerRoutes {
-  private static final int DEFAULT_ENTRIES = 100;
+  private static final int DEFAULT_MAX_ENTRIES = 100;
 
   private final AuditEntries entries;
   private final int node;
@@ -35,59 +35,67 @@ public final class CallerRoutes {
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/caller", this::describe).needs(new Permission.Known()).ofNode(),
-        Route.listing("/audit", this::audit).needs(ADMINISTER));
+        Route.of("GET", "/caller", this::describe)
+            .requires(new Permission.Authenticated())
+            .onAnyNode(),
+        Route.listing("/audit", this::audit).requires(ADMINISTER));
   }
 
   /**
-   * The answer.
+   * The response of {@code GET /caller}.
    *
-   * @param rights a role, grants, or both, as the settings take them; empty if the caller may do
-   *     nothing
+   * @param rights the role and grants, in configuration syntax; empty if the principal has no
+   *     permissions
    */
   record CallerJson(String name, String authentication, List<String> rights) {}
 
-  /** {@code GET /caller}: who sends the request, and what this caller may do. */
+  /** {@code GET /caller}: returns the authenticated principal and its permissions. */
   private Reply describe(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    Principal caller = request.principal();
+    Principal principal = request.principal();
     return Reply.json(
         200,
-        new CallerJson(caller.name(), caller.authentication().text(), texts(caller.permissions())));
+        new CallerJson(
+            principal.name(),
+            principal.authentication().text(),
+            formatPermissions(principal.permissions())));
   }
 
-  private static List<String> texts(Permissions rights) {
+  private static List<String> formatPermissions(Permissions permissions) {
     return Stream.concat(
-            rights.role().stream().map(Role::text), rights.grants().stream().map(Grant::toString))
+            permissions.role().stream().map(Role::text),
+            permissions.grants().stream().map(Grant::toString))
         .toList();
   }
 
   /**
-   * The answer.
+   * The response of {@code GET /audit}.
    *
-   * @param node the number of the node that has these entries
-   * @param since the time at which this node began to keep entries
+   * @param node the id of the node that recorded the entries
+   * @param since the time at which that node started recording
    */
   record AuditJson(int node, Instant since, List<AuditEntry> entries) {}
 
   /**
-   * {@code GET /audit}: the newest entries of this node's audit log, as far as they are in memory.
+   * {@code GET /audit}: returns the most recent entries from this node's in-memory audit buffer.
    */
   private Reply audit(Request request) throws InvalidJsonException {
     Fields fields = request.fields(Set.of("max_entries", "outcome"));
-    int most =
-        fields.integer("max_entries", 1, AuditEntries.MOST_OF_A_KIND).orElse(DEFAULT_ENTRIES);
-    List<AuditEntry> newest = entries.newest(outcomes(fields), most);
+    int maxEntries =
+        fields
+            .integer("max_entries", 1, AuditEntries.MAX_ENTRIES_PER_KIND)
+            .orElse(DEFAULT_MAX_ENTRIES);
+    List<AuditEntry> newest = entries.newest(parseOutcomes(fields), maxEntries);
     return Reply.json(200, new AuditJson(node, entries.since(), newest));
   }
 
-  private static Set<AuditKind> outcomes(Fields fields) throws InvalidJsonException {
-    Optional<String> wanted = fields.text("outcome");
-    if (wanted.isEmpty()) {
+  private static Set<AuditKind> parseOutcomes(Fields fields) throws InvalidJsonException {
+    Optional<String> filter = fields.text("outcome");
+    if (filter.isEmpty()) {
       return EnumSet.allOf(AuditKind.class);
     }
     return Arrays.stream(AuditKind.values())
-        .filter(outcome -> outcome.text().equals(wanted.get()))
+        .filter(outcome -> outcome.text().equals(filter.get()))
         .findAny()
         .map(Set::of)
         .orElseThrow(() -> fields.invalid("outcome", "must be one of changed, denied"));

@@ -12,7 +12,7 @@ import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.Route;
 import io.ottla.http.wire.body.StreamingRequestBody;
-import io.ottla.http.wire.head.Media;
+import io.ottla.http.wire.head.MediaType;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.http.wire.response.StreamBody;
 import io.ottla.http.wire.response.StreamOutput;
@@ -34,32 +34,32 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** The routes of backups. Thread-safe. */
+/** Backup and restore routes. Thread-safe. */
 public final class BackupRoutes {
   private static final KnownFields BACKUP_FIELDS =
       KnownFields.of(Set.of("topics", "max_bytes_per_second"));
-  private static final long LEAST_RATE = 1024;
-  private static final long DEFAULT_RATE = 64L << 20;
+  private static final long MIN_BYTES_PER_SECOND = 1024;
+  private static final long DEFAULT_BYTES_PER_SECOND = 64L << 20;
   private static final KnownFields RESTORE_FIELDS =
       KnownFields.of(Set.of("cluster", "topics", "as", "commits"));
 
-  /** The interval at which a restore checks whether its client is silent. */
-  private static final long LOOK_MS = 500;
+  /** How often a restore checks for an idle client or server shutdown. */
+  private static final long CHECK_INTERVAL_MS = 500;
 
-  private final Services use;
+  private final Services services;
 
-  public BackupRoutes(Services use) {
-    this.use = use;
+  public BackupRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/cluster/{name}/backup", this::backup).needs(OPERATE),
+        Route.of("GET", "/cluster/{name}/backup", this::backup).requires(OPERATE),
         Route.of(
                 "POST",
                 "/restore",
-                Map.of(Media.BYTES, new Route.Handling.OfArriving(this::restore)))
-            .needs(OPERATE));
+                Map.of(MediaType.BYTES, new Route.BodyHandler.Streaming(this::restore)))
+            .requires(OPERATE));
   }
 
   /**
@@ -68,14 +68,14 @@ public final class BackupRoutes {
   private Reply backup(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
     Fields fields = request.fields(BACKUP_FIELDS);
-    var wanted =
+    var backupRequest =
         new BackupCluster.BackupRequest(
             request.pathParameter(0),
-            topics(fields),
+            parseTopics(fields),
             fields
-                .longInteger("max_bytes_per_second", LEAST_RATE, Long.MAX_VALUE)
-                .orElse(DEFAULT_RATE));
-    ClusterBackup backup = orProblem(use.backupCluster().open(wanted));
+                .longInteger("max_bytes_per_second", MIN_BYTES_PER_SECOND, Long.MAX_VALUE)
+                .orElse(DEFAULT_BYTES_PER_SECOND));
+    ClusterBackup backup = orProblem(services.backupCluster().open(backupRequest));
     return Reply.archive(backup.fileName(), new BackupBody(backup));
   }
 
@@ -86,16 +86,16 @@ public final class BackupRoutes {
       List<String> leftOut,
       @JsonInclude(JsonInclude.Include.NON_EMPTY) List<String> missingQueues) {}
 
-  /** {@code POST /restore}: restores topics from the backup in the body, while it arrives. */
+  /** {@code POST /restore}: restores topics from a backup that is streamed in the request body. */
   private Reply restore(Request request, StreamingRequestBody body)
       throws InvalidJsonException, ProblemException, InterruptedException {
     Fields fields = request.queryFields(RESTORE_FIELDS);
-    var wanted =
+    var restoreRequest =
         new RestoreBackup.RestoreRequest(
-            fields.text("cluster"), topics(fields), fields.text("as"), fields.bool("commits"));
-    CompletableFuture<ServiceResult<RestoreResult>> answer = new CompletableFuture<>();
-    body.readBy(() -> run(wanted, body, answer));
-    RestoreResult restored = orProblem(await(answer, body));
+            fields.text("cluster"), parseTopics(fields), fields.text("as"), fields.bool("commits"));
+    CompletableFuture<ServiceResult<RestoreResult>> future = new CompletableFuture<>();
+    body.readAsync(() -> runRestore(restoreRequest, body, future));
+    RestoreResult restored = orProblem(awaitRestore(future, body));
     return Reply.json(
         201,
         new RestoredJson(
@@ -106,62 +106,63 @@ public final class BackupRoutes {
             restored.missingQueues()));
   }
 
-  private void run(
-      RestoreBackup.RestoreRequest wanted,
+  private void runRestore(
+      RestoreBackup.RestoreRequest restoreRequest,
       StreamingRequestBody body,
-      CompletableFuture<ServiceResult<RestoreResult>> answer) {
+      CompletableFuture<ServiceResult<RestoreResult>> future) {
     try {
-      answer.complete(use.restoreBackup().restore(wanted, new BodyInput(body)));
+      future.complete(services.restoreBackup().restore(restoreRequest, new BodyInputStream(body)));
     } catch (IOException | RuntimeException | Error e) {
-      answer.completeExceptionally(e);
+      future.completeExceptionally(e);
     }
   }
 
-  private static ServiceResult<RestoreResult> await(
-      CompletableFuture<ServiceResult<RestoreResult>> answer, StreamingRequestBody body)
+  private static ServiceResult<RestoreResult> awaitRestore(
+      CompletableFuture<ServiceResult<RestoreResult>> future, StreamingRequestBody body)
       throws ProblemException, InterruptedException {
     try {
       while (true) {
         try {
-          return answer.get(LOOK_MS, TimeUnit.MILLISECONDS);
+          return future.get(CHECK_INTERVAL_MS, TimeUnit.MILLISECONDS);
         } catch (TimeoutException e) {
-          if (body.mustEnd()) {
+          if (body.isServerStopping()) {
             throw new ProblemException(Problem.STOPPING);
           }
-          if (body.isSilent() && !body.isWhole()) {
+          if (body.isIdleTimedOut() && !body.isComplete()) {
             throw new ProblemException(
-                Problem.of(408, "request_timeout", "Nothing has arrived for too long."));
+                Problem.of(
+                    408, "request_timeout", "Timed out waiting for more of the request body."));
           }
         }
       }
     } catch (ExecutionException e) {
-      if (e.getCause() instanceof BodyInput.BodyException broken) {
-        throw new ProblemException(broken.problem());
+      if (e.getCause() instanceof BodyInputStream.BodyException bodyFailure) {
+        throw new ProblemException(bodyFailure.problem());
       }
-      throw new IllegalStateException("a restore failed", e.getCause());
+      throw new IllegalStateException("restore failed", e.getCause());
     } finally {
       body.abandon();
     }
   }
 
-  /** Returns the names in the field {@code topics}; an empty list if the field was not given. */
-  private static List<String> topics(Fields fields) throws InvalidJsonException {
+  /** Parses the comma-separated {@code topics} field. Returns an empty list if it is absent. */
+  private static List<String> parseTopics(Fields fields) throws InvalidJsonException {
     Optional<String> text = fields.text("topics");
     if (text.isEmpty()) {
       return List.of();
     }
     List<String> names = List.of(text.get().split(",", -1));
     if (names.contains("")) {
-      throw fields.invalid("topics", "must be names of topics with commas between them");
+      throw fields.invalid("topics", "must be a comma-separated list of topic names");
     }
     return names;
   }
 
-  /** The body of a request as a stream. Has one owner. */
-  private static final class BodyInput extends InputStream {
+  /** Adapts a request body to an {@link InputStream}. Not thread-safe. */
+  private static final class BodyInputStream extends InputStream {
     private final StreamingRequestBody body;
 
-    /** Signals that the body cannot be read to its end. */
+    /** Thrown if the body cannot be read completely. */
     static final class BodyException extends IOException {
       private static final long serialVersionUID = 1L;
 
@@ -177,34 +178,34 @@ public final class BackupRoutes {
       }
     }
 
-    BodyInput(StreamingRequestBody body) {
+    BodyInputStream(StreamingRequestBody body) {
       this.body = body;
     }
 
     @Override
     public int read() throws IOException {
-      byte[] one = new byte[1];
-      int count = read(one, 0, 1);
-      return count < 0 ? -1 : one[0] & 0xff;
+      byte[] buffer = new byte[1];
+      int count = read(buffer, 0, 1);
+      return count < 0 ? -1 : buffer[0] & 0xff;
     }
 
     @Override
-    public int read(byte[] into, int from, int length) throws IOException {
+    public int read(byte[] buffer, int from, int length) throws IOException {
       if (length == 0) {
         return 0;
       }
       try {
-        return body.read(into, from, length);
+        return body.read(buffer, from, length);
       } catch (ProblemException e) {
         throw new BodyException(e.problem());
       }
     }
   }
 
-  /** A backup as the body of an answer. */
+  /** Streams a backup as a response body. */
   private static final class BackupBody implements StreamBody {
     private final ClusterBackup backup;
-    private boolean whole;
+    private boolean complete;
 
     BackupBody(ClusterBackup backup) {
       this.backup = backup;
@@ -212,12 +213,12 @@ public final class BackupRoutes {
 
     @Override
     public void writeTo(StreamOutput out) throws IOException, InterruptedException {
-      whole = backup.writeTo(new Output(out));
+      complete = backup.writeTo(new FlushingOutputStream(out));
     }
 
     @Override
-    public boolean isWhole() {
-      return whole;
+    public boolean isComplete() {
+      return complete;
     }
 
     @Override
@@ -230,14 +231,14 @@ public final class BackupRoutes {
       backup.close();
     }
 
-    /** Sends what is written in pieces, so that little is held for a slow client. */
-    private static final class Output extends OutputStream {
-      private static final int PIECE_BYTES = 128 * 1024;
+    /** Flushes after every chunk, to bound the memory buffered for a slow client. */
+    private static final class FlushingOutputStream extends OutputStream {
+      private static final int CHUNK_BYTES = 128 * 1024;
 
       private final StreamOutput out;
-      private int gatheredBytes;
+      private int bufferedBytes;
 
-      private Output(StreamOutput out) {
+      private FlushingOutputStream(StreamOutput out) {
         this.out = out;
       }
 
@@ -248,11 +249,11 @@ public final class BackupRoutes {
 
       @Override
       public void write(byte[] bytes, int from, int count) throws IOException {
-        for (int at = from; at < from + count; at += PIECE_BYTES) {
-          int end = Math.min(at + PIECE_BYTES, from + count);
-          out.write(bytes, at, end);
-          gatheredBytes += end - at;
-          if (gatheredBytes >= PIECE_BYTES) {
+        for (int position = from; position < from + count; position += CHUNK_BYTES) {
+          int end = Math.min(position + CHUNK_BYTES, from + count);
+          out.write(bytes, position, end);
+          bufferedBytes += end - position;
+          if (bufferedBytes >= CHUNK_BYTES) {
             flush();
           }
         }
@@ -261,7 +262,7 @@ public final class BackupRoutes {
       @Override
       public void flush() throws IOException {
         out.flush();
-        gatheredBytes = 0;
+        bufferedBytes = 0;
       }
     }
   }

@@ -1,6 +1,6 @@
 /**
- * The routes for backups: one streams a backup of a cluster, and one restores topics from it. They
- * only turn requests into calls and bytes into bytes.
+ * Routes that stream a backup of a cluster and restore topics from a backup. They only adapt HTTP
+ * requests and bodies to the backup services.
  */
 @NullMarked
 package io.ottla.http.handler.backup;

@@ -12,11 +12,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Joins the console's scripts into {@code bundle.js} and its style sheets into {@code bundle.css},
- * so that a browser asks for two files. One owner.
+ * Bundles the console's scripts into {@code bundle.js} and its style sheets into {@code
+ * bundle.css}, so that a browser loads them in two requests. Not thread-safe.
  *
- * <p>Each module becomes a function that returns its exports. A module may import names on one
- * line, and export functions, classes and constants. Other forms and cycles are refused.
+ * <p>Each module is wrapped in a function that returns its exports. Only single-line named imports,
+ * and exported functions, classes and constants are supported. Other syntax and circular imports
+ * are rejected.
  */
 final class Bundle {
   private static final List<String> LIBRARIES =
@@ -29,7 +30,7 @@ final class Bundle {
 
   private final Map<String, byte[]> sources;
   private final StringBuilder script = new StringBuilder();
-  private final Set<String> begun = new HashSet<>();
+  private final Set<String> visited = new HashSet<>();
   private final Set<String> added = new HashSet<>();
 
   private Bundle(Map<String, byte[]> sources) {
@@ -37,50 +38,50 @@ final class Bundle {
   }
 
   /**
-   * Returns the files by name, with the two bundles in place of all scripts and style sheets.
+   * Returns the files by name, with all scripts and style sheets replaced by the two bundles.
    *
-   * @throws IllegalStateException if a file is missing, or a module cannot be joined
+   * @throws IllegalStateException if a file is missing or a module cannot be bundled
    */
   static Map<String, byte[]> of(Map<String, byte[]> sources) {
     Bundle bundle = new Bundle(sources);
     Map<String, byte[]> files = new HashMap<>(sources);
     files.keySet().removeIf(name -> name.endsWith(".js") || name.endsWith(".css"));
-    files.put("bundle.js", bundle.script().getBytes(UTF_8));
+    files.put("bundle.js", bundle.buildScript().getBytes(UTF_8));
     files.put(
-        "bundle.css", (bundle.text("uPlot.min.css") + bundle.text("app.css")).getBytes(UTF_8));
+        "bundle.css", (bundle.source("uPlot.min.css") + bundle.source("app.css")).getBytes(UTF_8));
     return files;
   }
 
-  private String script() {
+  private String buildScript() {
     for (String library : LIBRARIES) {
-      script.append(text(library).replaceAll("//# sourceMappingURL=.*", "")).append('\n');
+      script.append(source(library).replaceAll("//# sourceMappingURL=.*", "")).append('\n');
     }
     script.append("const modules = {};\n");
-    add("app.js");
+    addModule("app.js");
     return script.toString();
   }
 
-  /** Adds a module after those that it imports. */
-  private void add(String name) {
+  /** Appends a module, preceded by its dependencies. */
+  private void addModule(String name) {
     if (added.contains(name)) {
       return;
     }
-    if (!begun.add(name)) {
-      throw new IllegalStateException("the console's imports have a cycle at " + name);
+    if (!visited.add(name)) {
+      throw new IllegalStateException("import cycle in console module " + name);
     }
     List<String> lines = new ArrayList<>();
     List<String> exports = new ArrayList<>();
-    for (String line : text(name).lines().toList()) {
-      Matcher imported = IMPORT.matcher(line);
-      Matcher exported = EXPORT.matcher(line);
-      if (imported.matches()) {
-        add(imported.group(2));
-        lines.add(imported.replaceFirst("const $1 = modules['$2'];"));
-      } else if (exported.matches()) {
-        exports.add(exported.group(1));
+    for (String line : source(name).lines().toList()) {
+      Matcher importMatcher = IMPORT.matcher(line);
+      Matcher exportMatcher = EXPORT.matcher(line);
+      if (importMatcher.matches()) {
+        addModule(importMatcher.group(2));
+        lines.add(importMatcher.replaceFirst("const $1 = modules['$2'];"));
+      } else if (exportMatcher.matches()) {
+        exports.add(exportMatcher.group(1));
         lines.add(line.substring("export ".length()));
       } else if (line.startsWith("import ") || line.startsWith("export ")) {
-        throw new IllegalStateException("cannot bundle this line of " + name + ": " + line);
+        throw new IllegalStateException("unsupported import or export in " + name + ": " + line);
       } else {
         lines.add(line);
       }
@@ -91,10 +92,10 @@ final class Bundle {
     added.add(name);
   }
 
-  private String text(String name) {
+  private String source(String name) {
     byte[] bytes = sources.get(name);
     if (bytes == null) {
-      throw new IllegalStateException("the console lacks its file " + name);
+      throw new IllegalStateException("console file not found: " + name);
     }
     return new String(bytes, UTF_8);
   }

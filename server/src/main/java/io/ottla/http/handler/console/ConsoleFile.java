@@ -9,15 +9,14 @@ import java.util.zip.CRC32C;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * A file of the console. Immutable, as nobody writes to its bytes.
+ * A static file of the console. Callers must not modify the arrays.
  *
- * @param contentType its media type
- * @param zipped the same bytes, compressed as gzip
- * @param tag its entity tag (RFC 9110, 8.8.3); another content has another one. It is weak, since
- *     both forms have the same
+ * @param gzipped the gzip-compressed content
+ * @param etag the entity tag (RFC 9110, 8.8.3), derived from the content. It is weak because the
+ *     compressed and uncompressed representations have the same tag
  */
 @SuppressWarnings("ArrayRecordComponent")
-record ConsoleFile(String contentType, byte[] bytes, byte[] zipped, String tag) {
+record ConsoleFile(String contentType, byte[] bytes, byte[] gzipped, String etag) {
   private static final Map<String, String> CONTENT_TYPES =
       Map.of(
           "html", ContentTypes.HTML,
@@ -26,28 +25,33 @@ record ConsoleFile(String contentType, byte[] bytes, byte[] zipped, String tag) 
           "svg", ContentTypes.SVG,
           "txt", ContentTypes.TEXT);
 
-  /** Returns a file. Its name's ending says which type it has, and has to be known. */
+  /**
+   * Creates a file, deriving the content type from its extension.
+   *
+   * @throws IllegalStateException if the extension is unknown or the file is in a subdirectory
+   */
   static ConsoleFile of(String name, byte[] bytes) {
     String contentType = CONTENT_TYPES.get(name.substring(name.lastIndexOf('.') + 1));
     if (contentType == null || name.contains("/")) {
-      throw new IllegalStateException("the console has a file that cannot be served: " + name);
+      throw new IllegalStateException(
+          "console file has an unknown extension or is in a subdirectory: " + name);
     }
     CRC32C checksum = new CRC32C();
     checksum.update(bytes);
     return new ConsoleFile(
         contentType,
         bytes,
-        zip(bytes),
+        gzip(bytes),
         "W/\"%08x-%x\"".formatted(checksum.getValue(), bytes.length));
   }
 
-  private static byte[] zip(byte[] bytes) {
-    ByteArrayOutputStream zipped = new ByteArrayOutputStream();
-    try (GZIPOutputStream out = new GZIPOutputStream(zipped)) {
+  private static byte[] gzip(byte[] bytes) {
+    ByteArrayOutputStream gzipped = new ByteArrayOutputStream();
+    try (GZIPOutputStream out = new GZIPOutputStream(gzipped)) {
       out.write(bytes);
     } catch (IOException e) {
-      throw new UncheckedIOException("a write to memory cannot fail", e);
+      throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
     }
-    return zipped.toByteArray();
+    return gzipped.toByteArray();
   }
 }

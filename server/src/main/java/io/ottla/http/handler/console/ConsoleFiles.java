@@ -17,47 +17,47 @@ import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
 /**
- * All files of the console, in memory. They are whatever lies beside {@code index.html} on the
- * class path, so no list has to name them. Scripts and style sheets are served as a {@link Bundle}.
- * Immutable.
+ * An in-memory copy of the console's files. Every class path resource in the directory of {@code
+ * index.html} is loaded, so there is no file list to maintain. Scripts and style sheets are served
+ * as a {@link Bundle}. Immutable.
  */
 public final class ConsoleFiles {
-  /** The name of the page itself. */
-  static final String PAGE = "index.html";
+  static final String INDEX_PAGE = "index.html";
 
   private static final String DIRECTORY = "io/ottla/console/";
 
   private final Map<String, ConsoleFile> files;
 
   private ConsoleFiles(Map<String, byte[]> contents) {
-    Map<String, ConsoleFile> served = new HashMap<>();
-    Bundle.of(contents).forEach((name, bytes) -> served.put(name, ConsoleFile.of(name, bytes)));
-    this.files = Map.copyOf(served);
+    Map<String, ConsoleFile> filesByName = new HashMap<>();
+    Bundle.of(contents)
+        .forEach((name, bytes) -> filesByName.put(name, ConsoleFile.of(name, bytes)));
+    this.files = Map.copyOf(filesByName);
   }
 
   /**
-   * Reads the files from the class path, which has them in a directory or a jar.
+   * Loads the files from a directory or jar on the class path.
    *
-   * @throws IllegalStateException if there are none, or if one is in a subdirectory or of an
+   * @throws IllegalStateException if the files are missing, or one is in a subdirectory or has an
    *     unknown type
    */
-  public static ConsoleFiles ofClassPath() {
-    URL page = ConsoleFiles.class.getClassLoader().getResource(DIRECTORY + PAGE);
+  public static ConsoleFiles loadFromClassPath() {
+    URL page = ConsoleFiles.class.getClassLoader().getResource(DIRECTORY + INDEX_PAGE);
     if (page == null) {
-      throw new IllegalStateException("the program lacks the files of its console");
+      throw new IllegalStateException("console files not found on the class path");
     }
     try {
       return new ConsoleFiles(
           page.openConnection() instanceof JarURLConnection jar
-              ? inJar(jar)
-              : inDirectory(Path.of(URI.create(page.toString())).getParent()));
+              ? readJar(jar)
+              : readDirectory(Path.of(URI.create(page.toString())).getParent()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  private static Map<String, byte[]> inJar(JarURLConnection connection) throws IOException {
-    // Else the jar would be the class loader's, and could not be closed.
+  private static Map<String, byte[]> readJar(JarURLConnection connection) throws IOException {
+    // A cached JarFile is shared with the class loader and must not be closed.
     connection.setUseCaches(false);
     Map<String, byte[]> files = new HashMap<>();
     try (JarFile jar = connection.getJarFile()) {
@@ -75,10 +75,10 @@ public final class ConsoleFiles {
     return files;
   }
 
-  private static Map<String, byte[]> inDirectory(Path directory) throws IOException {
+  private static Map<String, byte[]> readDirectory(Path directory) throws IOException {
     Map<String, byte[]> files = new HashMap<>();
-    try (Stream<Path> found = Files.walk(directory)) {
-      for (Path file : found.filter(Files::isRegularFile).toList()) {
+    try (Stream<Path> paths = Files.walk(directory)) {
+      for (Path file : paths.filter(Files::isRegularFile).toList()) {
         String name = directory.relativize(file).toString();
         files.put(name, Files.readAllBytes(file));
       }
@@ -86,7 +86,7 @@ public final class ConsoleFiles {
     return files;
   }
 
-  /** Returns a file by its name; empty if there is none. */
+  /** Returns the file with the given name, or empty if there is none. */
   Optional<ConsoleFile> file(String name) {
     return Optional.ofNullable(files.get(name));
   }

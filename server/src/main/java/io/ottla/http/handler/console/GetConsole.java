@@ -12,14 +12,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * {@code GET /console}, {@code GET /docs} and {@code GET /console/{file}}: the console's page, and
- * a file that it loads. Browsers may keep both, but ask each time whether there is a newer one.
+ * Serves the console page at {@code GET /console} and {@code GET /docs}, and its assets at {@code
+ * GET /console/{file}}. Browsers may cache the responses but must revalidate them on each use.
  */
 public final class GetConsole implements RequestHandler {
-  /**
-   * The page runs only this server's scripts and styles, and sends requests only to this server.
-   */
-  private static final String POLICY =
+  /** Restricts the page's scripts, styles and requests to this server. */
+  private static final String CONTENT_SECURITY_POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:;"
           + " connect-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -35,30 +33,30 @@ public final class GetConsole implements RequestHandler {
     List<String> path = request.pathParameters();
     ConsoleFile file =
         files
-            .file(path.isEmpty() ? ConsoleFiles.PAGE : path.getFirst())
+            .file(path.isEmpty() ? ConsoleFiles.INDEX_PAGE : path.getFirst())
             .orElseThrow(
                 () ->
                     new ProblemException(
                         Problem.of(404, "route_not_found", "The console has no such file.")));
-    boolean isKnown = request.headers().list("If-None-Match").contains(file.tag());
-    return (isKnown ? Reply.notModified() : whole(file, request))
-        .with(
+    boolean etagMatches = request.headers().list("If-None-Match").contains(file.etag());
+    return (etagMatches ? Reply.notModified() : contentReply(file, request))
+        .withHeaders(
             Map.of(
                 "Vary",
                 "Accept-Encoding",
                 "Cache-Control",
                 "no-cache",
                 "Content-Security-Policy",
-                POLICY,
+                CONTENT_SECURITY_POLICY,
                 "ETag",
-                file.tag(),
+                file.etag(),
                 "Referrer-Policy",
                 "no-referrer"));
   }
 
-  private static Reply whole(ConsoleFile file, Request request) {
-    return Gzip.isWanted(request.headers())
-        ? Reply.bytes(file.contentType(), file.zipped()).with("Content-Encoding", "gzip")
+  private static Reply contentReply(ConsoleFile file, Request request) {
+    return Gzip.isAccepted(request.headers())
+        ? Reply.bytes(file.contentType(), file.gzipped()).withHeader("Content-Encoding", "gzip")
         : Reply.bytes(file.contentType(), file.bytes());
   }
 }

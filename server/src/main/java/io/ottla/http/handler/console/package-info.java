@@ -1,6 +1,6 @@
 /**
- * The files of the console in a browser, from the module {@code console}. Used by the table of
- * routes.
+ * Serves the web console's static files, which come from the {@code console} module. Used by the
+ * route table.
  */
 @NullMarked
 package io.ottla.http.handler.console;

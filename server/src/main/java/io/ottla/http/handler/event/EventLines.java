@@ -8,15 +8,16 @@ import io.ottla.storage.record.StoredRecord;
 import java.util.List;
 
 /**
- * The events of a batch as JSON, one per line. The lines are made once per batch and shared by all
- * who read them. Of a large batch, only the requested lines are made, each time. Immutable.
+ * The events of a record batch, encoded as newline-delimited JSON. The encoding is cached on the
+ * batch and shared by all readers. Large batches are not cached: each read encodes only the events
+ * it needs. Immutable.
  *
  * <pre>{@code
- * event LF event LF …      ends[i] is the position of the LF behind event firstIndex + i
+ * event LF event LF …      ends[i] is the position of the LF after event firstIndex + i
  * }</pre>
  */
 final class EventLines {
-  private static final int BYTES_AROUND_EVENT = 128;
+  private static final int EVENT_OVERHEAD_BYTES = 128;
 
   private final byte[] bytes;
   private final int firstIndex;
@@ -29,49 +30,49 @@ final class EventLines {
   }
 
   /**
-   * Returns the lines of the run's events. Makes them now if the batch does not have them yet.
+   * Returns lines that cover the run's events, encoding them if they are not cached.
    *
-   * @param text see {@link EventJson#writeEventLine}; such lines are made for each reader, as few
-   *     want them
+   * @param asText see {@link EventJson#writeEventLine}; this variant is rarely requested and is
+   *     never cached
    */
-  static EventLines of(RecordRun run, NamedPartition partition, boolean text) {
-    return text || run.batch().isLarge()
-        ? make(run.records(), run.from(), partition, text)
+  static EventLines of(RecordRun run, NamedPartition partition, boolean asText) {
+    return asText || run.batch().isLarge()
+        ? encode(run.records(), run.from(), partition, asText)
         : run.batch()
-            .encoded(EventLines.class, batch -> make(batch.records(), 0, partition, false));
+            .encoded(EventLines.class, batch -> encode(batch.records(), 0, partition, false));
   }
 
-  private static EventLines make(
-      List<StoredRecord> records, int firstIndex, NamedPartition partition, boolean text) {
+  private static EventLines encode(
+      List<StoredRecord> records, int firstIndex, NamedPartition partition, boolean asText) {
     int sizeBytes = 0;
     for (StoredRecord record : records) {
       sizeBytes +=
-          BYTES_AROUND_EVENT
+          EVENT_OVERHEAD_BYTES
               + (record.key() == null ? 0 : record.key().remaining())
               + (record.value() == null ? 0 : record.value().remaining());
     }
     JsonBuffer out = new JsonBuffer(sizeBytes);
-    byte[] start = EventJson.startOf(partition.topic(), partition.partition());
+    byte[] prefix = EventJson.eventPrefix(partition.topic(), partition.partition());
     int[] ends = new int[records.size()];
     for (int i = 0; i < ends.length; i++) {
-      EventJson.writeEventLine(out, start, records.get(i), text);
+      EventJson.writeEventLine(out, prefix, records.get(i), asText);
       ends[i] = out.lengthBytes();
       out.raw('\n');
     }
     return new EventLines(out.array(), firstIndex, ends);
   }
 
-  /** The array that {@link #start} and {@link #end} point into. */
+  /** Returns the array that {@link #start} and {@link #end} index into. */
   byte[] bytes() {
     return bytes;
   }
 
-  /** The position at which the event with that index in the batch begins. */
+  /** Returns the start position of the event with the given index in the batch. */
   int start(int index) {
     return index == firstIndex ? 0 : ends[index - firstIndex - 1] + 1;
   }
 
-  /** The position of the LF behind the event with that index in the batch. */
+  /** Returns the position of the LF after the event with the given index in the batch. */
   int end(int index) {
     return ends[index - firstIndex];
   }

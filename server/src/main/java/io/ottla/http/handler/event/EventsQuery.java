@@ -23,14 +23,15 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
 
-/** The parameters of a {@code GET /events}. Immutable. */
+/** The parameters of a {@code GET /events} request. Immutable. */
 final class EventsQuery {
   /**
-   * The parameter that replaces the header of that name, for libraries that cannot set the header.
+   * An alternative to the {@code Last-Event-ID} header, for client libraries that cannot set
+   * headers.
    */
   private static final String LAST_EVENT_ID = "lastEventId";
 
-  private static final Set<String> KNOWN =
+  private static final Set<String> FIELDS =
       Set.of(
           "topic",
           "topic_id",
@@ -54,7 +55,7 @@ final class EventsQuery {
           "cursors",
           "text",
           LAST_EVENT_ID);
-  private static final List<String> OF_CONSUMERS =
+  private static final List<String> CONSUMER_FIELDS =
       List.of(
           "consumer_id",
           "group",
@@ -64,10 +65,10 @@ final class EventsQuery {
           "auto_commit_interval_ms",
           "session_timeout_ms",
           "paused");
-  private static final Set<String> KNOWN_OF_PARTITION = Set.of("topic", "partition");
-  private static final int DEFAULT_EVENTS = 500;
+  private static final Set<String> PARTITION_FIELDS = Set.of("topic", "partition");
+  private static final int DEFAULT_MAX_EVENTS = 500;
   private static final int MAX_EVENTS = 100_000;
-  private static final int DEFAULT_BYTES = 1024 * 1024;
+  private static final int DEFAULT_MAX_BYTES = 1024 * 1024;
   private static final int MAX_BYTES = 16 * 1024 * 1024;
 
   private static final int DEFAULT_COMMIT_INTERVAL_MS = 1_000;
@@ -75,105 +76,109 @@ final class EventsQuery {
   private static final int MIN_SESSION_TIMEOUT_MS = 1_000;
   private static final int MAX_SESSION_TIMEOUT_MS = 3_600_000;
 
-  private static final int STREAM_EVENTS = 10_000;
+  private static final int DEFAULT_STREAM_EVENTS = 10_000;
 
   /**
-   * The approximate size of what a stream holds for a client that stalls. A larger size would
-   * hardly be faster.
+   * Roughly how much a stream buffers for a stalled client. Larger values barely improve
+   * throughput.
    */
-  private static final int STREAM_BYTES = 128 * 1024;
+  private static final int DEFAULT_STREAM_BYTES = 128 * 1024;
 
   private final Fields fields;
-  private final EventsForm form;
+  private final ResponseFormat format;
   private final String lastEventId;
   private final Request request;
 
-  private EventsQuery(Fields fields, EventsForm form, String lastEventId, Request request) {
+  private EventsQuery(Fields fields, ResponseFormat format, String lastEventId, Request request) {
     this.fields = fields;
-    this.form = form;
+    this.format = format;
     this.lastEventId = lastEventId;
     this.request = request;
   }
 
-  static EventsQuery read(Request request) throws InvalidJsonException, ProblemException {
-    Fields fields = request.fields(KNOWN);
-    EventsForm form = EventsForm.of(request.accept(), fields);
-    String inQuery = fields.text(LAST_EVENT_ID).orElse("");
-    if (form != EventsForm.SERVER_SENT_EVENTS) {
-      if (!inQuery.isEmpty()) {
+  static EventsQuery parse(Request request) throws InvalidJsonException, ProblemException {
+    Fields fields = request.fields(FIELDS);
+    ResponseFormat format = ResponseFormat.negotiate(request.accept(), fields);
+    String queryId = fields.text(LAST_EVENT_ID).orElse("");
+    if (format != ResponseFormat.SERVER_SENT_EVENTS) {
+      if (!queryId.isEmpty()) {
         throw InvalidJsonException.field(
-            LAST_EVENT_ID, "\"lastEventId\" belongs to answers in text/event-stream.");
+            LAST_EVENT_ID, "\"lastEventId\" requires Accept: text/event-stream.");
       }
-      return new EventsQuery(fields, form, "", request);
+      return new EventsQuery(fields, format, "", request);
     }
-    String inHeader = request.lastEventId().trim();
-    return new EventsQuery(fields, form, inHeader.isEmpty() ? inQuery : inHeader, request);
+    String headerId = request.lastEventId().trim();
+    return new EventsQuery(fields, format, headerId.isEmpty() ? queryId : headerId, request);
   }
 
-  EventsForm form() {
-    return form;
+  ResponseFormat format() {
+    return format;
   }
 
-  /** Returns whether the client wants lines with cursors between the events. */
-  boolean wantsCursors() throws InvalidJsonException {
-    boolean wanted = fields.bool("cursors").orElse(false);
-    if (wanted && form != EventsForm.LINES && form != EventsForm.LINE_STREAM) {
+  /** Returns whether the client requested cursor lines between the events. */
+  boolean includeCursors() throws InvalidJsonException {
+    boolean requested = fields.bool("cursors").orElse(false);
+    if (requested && format != ResponseFormat.LINES && format != ResponseFormat.LINE_STREAM) {
       throw InvalidJsonException.field(
-          "cursors", "\"cursors\" belongs to answers in application/x-ndjson.");
+          "cursors", "\"cursors\" requires Accept: application/x-ndjson.");
     }
-    return wanted;
+    return requested;
   }
 
-  /** Returns whether the client wants values that are text, but not JSON, as text. */
-  boolean wantsText() throws InvalidJsonException {
+  /** Returns whether values that are text but not JSON should be returned as text. */
+  boolean valuesAsText() throws InvalidJsonException {
     return fields.bool("text").orElse(false);
   }
 
   /** Returns whether this query reads a partition without a consumer. */
-  boolean isOfPartition() {
+  boolean isPartitionRead() {
     return fields.has("partition") || fields.has("offset");
   }
 
   private ReadLimits limits() throws InvalidJsonException {
-    boolean follows = form.follows();
+    boolean isStreaming = format.isStreaming();
     int maxBytes =
-        fields.integer("max_bytes", 1, MAX_BYTES).orElse(follows ? STREAM_BYTES : DEFAULT_BYTES);
+        fields
+            .integer("max_bytes", 1, MAX_BYTES)
+            .orElse(isStreaming ? DEFAULT_STREAM_BYTES : DEFAULT_MAX_BYTES);
     return new ReadLimits(
         fields
             .integer("max_events", 1, MAX_EVENTS)
-            .orElse(follows ? STREAM_EVENTS : DEFAULT_EVENTS),
-        follows ? Math.min(maxBytes, DEFAULT_BYTES) : maxBytes,
+            .orElse(isStreaming ? DEFAULT_STREAM_EVENTS : DEFAULT_MAX_EVENTS),
+        isStreaming ? Math.min(maxBytes, DEFAULT_MAX_BYTES) : maxBytes,
         fields.maxWait(),
-        request.memory().answer());
+        request.memory().response());
   }
 
   FetchRequest fetchRequest() throws InvalidJsonException {
     if (!fields.has("partition")) {
       throw InvalidJsonException.field(
-          "partition", "\"offset\" needs a \"partition\": every partition counts its own.");
+          "partition", "\"offset\" requires \"partition\", because offsets are per partition.");
     }
-    for (String field : OF_CONSUMERS) {
+    for (String field : CONSUMER_FIELDS) {
       if (fields.has(field)) {
         throw InvalidJsonException.field(
             field,
-            "\"partition\" reads without a consumer, so that \"" + field + "\" has no meaning.");
+            "\""
+                + field
+                + "\" cannot be combined with \"partition\", which reads without a consumer.");
       }
     }
     OptionalLong offset = fields.longInteger("offset", 0, Long.MAX_VALUE);
     Optional<StartFrom> from = fields.startFrom("from");
     if (offset.isPresent() && from.isPresent()) {
-      throw InvalidJsonException.field("from", "\"from\" stands instead of \"offset\".");
+      throw InvalidJsonException.field("from", "\"from\" cannot be combined with \"offset\".");
     }
     if (!lastEventId.isEmpty()) {
-      offset = OptionalLong.of(offsetOf(lastEventId));
+      offset = OptionalLong.of(parseOffset(lastEventId));
       from = Optional.empty();
     }
     if (offset.isEmpty() && from.isEmpty()) {
       from = Optional.of(new StartFrom.Earliest());
     }
-    if (fields.has("until") && form == EventsForm.SERVER_SENT_EVENTS) {
+    if (fields.has("until") && format == ResponseFormat.SERVER_SENT_EVENTS) {
       throw fields.invalid(
-          "until", "does not work with text/event-stream; use application/x-ndjson");
+          "until", "is not supported with text/event-stream; use application/x-ndjson");
     }
     return new FetchRequest(
         fields.text("cluster"),
@@ -190,35 +195,37 @@ final class EventsQuery {
     Optional<String> text = fields.text("topic_id");
     try {
       Optional<UUID> id = text.map(UUID::fromString);
-      if (id.map(UUID::toString).equals(text.map(given -> given.toLowerCase(Locale.ROOT)))) {
+      if (id.map(UUID::toString).equals(text.map(value -> value.toLowerCase(Locale.ROOT)))) {
         return id;
       }
     } catch (IllegalArgumentException e) {
-      // refused below
+      // rejected below
     }
-    throw fields.invalid("topic_id", "must be the id of a topic, as answers have it");
+    throw fields.invalid("topic_id", "must be a topic id (UUID) from a previous response");
   }
 
-  private static long offsetOf(String lastEventId) throws InvalidJsonException {
+  private static long parseOffset(String lastEventId) throws InvalidJsonException {
     try {
       long offset = Long.parseLong(lastEventId);
       if (offset >= 0) {
         return offset;
       }
     } catch (NumberFormatException e) {
-      // refused below
+      // rejected below
     }
     throw InvalidJsonException.field(
-        "Last-Event-ID", "\"Last-Event-ID\" must be the id of one of this stream's events.");
+        "Last-Event-ID", "\"Last-Event-ID\" must be an event id from this stream.");
   }
 
   PollRequest pollRequest() throws InvalidJsonException {
     if (fields.has("topic_id")) {
       throw InvalidJsonException.field(
-          "topic_id", "\"topic_id\" needs a \"partition\": a consumer's cursor has it already.");
+          "topic_id",
+          "\"topic_id\" requires \"partition\". A consumer's cursor already identifies the"
+              + " topic.");
     }
     if (fields.has("until")) {
-      throw fields.invalid("until", "needs a \"partition\": a consumer reads without an end");
+      throw fields.invalid("until", "requires \"partition\"; it is not supported for consumers");
     }
     OptionalLong consumerId = fields.longInteger("consumer_id", 1, Long.MAX_VALUE);
     Optional<String> topic = fields.text("topic");
@@ -253,31 +260,31 @@ final class EventsQuery {
 
   private Set<NamedPartition> paused() throws InvalidJsonException {
     Set<NamedPartition> paused = new HashSet<>();
-    for (Fields one : fields.objects("paused", KNOWN_OF_PARTITION)) {
-      OptionalInt partition = one.partition();
+    for (Fields entry : fields.objects("paused", PARTITION_FIELDS)) {
+      OptionalInt partition = entry.partition();
       if (partition.isEmpty()) {
-        throw one.missing("partition");
+        throw entry.missing("partition");
       }
-      paused.add(new NamedPartition(one.requiredText("topic"), partition.getAsInt()));
+      paused.add(new NamedPartition(entry.requiredText("topic"), partition.getAsInt()));
     }
-    if (!paused.isEmpty() && form.follows()) {
-      throw fields.invalid("paused", "has no meaning for a stream");
+    if (!paused.isEmpty() && format.isStreaming()) {
+      throw fields.invalid("paused", "is not supported for streams");
     }
     return paused;
   }
 
-  /** The forms in which events are answered. */
-  enum EventsForm {
+  /** The response formats of {@code GET /events}. */
+  enum ResponseFormat {
     /** One JSON document. */
     JSON,
-    /** One event per line, for the events that are there already. */
+    /** One event per line, in a single bounded response. */
     LINES,
-    /** One event per line, as events come. */
+    /** One event per line, streamed as events are published. */
     LINE_STREAM,
-    /** Server-sent events, as events come. */
+    /** Server-sent events, streamed as events are published. */
     SERVER_SENT_EVENTS;
 
-    private static final Map<EventsForm, Set<String>> NAMES =
+    private static final Map<ResponseFormat, Set<String>> MEDIA_TYPES =
         Map.of(
             JSON, Set.of("application/json"),
             LINES,
@@ -288,17 +295,17 @@ final class EventsQuery {
                     "application/x-jsonlines"),
             SERVER_SENT_EVENTS, Set.of("text/event-stream"));
 
-    /** The order of preference for a client that accepts several forms equally. */
-    private static final List<EventsForm> USUAL = List.of(JSON, LINES, SERVER_SENT_EVENTS);
+    /** The server's order of preference among formats that the client accepts equally. */
+    private static final List<ResponseFormat> PREFERENCE = List.of(JSON, LINES, SERVER_SENT_EVENTS);
 
-    private static final List<EventsForm> USUAL_TO_FOLLOW =
+    private static final List<ResponseFormat> FOLLOW_PREFERENCE =
         List.of(LINES, SERVER_SENT_EVENTS, JSON);
 
     /**
      * An element of the {@code Accept} header.
      *
-     * @param type a range such as {@code text/*}, in lower case
-     * @param quality a number from 0 to 1; 0 means that the type is not wanted
+     * @param type a lower-case media range, such as {@code text/*}
+     * @param quality the weight from 0 to 1, where 0 means not acceptable
      */
     private record MediaRange(String type, double quality) {
       static MediaRange of(String element) {
@@ -307,13 +314,13 @@ final class EventsQuery {
         for (int i = 1; i < parts.length; i++) {
           String parameter = parts[i].trim();
           if (parameter.startsWith("q=")) {
-            quality = qualityOf(parameter.substring(2));
+            quality = parseQuality(parameter.substring(2));
           }
         }
         return new MediaRange(parts[0].trim(), quality);
       }
 
-      private static double qualityOf(String text) {
+      private static double parseQuality(String text) {
         try {
           return Double.parseDouble(text);
         } catch (NumberFormatException e) {
@@ -322,36 +329,35 @@ final class EventsQuery {
       }
 
       /**
-       * Returns 0 if this range does not include the type; else a number that is higher for a
-       * narrower range.
+       * Returns how specifically this range matches a media type, from 3 (exact) to 0 (no match).
        */
-      int fit(String name) {
-        if (type.equals(name)) {
+      int specificity(String mediaType) {
+        if (type.equals(mediaType)) {
           return 3;
         }
-        if (type.endsWith("/*") && name.startsWith(type.substring(0, type.length() - 1))) {
+        if (type.endsWith("/*") && mediaType.startsWith(type.substring(0, type.length() - 1))) {
           return 2;
         }
         return type.equals("*/*") ? 1 : 0;
       }
     }
 
-    /** Returns whether the answer goes on as events come. */
-    boolean follows() {
+    /** Returns whether the response stays open and delivers new events. */
+    boolean isStreaming() {
       return this == LINE_STREAM || this == SERVER_SENT_EVENTS;
     }
 
     /**
-     * Returns the form with the highest quality. If several forms have it, the first in the header
-     * wins. A range for one type counts before a range for all types.
+     * Selects the format with the highest quality value. Ties go to the one listed first in the
+     * header. A specific media range takes precedence over a wildcard.
      *
-     * <p>Helidon's {@code ServerRequestHeaders.bestAccepted} does not know the client's order. It
-     * lets a range for all types bring back a type of quality 0, and refuses a header with an empty
+     * <p>Helidon's {@code ServerRequestHeaders.bestAccepted} is unsuitable: it ignores the client's
+     * order, lets a wildcard override a type with quality 0, and rejects headers with an empty
      * element.
      *
-     * @param accept the header (RFC 9110, 12.5.1); empty for any form
+     * @param accept the {@code Accept} header (RFC 9110, 12.5.1); empty accepts any format
      */
-    static EventsForm of(String accept, Fields fields)
+    static ResponseFormat negotiate(String accept, Fields fields)
         throws InvalidJsonException, ProblemException {
       boolean follow = fields.bool("follow").orElse(false);
       List<MediaRange> ranges = new ArrayList<>();
@@ -360,10 +366,10 @@ final class EventsQuery {
           ranges.add(MediaRange.of(element));
         }
       }
-      EventsForm chosen = ranges.isEmpty() ? (follow ? LINES : JSON) : null;
+      ResponseFormat selected = ranges.isEmpty() ? (follow ? LINES : JSON) : null;
       MediaRange best = new MediaRange("", 0);
-      for (EventsForm form : follow ? USUAL_TO_FOLLOW : USUAL) {
-        MediaRange range = rangeOf(form, ranges);
+      for (ResponseFormat format : follow ? FOLLOW_PREFERENCE : PREFERENCE) {
+        MediaRange range = bestRange(format, ranges);
         boolean better =
             range.quality() > best.quality()
                 || (range.quality() == best.quality()
@@ -371,48 +377,51 @@ final class EventsQuery {
                     && ranges.indexOf(range) < ranges.indexOf(best));
         if (better) {
           best = range;
-          chosen = form;
+          selected = format;
         }
       }
-      if (chosen == null) {
+      if (selected == null) {
         throw new ProblemException(
             Problem.of(
                 406,
                 "not_acceptable",
-                "Events are answered as application/json, application/x-ndjson or"
+                "The Accept header must allow application/json, application/x-ndjson or"
                     + " text/event-stream."));
       }
-      return chosen.following(follow, fields);
+      return selected.applyFollow(follow, fields);
     }
 
-    /** Returns the narrowest range that includes a form; a range of quality 0 if none does. */
-    private static MediaRange rangeOf(EventsForm form, List<MediaRange> ranges) {
-      MediaRange closest = new MediaRange("", 0);
-      int closestFit = 0;
+    /**
+     * Returns the narrowest range that matches the format, or a range with quality 0 if none does.
+     */
+    private static MediaRange bestRange(ResponseFormat format, List<MediaRange> ranges) {
+      MediaRange best = new MediaRange("", 0);
+      int bestSpecificity = 0;
       for (MediaRange range : ranges) {
-        for (String name : NAMES.get(form)) {
-          if (range.fit(name) > closestFit) {
-            closest = range;
-            closestFit = range.fit(name);
+        for (String mediaType : MEDIA_TYPES.get(format)) {
+          if (range.specificity(mediaType) > bestSpecificity) {
+            best = range;
+            bestSpecificity = range.specificity(mediaType);
           }
         }
       }
-      return closest;
+      return best;
     }
 
-    private EventsForm following(boolean follow, Fields fields) throws InvalidJsonException {
+    private ResponseFormat applyFollow(boolean follow, Fields fields) throws InvalidJsonException {
       return switch (this) {
         case JSON -> {
           if (follow) {
             throw InvalidJsonException.field(
-                "follow", "\"follow\" needs application/x-ndjson or text/event-stream.");
+                "follow", "\"follow\" requires Accept: application/x-ndjson or text/event-stream.");
           }
           yield JSON;
         }
         case LINES, LINE_STREAM -> follow ? LINE_STREAM : LINES;
         case SERVER_SENT_EVENTS -> {
           if (fields.has("follow") && !follow) {
-            throw InvalidJsonException.field("follow", "text/event-stream always follows.");
+            throw InvalidJsonException.field(
+                "follow", "\"follow\" cannot be false with text/event-stream.");
           }
           yield SERVER_SENT_EVENTS;
         }

@@ -21,20 +21,24 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * {@code GET /events}: reads a partition if {@code partition} is given, else the next events of a
- * consumer. The answer is a document, lines or a stream. The fields may stand in the query or in a
- * JSON body.
+ * Handles {@code GET /events}: fetches from a partition if {@code partition} is set, and otherwise
+ * polls a consumer. The response is a JSON document, NDJSON or a stream. Parameters may be passed
+ * in the query string or in a JSON body.
  */
 public final class GetEvents implements RequestHandler {
-  private final Reads reads;
+  private final EventReader reader;
 
-  /** The ways to read events. */
-  public interface Reads {
-    /** Reads without a consumer. */
+  /** The read operations that this handler delegates to. */
+  public interface EventReader {
+    /** Fetches from a partition without a consumer. */
     ServiceResult<FetchResult> fetch(FetchRequest request) throws InterruptedException;
 
-    /** Reads a consumer's next events, while {@code caller} waits for them. */
-    ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller)
+    /**
+     * Polls a consumer's next events.
+     *
+     * @param client signals if the client disconnects during the wait
+     */
+    ServiceResult<PollResult> poll(PollRequest request, WaitingClient client)
         throws InterruptedException;
 
     /** Opens a stream of a partition's events, without a consumer. */
@@ -44,52 +48,54 @@ public final class GetEvents implements RequestHandler {
     ServiceResult<EventStream> stream(PollRequest request) throws InterruptedException;
   }
 
-  /** Creates a handler that reads events through {@code reads}. */
-  public GetEvents(Reads reads) {
-    this.reads = reads;
+  /** Creates a handler that reads events through {@code reader}. */
+  public GetEvents(EventReader reader) {
+    this.reader = reader;
   }
 
   @Override
   public Reply handle(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    EventsQuery query = EventsQuery.read(request);
-    boolean cursors = query.wantsCursors();
-    return switch (query.form()) {
-      case JSON -> document(query, request.caller());
+    EventsQuery query = EventsQuery.parse(request);
+    boolean includeCursors = query.includeCursors();
+    return switch (query.format()) {
+      case JSON -> readAsJson(query, request.client());
       case LINES ->
-          query.isOfPartition()
-              ? fetchedLines(query, cursors)
-              : polledLines(query, request.caller(), cursors);
+          query.isPartitionRead()
+              ? fetchAsLines(query, includeCursors)
+              : pollAsLines(query, request.client(), includeCursors);
       case LINE_STREAM -> {
-        request.streams().beginStream();
-        EventStream stream = RequestHandler.orProblem(open(query));
+        request.streamLimit().beginStream();
+        EventStream stream = RequestHandler.orProblem(openStream(query));
         yield Reply.lineStream(
-            new StreamedEvents(stream, new NdjsonFormat(cursors, query.wantsText())),
-            consumerOf(stream));
+            new StreamedEvents(stream, new NdjsonFormat(includeCursors, query.valuesAsText())),
+            consumerHeaders(stream));
       }
       case SERVER_SENT_EVENTS -> {
-        request.streams().beginStream();
-        EventStream stream = openedOrPassing(open(query));
+        request.streamLimit().beginStream();
+        EventStream stream = orErrorStream(openStream(query));
         yield Reply.eventStream(
-            new StreamedEvents(stream, new SseFormat(query.wantsText())), consumerOf(stream));
+            new StreamedEvents(stream, new SseFormat(query.valuesAsText())),
+            consumerHeaders(stream));
       }
     };
   }
 
-  private Reply document(EventsQuery query, WaitingClient caller)
+  private Reply readAsJson(EventsQuery query, WaitingClient client)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    boolean text = query.wantsText();
+    boolean asText = query.valuesAsText();
     return Reply.json(
         200,
-        query.isOfPartition()
-            ? ReadJson.fetched(RequestHandler.orProblem(reads.fetch(query.fetchRequest())), text)
-            : ReadJson.polled(
-                RequestHandler.orProblem(reads.poll(query.pollRequest(), caller)), text));
+        query.isPartitionRead()
+            ? ReadJson.encodeFetch(
+                RequestHandler.orProblem(reader.fetch(query.fetchRequest())), asText)
+            : ReadJson.encodePoll(
+                RequestHandler.orProblem(reader.poll(query.pollRequest(), client)), asText));
   }
 
-  private Reply fetchedLines(EventsQuery query, boolean cursors)
+  private Reply fetchAsLines(EventsQuery query, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    FetchResult result = RequestHandler.orProblem(reads.fetch(query.fetchRequest()));
+    FetchResult result = RequestHandler.orProblem(reader.fetch(query.fetchRequest()));
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("Ottla-Next-Offset", Long.toString(result.nextOffset()));
     headers.put("Ottla-Topic-Id", result.topicId().toString());
@@ -99,46 +105,47 @@ public final class GetEvents implements RequestHandler {
     if (!result.fromLeader()) {
       headers.put("Ottla-Leader", "false");
     }
-    return Reply.lines(ReadLines.fetched(result, cursors, query.wantsText()), headers);
+    return Reply.lines(
+        ReadLines.encodeFetch(result, includeCursors, query.valuesAsText()), headers);
   }
 
-  private Reply polledLines(EventsQuery query, WaitingClient caller, boolean cursors)
+  private Reply pollAsLines(EventsQuery query, WaitingClient client, boolean includeCursors)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    PollResult result = RequestHandler.orProblem(reads.poll(query.pollRequest(), caller));
+    PollResult result = RequestHandler.orProblem(reader.poll(query.pollRequest(), client));
     Map<String, String> headers = new LinkedHashMap<>();
     headers.put("Ottla-Consumer-Id", Long.toString(result.consumerId()));
     headers.put("Ottla-Cursor", result.cursor());
-    return Reply.lines(ReadLines.polled(result, cursors, query.wantsText()), headers);
+    return Reply.lines(ReadLines.encodePoll(result, includeCursors, query.valuesAsText()), headers);
   }
 
-  private ServiceResult<EventStream> open(EventsQuery query)
+  private ServiceResult<EventStream> openStream(EventsQuery query)
       throws InvalidJsonException, InterruptedException {
-    return query.isOfPartition()
-        ? reads.stream(query.fetchRequest())
-        : reads.stream(query.pollRequest());
+    return query.isPartitionRead()
+        ? reader.stream(query.fetchRequest())
+        : reader.stream(query.pollRequest());
   }
 
-  private static EventStream openedOrPassing(ServiceResult<EventStream> opened)
+  private static EventStream orErrorStream(ServiceResult<EventStream> result)
       throws ProblemException {
-    return opened instanceof ServiceResult.Rejected<EventStream>(ServiceError refusal)
-            && refusal.code().retriable()
-            && !refusal.requiresForwarding()
-        ? new RefusedStream(refusal)
-        : RequestHandler.orProblem(opened);
+    return result instanceof ServiceResult.Rejected<EventStream>(ServiceError error)
+            && error.code().retriable()
+            && !error.requiresForwarding()
+        ? new ErrorStream(error)
+        : RequestHandler.orProblem(result);
   }
 
-  private static Map<String, String> consumerOf(EventStream stream) {
+  private static Map<String, String> consumerHeaders(EventStream stream) {
     return stream.consumerId().isPresent()
         ? Map.of("Ottla-Consumer-Id", Long.toString(stream.consumerId().getAsLong()))
         : Map.of();
   }
 
   /**
-   * A stream that could not be opened for a reason that passes. A browser's {@code EventSource}
-   * gives up for good when the answer is an error, but comes back when a stream ends. So this
-   * stream tells the reason and ends. Immutable.
+   * A stream that reports a retriable error and ends. A browser's {@code EventSource} stops
+   * permanently after an HTTP error status but reconnects when a stream ends, so retriable errors
+   * are sent in the stream. Immutable.
    */
-  private record RefusedStream(ServiceError refusal) implements EventStream {
+  private record ErrorStream(ServiceError error) implements EventStream {
     @Override
     public OptionalLong consumerId() {
       return OptionalLong.empty();
@@ -151,7 +158,7 @@ public final class GetEvents implements RequestHandler {
 
     @Override
     public ServiceResult<Chunk> next(Duration maxWait) {
-      return ServiceResult.rejected(refusal);
+      return ServiceResult.rejected(error);
     }
 
     @Override

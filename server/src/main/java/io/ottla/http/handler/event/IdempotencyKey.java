@@ -12,21 +12,25 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The header {@code Idempotency-Key} (draft-ietf-httpapi-idempotency-key-header). It is the id of a
- * single event. Among several events, each one without an id gets the key, {@code #} and its number
- * from 0. Immutable.
+ * The {@code Idempotency-Key} header (draft-ietf-httpapi-idempotency-key-header). For a single
+ * event, the key is the event id. In a batch, each event without an id gets {@code key#index}, with
+ * a zero-based index. Immutable.
  *
- * @param key null if the request has no such header
+ * @param key null if the header is absent
  */
 public record IdempotencyKey(@Nullable String key) {
   private static final String NAME = "Idempotency-Key";
   static final HeaderName HEADER = HeaderNames.create(NAME);
 
-  /** The longest key for several events. Each gets a copy, which no bound of the body counts. */
-  private static final int MAX_SHARED_BYTES = 64;
+  /**
+   * The maximum key length for a batch. Every event gets a copy, which the body size limit does not
+   * account for.
+   */
+  private static final int MAX_BATCH_KEY_BYTES = 64;
 
   /**
-   * Reads the header. The draft puts the key in quotes (RFC 8941, 3.3.3), but most clients do not.
+   * Parses the header. Quotes are optional: the draft requires them (RFC 8941, 3.3.3), but clients
+   * usually omit them.
    */
   static IdempotencyKey of(RequestHeaders headers) throws InvalidJsonException {
     String key = headers.first(HEADER).orElse(null);
@@ -34,58 +38,63 @@ public record IdempotencyKey(@Nullable String key) {
       return new IdempotencyKey(null);
     }
     if (headers.isRepeated(NAME)) {
-      throw InvalidJsonException.twice(NAME);
+      throw InvalidJsonException.duplicateField(NAME);
     }
     if (key.length() >= 2 && key.startsWith("\"") && key.endsWith("\"")) {
       key = key.substring(1, key.length() - 1).replaceAll("\\\\([\"\\\\])", "$1");
     }
     if (key.isEmpty() || key.length() > Event.MAX_ID_BYTES) {
-      throw invalid("must have 1 to %d bytes, not %d".formatted(Event.MAX_ID_BYTES, key.length()));
+      throw invalid(
+          "must be 1 to %d bytes long, but has %d".formatted(Event.MAX_ID_BYTES, key.length()));
     }
     if (!key.chars().allMatch(c -> c >= ' ' && c < 0x7f)) {
-      throw invalid("must be ASCII; other ids go into the event's \"id\"");
+      throw invalid("must be printable ASCII; use the event's \"id\" for other characters");
     }
     return new IdempotencyKey(key);
   }
 
-  /** Returns the only event of a request with this id. */
-  Event in(Event event) throws InvalidJsonException {
+  /** Sets the key as the id of a request's only event. Rejects an event that has a different id. */
+  Event applyTo(Event event) throws InvalidJsonException {
     if (key != null && event.id() != null && !key.equals(event.id())) {
       throw invalid("differs from the event's \"id\"; send only one of them");
     }
     return key == null ? event : event.withId(key);
   }
 
-  /** Returns the request with an id in each event. */
-  ProduceBody.Parsed in(ProduceBody.Parsed parsed) throws InvalidJsonException {
+  /** Assigns an id to every event that has none, if the header is present. */
+  ProduceBody.Parsed applyTo(ProduceBody.Parsed parsed) throws InvalidJsonException {
     if (key == null) {
       return parsed;
     }
-    if (parsed.results() != ProduceBody.Results.SINGLE) {
-      return parsed.with(numbering(key));
+    if (parsed.resultFormat() != ProduceBody.ResultFormat.SINGLE) {
+      return parsed.mapEvents(idAssigner(key));
     }
-    Event single = in(parsed.request().events().getFirst());
-    return parsed.with(_ -> single);
+    Event event = applyTo(parsed.request().events().getFirst());
+    return parsed.mapEvents(_ -> event);
   }
 
-  /** Returns a parser for one body that gives each event an id. */
-  public LineParser in(LineParser parser) throws InvalidJsonException {
-    return key == null ? parser : parser.then(numbering(key));
+  /**
+   * Wraps a parser to assign an id to every event that has none, if the header is present. The
+   * result counts events, so use it for only one body.
+   */
+  public LineParser applyTo(LineParser parser) throws InvalidJsonException {
+    return key == null ? parser : parser.andThen(idAssigner(key));
   }
 
-  private static UnaryOperator<Event> numbering(String key) throws InvalidJsonException {
-    if (key.length() > MAX_SHARED_BYTES) {
+  private static UnaryOperator<Event> idAssigner(String key) throws InvalidJsonException {
+    if (key.length() > MAX_BATCH_KEY_BYTES) {
       throw invalid(
-          "may have %d bytes for several events, not %d".formatted(MAX_SHARED_BYTES, key.length()));
+          "must be at most %d bytes long for a batch, but has %d"
+              .formatted(MAX_BATCH_KEY_BYTES, key.length()));
     }
-    AtomicLong next = new AtomicLong();
+    AtomicLong nextIndex = new AtomicLong();
     return event -> {
-      long number = next.getAndIncrement();
-      return event.id() == null ? event.withId(key + "#" + number) : event;
+      long index = nextIndex.getAndIncrement();
+      return event.id() == null ? event.withId(key + "#" + index) : event;
     };
   }
 
-  private static InvalidJsonException invalid(String fault) {
-    return InvalidJsonException.field(NAME, "\"" + NAME + "\" " + fault + ".");
+  private static InvalidJsonException invalid(String reason) {
+    return InvalidJsonException.field(NAME, "\"" + NAME + "\" " + reason + ".");
   }
 }

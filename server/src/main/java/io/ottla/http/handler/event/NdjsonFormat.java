@@ -8,28 +8,29 @@ import io.ottla.service.consumer.stream.EventStream.Chunk;
 import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 
 /**
- * Writes one event per line. If the stream fails, its last line is {@code {"error":<problem>}}.
- * While nothing happens, an empty line comes now and then, as proxies cut silent connections.
+ * Writes a stream as newline-delimited JSON, one event per line. If the stream fails, the last line
+ * is {@code {"error":<problem>}}. An idle stream sends empty lines as keepalives, because proxies
+ * close idle connections.
  */
 final class NdjsonFormat implements StreamFormat {
-  private static final byte[] SIGN_OF_LIFE = {'\n'};
+  private static final byte[] KEEPALIVE = {'\n'};
 
-  private final boolean cursors;
-  private final boolean text;
-  private boolean begun;
+  private final boolean includeCursors;
+  private final boolean asText;
+  private boolean started;
 
-  NdjsonFormat(boolean cursors, boolean text) {
-    this.cursors = cursors;
-    this.text = text;
+  NdjsonFormat(boolean includeCursors, boolean asText) {
+    this.includeCursors = includeCursors;
+    this.asText = asText;
   }
 
   @Override
   public void write(Chunk part, StreamOutput out) {
-    boolean saysWhereItIs = cursors && part.ids().start().length > 0;
-    if (part.isEmpty() && begun && !saysWhereItIs) {
-      out.write(SIGN_OF_LIFE, 0, SIGN_OF_LIFE.length);
+    boolean hasCursor = includeCursors && part.ids().start().length > 0;
+    if (part.isEmpty() && started && !hasCursor) {
+      out.write(KEEPALIVE, 0, KEEPALIVE.length);
     }
-    begun = true;
+    started = true;
     if (!part.skipped().isEmpty()) {
       JsonBuffer line = new JsonBuffer(256);
       ReadLines.writeSkipped(line, part.skipped());
@@ -45,14 +46,14 @@ final class NdjsonFormat implements StreamFormat {
     for (int i = 0; i < part.records().size(); i++) {
       PartitionRecords records = part.records().get(i);
       for (RecordRun run : records.runs()) {
-        EventLines lines = EventLines.of(run, records.partition(), text);
+        EventLines lines = EventLines.of(run, records.partition(), asText);
         out.write(lines.bytes(), lines.start(run.from()), lines.end(run.to() - 1) + 1);
       }
-      if (cursors) {
+      if (includeCursors) {
         cursor = part.ids().after(i, records.nextOffset());
       }
     }
-    if (cursors && cursor.length > 0) {
+    if (includeCursors && cursor.length > 0) {
       JsonBuffer line = new JsonBuffer(cursor.length + 16);
       ReadLines.writeCursor(line, cursor);
       out.write(line.array(), 0, line.lengthBytes());

@@ -8,7 +8,7 @@ import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;
 import io.ottla.http.routing.Request;
 import io.ottla.http.routing.RequestHandler;
-import io.ottla.http.wire.head.RequestHeaders.SentHeader;
+import io.ottla.http.wire.head.RequestHeaders.RawHeader;
 import io.ottla.http.wire.response.Reply;
 import io.ottla.service.produce.ProduceEvents.ProduceRequest;
 import io.ottla.storage.record.Header;
@@ -23,58 +23,58 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code POST /events} with a body of bytes: appends one event with these bytes as its value. An
- * empty body is an empty value. The event's other fields stand in the query.
+ * Handles {@code POST /events} with a binary body, which becomes the value of one event. An empty
+ * body is an empty value. The event's other fields come from the query string.
  *
- * <p>The event's headers are those of the request that begin with {@code Ottla-Header-}, in the
- * order of their names. Headers of the same name keep the order in which they were sent. Their
- * values must be ASCII.
+ * <p>Request headers with the prefix {@code Ottla-Header-} become event headers, sorted by name.
+ * Headers with the same name keep their order. Their values must be ASCII.
  */
 public final class PostEventBytes implements RequestHandler {
   private static final String KEY = "key";
   private static final String KEY_BASE64 = "key_base64";
   private static final String HEADER_PREFIX = "Ottla-Header-";
-  private static final KnownFields KNOWN =
-      ProduceQuery.knownWith(Set.of(KEY, KEY_BASE64, "partition", "timestamp", "delay_ms"));
+  private static final KnownFields QUERY_FIELDS =
+      ProduceQuery.commonFieldsAnd(Set.of(KEY, KEY_BASE64, "partition", "timestamp", "delay_ms"));
 
-  private final PostEvents.Publisher produce;
+  private final PostEvents.Publisher publisher;
 
-  /** Creates a handler that calls {@code produce}. */
-  public PostEventBytes(PostEvents.Publisher produce) {
-    this.produce = produce;
+  /** Creates a handler that appends events through {@code publisher}. */
+  public PostEventBytes(PostEvents.Publisher publisher) {
+    this.publisher = publisher;
   }
 
   @Override
   public Reply handle(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    Fields fields = request.queryFields(KNOWN);
-    ProduceQuery query = ProduceQuery.read(fields, request.headers());
+    Fields fields = request.queryFields(QUERY_FIELDS);
+    ProduceQuery query = ProduceQuery.parse(fields, request.headers());
     OptionalInt partition = fields.partition();
     Event event =
         new Event(
             partition.isPresent() ? partition.getAsInt() : null,
-            key(fields),
+            parseKey(fields),
             ByteBuffer.wrap(request.body(), 0, request.bodyLengthBytes()).slice(),
-            headers(request),
+            parseEventHeaders(request),
             fields.longInteger("timestamp", 0, Long.MAX_VALUE).orElse(Event.NO_TIMESTAMP),
             null,
             fields.longInteger("delay_ms", 0, Event.MAX_DELAY_MS).orElse(0));
-    ProduceRequest asked =
+    ProduceRequest produceRequest =
         new ProduceRequest(
             query.cluster(),
             fields.requiredText("topic"),
-            List.of(query.trace().in(query.id().in(event))),
+            List.of(query.trace().applyTo(query.idempotencyKey().applyTo(event))),
             query.timeout(),
             query.producer());
-    return ProduceReply.toSingle(
-        RequestHandler.orProblem(produce.produce(request.rights(), asked)));
+    return ProduceReply.forSingleEvent(
+        RequestHandler.orProblem(publisher.produce(request.permissions(), produceRequest)));
   }
 
-  private static @Nullable ByteBuffer key(Fields fields) throws InvalidJsonException {
+  private static @Nullable ByteBuffer parseKey(Fields fields) throws InvalidJsonException {
     Optional<String> text = fields.text(KEY);
     Optional<String> base64 = fields.text(KEY_BASE64);
     if (text.isPresent() && base64.isPresent()) {
-      throw InvalidJsonException.field(KEY_BASE64, "\"key_base64\" stands instead of \"key\".");
+      throw InvalidJsonException.field(
+          KEY_BASE64, "\"key_base64\" cannot be combined with \"key\".");
     }
     if (text.isPresent()) {
       return ByteBuffer.wrap(text.get().getBytes(StandardCharsets.UTF_8));
@@ -83,26 +83,27 @@ public final class PostEventBytes implements RequestHandler {
       return null;
     }
     try {
-      // In a query, "+" stands for a space: put it back.
+      // Query decoding turns "+" into a space, so restore it.
       return ByteBuffer.wrap(Base64.getDecoder().decode(base64.get().replace(' ', '+')));
     } catch (IllegalArgumentException e) {
       throw fields.invalid(KEY_BASE64, "is not valid base64");
     }
   }
 
-  private static List<Header> headers(Request request) throws InvalidJsonException {
+  private static List<Header> parseEventHeaders(Request request) throws InvalidJsonException {
     List<Header> headers = new ArrayList<>();
-    for (SentHeader sent : request.headers().beginningWith(HEADER_PREFIX)) {
-      String name = sent.name().substring(HEADER_PREFIX.length());
+    for (RawHeader header : request.headers().withPrefix(HEADER_PREFIX)) {
+      String name = header.name().substring(HEADER_PREFIX.length());
       if (name.isEmpty()) {
-        throw InvalidJsonException.field(sent.name(), "A record's header needs a name.");
-      }
-      if (!sent.value().chars().allMatch(c -> c < 0x80)) {
         throw InvalidJsonException.field(
-            sent.name(),
-            "\"" + sent.name() + "\" must be ASCII; other values go into a JSON body.");
+            header.name(), "\"Ottla-Header-\" must be followed by a header name.");
       }
-      headers.add(new Header(name, sent.value().getBytes(StandardCharsets.US_ASCII)));
+      if (!header.value().chars().allMatch(c -> c < 0x80)) {
+        throw InvalidJsonException.field(
+            header.name(),
+            "\"" + header.name() + "\" must be ASCII; use a JSON body for other values.");
+      }
+      headers.add(new Header(name, header.value().getBytes(StandardCharsets.US_ASCII)));
     }
     return headers;
   }

@@ -21,97 +21,105 @@ import java.time.Duration;
 import java.util.Set;
 
 /**
- * {@code POST /events} with a JSON body: appends one event or a batch, and answers with the
- * outcome.
+ * Handles {@code POST /events} with a JSON body: appends one event or a batch, and responds with
+ * the result.
  */
 public final class PostEvents implements RequestHandler {
-  private static final KnownFields KNOWN_BESIDE = ProduceQuery.knownWith(Set.of("results"));
+  private static final KnownFields QUERY_FIELDS = ProduceQuery.commonFieldsAnd(Set.of("results"));
 
   /**
-   * The memory that an event takes beside its bytes: for its objects, its place, and its part of
-   * the answer.
+   * Memory per event in addition to its payload: its objects, its position and its entry in the
+   * response.
    */
-  private static final int EVENT_BYTES = 320;
+  private static final int EVENT_OVERHEAD_BYTES = 320;
 
   /**
-   * The number of events that take no shared memory: there are only as many such requests as
-   * connections.
+   * Requests with up to this many events reserve no memory for them, because the connection limit
+   * bounds their total.
    */
-  private static final int FREE_EVENTS = 16;
+  private static final int MAX_UNTRACKED_EVENTS = 16;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(3);
 
-  private final Publisher produce;
+  private final Publisher publisher;
 
   /** Appends events. */
   @FunctionalInterface
   public interface Publisher {
-    /** Appends the events of a request. */
-    ServiceResult<ProduceResult> produce(Permissions caller, ProduceRequest request)
+    /**
+     * Appends the request's events, blocking until the result is known or the request times out.
+     */
+    ServiceResult<ProduceResult> produce(Permissions permissions, ProduceRequest request)
         throws InterruptedException;
   }
 
-  /** Creates a handler that calls {@code produce}. */
-  public PostEvents(Publisher produce) {
-    this.produce = produce;
+  /** Creates a handler that appends events through {@code publisher}. */
+  public PostEvents(Publisher publisher) {
+    this.publisher = publisher;
   }
 
   @Override
   public Reply handle(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    ProduceBody.Parsed parsed = read(request);
-    int events = parsed.request().events().size();
-    long idBytes = parsed.request().hasIds() ? ProduceBody.heapBytesOfIds(events) : 0;
-    long bytes = (long) events * EVENT_BYTES + idBytes;
-    if (events > FREE_EVENTS && !request.memory().request().tryReserve(bytes)) {
-      parsed = null; // a request must not hold the memory that it waits for
-      if (!request.memory().request().reserve(bytes, PATIENCE)) {
+    ProduceBody.Parsed parsed = parse(request);
+    int eventCount = parsed.request().events().size();
+    long idBytes = parsed.request().hasIds() ? ProduceBody.idHeapBytes(eventCount) : 0;
+    long requiredBytes = (long) eventCount * EVENT_OVERHEAD_BYTES + idBytes;
+    if (eventCount > MAX_UNTRACKED_EVENTS
+        && !request.memory().request().tryReserve(requiredBytes)) {
+      // Drop the parsed events while waiting for the memory that accounts for them.
+      parsed = null;
+      if (!request.memory().request().reserve(requiredBytes, MEMORY_TIMEOUT)) {
         throw ProblemException.overloaded().notAppended();
       }
-      parsed = read(request);
+      parsed = parse(request);
     }
     ProduceResult result =
-        RequestHandler.orProblem(produce.produce(request.rights(), parsed.request()));
-    return switch (parsed.results()) {
-      case SINGLE -> ProduceReply.toSingle(result);
-      case EVENTS -> ProduceReply.toEvents(result);
-      case PARTITIONS -> ProduceReply.toPartitions(result);
+        RequestHandler.orProblem(publisher.produce(request.permissions(), parsed.request()));
+    return switch (parsed.resultFormat()) {
+      case SINGLE -> ProduceReply.forSingleEvent(result);
+      case EVENTS -> ProduceReply.perEvent(result);
+      case PARTITIONS -> ProduceReply.perPartition(result);
     };
   }
 
-  private static ProduceBody.Parsed read(Request request) throws InvalidJsonException {
-    if (request.query().isEmpty() && !ProduceQuery.isIn(request.headers())) {
-      return read(request, ProduceBody.Beside.NOTHING);
+  private static ProduceBody.Parsed parse(Request request) throws InvalidJsonException {
+    if (request.query().isEmpty() && !ProduceQuery.hasProduceHeaders(request.headers())) {
+      return parse(request, ProduceBody.RequestParams.NONE);
     }
-    Fields fields = request.queryFields(KNOWN_BESIDE);
-    ProduceQuery query = ProduceQuery.read(fields, request.headers());
-    ProduceBody.Beside beside =
-        new ProduceBody.Beside(
+    Fields fields = request.queryFields(QUERY_FIELDS);
+    ProduceQuery query = ProduceQuery.parse(fields, request.headers());
+    ProduceBody.RequestParams params =
+        new ProduceBody.RequestParams(
             query.topic(),
             query.cluster(),
             query.timeoutMs(),
-            query.numbers(),
+            query.producerParams(),
             fields.text("results"));
-    return query.trace().in(query.id().in(read(request, beside)));
+    return query.trace().applyTo(query.idempotencyKey().applyTo(parse(request, params)));
   }
 
-  private static ProduceBody.Parsed read(Request request, ProduceBody.Beside beside)
+  private static ProduceBody.Parsed parse(Request request, ProduceBody.RequestParams params)
       throws InvalidJsonException {
-    return ProduceBody.read(request.body(), request.bodyLengthBytes(), beside);
+    return ProduceBody.read(request.body(), request.bodyLengthBytes(), params);
   }
 
-  /** Makes the answers to requests that append one event or a batch. */
+  /** Builds produce responses. */
   static final class ProduceReply {
-    private static final int SINGLE_ANSWER_BYTES = 128;
+    private static final int BASE_RESPONSE_BYTES = 128;
     private static final int BYTES_PER_EVENT = 36;
 
     private ProduceReply() {}
 
-    /** Returns the answer to one event. If the event was refused, throws its problem. */
-    static Reply toSingle(ProduceResult result) throws ProblemException {
+    /**
+     * Returns the response for a single event.
+     *
+     * @throws ProblemException if the append failed
+     */
+    static Reply forSingleEvent(ProduceResult result) throws ProblemException {
       return switch (result.events().getFirst()) {
         case EventResult.Committed committed -> {
-          JsonBuffer out = new JsonBuffer(SINGLE_ANSWER_BYTES);
+          JsonBuffer out = new JsonBuffer(BASE_RESPONSE_BYTES);
           EventJson.writeCommitted(out, result.topic(), committed, result.idWindowMs());
           yield Reply.json(201, out);
         }
@@ -119,17 +127,17 @@ public final class PostEvents implements RequestHandler {
       };
     }
 
-    /** Returns an answer with the outcome of each event of a batch. */
-    static Reply toEvents(ProduceResult result) {
+    /** Returns a response with one result per event. */
+    static Reply perEvent(ProduceResult result) {
       JsonBuffer out =
-          new JsonBuffer(SINGLE_ANSWER_BYTES + BYTES_PER_EVENT * result.events().size());
+          new JsonBuffer(BASE_RESPONSE_BYTES + BYTES_PER_EVENT * result.events().size());
       EventJson.writeBatchResult(out, result);
       return Reply.json(status(result), out);
     }
 
-    /** Returns an answer with the outcome of the events of each partition. */
-    static Reply toPartitions(ProduceResult result) {
-      JsonBuffer out = new JsonBuffer(SINGLE_ANSWER_BYTES);
+    /** Returns a response with one result per partition. */
+    static Reply perPartition(ProduceResult result) {
+      JsonBuffer out = new JsonBuffer(BASE_RESPONSE_BYTES);
       PartitionsJson.write(out, result);
       return Reply.json(status(result), out);
     }

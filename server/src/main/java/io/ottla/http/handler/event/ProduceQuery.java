@@ -1,7 +1,7 @@
 package io.ottla.http.handler.event;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.codec.ProducerNumbers;
+import io.ottla.http.codec.ProducerParams;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.wire.head.RequestHeaders;
@@ -14,81 +14,82 @@ import java.util.OptionalInt;
 import java.util.Set;
 
 /**
- * The fields that every produce request may have beside its body, in the query and in headers.
- * Immutable.
+ * The query parameters and headers common to all produce requests. Immutable.
  *
- * @param timeoutMs the time-out; empty for the default
- * @param numbers the producer's id and sequence, from query and headers
- * @param trace the headers of the request that its events are to have, too
- * @param id the header that gives the events their ids
+ * @param timeoutMs the commit timeout; empty for the default
+ * @param producerParams the producer id and sequence number, merged from the query and headers
+ * @param trace the tracing headers to copy to each event
+ * @param idempotencyKey the header from which event ids are derived
  */
 public record ProduceQuery(
     Optional<String> topic,
     Optional<String> cluster,
     OptionalInt timeoutMs,
-    ProducerNumbers numbers,
+    ProducerParams producerParams,
     TraceHeaders trace,
-    IdempotencyKey id) {
+    IdempotencyKey idempotencyKey) {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
   private static final int MAX_TIMEOUT_MS = 60_000;
   private static final String PRODUCER_ID = "Producer-Id";
   private static final String SEQUENCE = "Producer-Sequence";
-  private static final String IN_AN_EVENT =
-      "stands in each event; in the query it needs a body of application/octet-stream";
+  private static final String EVENT_FIELD_HINT =
+      "must be set on each event; as a query parameter, it requires Content-Type:"
+          + " application/octet-stream";
 
-  /**
-   * The fields that every body may have beside it, and the kind of body that each other parameter
-   * needs.
-   */
-  private static final KnownFields KNOWN =
+  /** The parameters allowed with every body type, and error hints for those that are not. */
+  private static final KnownFields COMMON_FIELDS =
       KnownFields.of(Set.of("topic", "cluster", "timeout_ms", "producer_id", "sequence", "trace"))
-          .elsewhere("lines", "needs a body of lines: send Content-Type: application/x-ndjson")
-          .elsewhere(
-              "results", "needs a JSON body with \"events\"; lines are answered by partition")
-          .elsewhere("key", IN_AN_EVENT + ", lines=value or items=value")
-          .elsewhere("partition", IN_AN_EVENT + ", lines=value or items=value")
-          .elsewhere("id", "stands in each event, or in the header Idempotency-Key")
-          .elsewhere("key_base64", IN_AN_EVENT)
-          .elsewhere("timestamp", IN_AN_EVENT)
-          .elsewhere("delay_ms", IN_AN_EVENT)
-          .elsewhere("value", "stands in the body")
-          .elsewhere("value_base64", "stands in a JSON body")
-          .elsewhere("value_text", "stands in a JSON body")
-          .elsewhere("items", "needs a JSON body: send Content-Type: application/json")
-          .elsewhere("key_missing", "goes with lines=value or items=value, and \"key\"")
-          .elsewhere("events", "stands in a JSON body")
-          .elsewhere("headers", "stands in each event; bytes have Ottla-Header-<Name> headers")
-          .elsewhere("header_list", "stands in each event");
+          .withFieldHint("lines", "requires Content-Type: application/x-ndjson")
+          .withFieldHint(
+              "results",
+              "requires a JSON body with \"events\"; NDJSON results are always per" + " partition")
+          .withFieldHint("key", EVENT_FIELD_HINT + ", lines=value or items=value")
+          .withFieldHint("partition", EVENT_FIELD_HINT + ", lines=value or items=value")
+          .withFieldHint("id", "must be set on each event or in the Idempotency-Key header")
+          .withFieldHint("key_base64", EVENT_FIELD_HINT)
+          .withFieldHint("timestamp", EVENT_FIELD_HINT)
+          .withFieldHint("delay_ms", EVENT_FIELD_HINT)
+          .withFieldHint("value", "must be sent in the body")
+          .withFieldHint("value_base64", "must be sent in a JSON body")
+          .withFieldHint("value_text", "must be sent in a JSON body")
+          .withFieldHint("items", "requires Content-Type: application/json")
+          .withFieldHint("key_missing", "requires \"key\" and either lines=value or items=value")
+          .withFieldHint("events", "must be sent in a JSON body")
+          .withFieldHint(
+              "headers",
+              "must be set on each event; for a binary body, use Ottla-Header-<Name> headers")
+          .withFieldHint("header_list", "must be set on each event");
 
-  /** Returns the names of the parameters of every produce request, and {@code more}. */
-  public static KnownFields knownWith(Set<String> more) {
-    return KNOWN.and(more);
+  /** Returns the parameters common to all produce requests, plus {@code extraNames}. */
+  public static KnownFields commonFieldsAnd(Set<String> extraNames) {
+    return COMMON_FIELDS.and(extraNames);
   }
 
-  /** Reads the fields from a query and from headers. */
-  public static ProduceQuery read(Fields fields, RequestHeaders headers)
+  /** Parses the common parameters from the query fields and the headers. */
+  public static ProduceQuery parse(Fields fields, RequestHeaders headers)
       throws InvalidJsonException {
     return new ProduceQuery(
         fields.text("topic"),
         fields.text("cluster"),
         fields.integer("timeout_ms", 1, MAX_TIMEOUT_MS),
-        ProducerNumbers.of(fields, "producer_id", "sequence").and(ofHeaders(headers)),
+        ProducerParams.of(fields, "producer_id", "sequence").merge(parseProducerHeaders(headers)),
         fields.bool("trace").orElse(false) ? TraceHeaders.of(headers) : TraceHeaders.NONE,
         IdempotencyKey.of(headers));
   }
 
-  /** Returns whether the headers name a producer, a sequence or an id. */
-  static boolean isIn(RequestHeaders headers) {
+  /** Returns whether the headers contain a producer id, a sequence number or an idempotency key. */
+  static boolean hasProduceHeaders(RequestHeaders headers) {
     return headers.first(PRODUCER_ID).isPresent()
         || headers.first(SEQUENCE).isPresent()
         || headers.first(IdempotencyKey.HEADER).isPresent();
   }
 
-  private static ProducerNumbers ofHeaders(RequestHeaders headers) throws InvalidJsonException {
+  private static ProducerParams parseProducerHeaders(RequestHeaders headers)
+      throws InvalidJsonException {
     Optional<String> id = headers.first(PRODUCER_ID);
     Optional<String> sequence = headers.first(SEQUENCE);
     if (id.isEmpty() && sequence.isEmpty()) {
-      return ProducerNumbers.NONE;
+      return ProducerParams.NONE;
     }
     for (String name : new String[] {PRODUCER_ID, SEQUENCE}) {
       if (headers.isRepeated(name)) {
@@ -99,16 +100,21 @@ public record ProduceQuery(
     id.ifPresent(value -> values.put(PRODUCER_ID, value));
     sequence.ifPresent(value -> values.put(SEQUENCE, value));
     Fields fields = Fields.read(values, new byte[0], 0, KnownFields.of(values.keySet()));
-    return ProducerNumbers.of(fields, PRODUCER_ID, SEQUENCE);
+    return ProducerParams.of(fields, PRODUCER_ID, SEQUENCE);
   }
 
-  /** The longest time to wait for the commit. */
+  /** Returns the maximum time to wait for the commit. Default: 10 seconds. */
   public Duration timeout() {
     return timeoutMs.isPresent() ? Duration.ofMillis(timeoutMs.getAsInt()) : DEFAULT_TIMEOUT;
   }
 
-  /** The producer's id and sequence, which make the request safe to send again. */
+  /**
+   * Returns the producer id and sequence number that make retries idempotent, or empty if neither
+   * is set.
+   *
+   * @throws InvalidJsonException if only one of them is set
+   */
   public Optional<ProducerSequence> producer() throws InvalidJsonException {
-    return numbers.toSequence();
+    return producerParams.toSequence();
   }
 }

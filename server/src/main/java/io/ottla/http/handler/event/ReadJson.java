@@ -11,19 +11,19 @@ import io.ottla.service.fetch.FetchResult;
 import io.ottla.storage.record.StoredRecord;
 import java.util.List;
 
-/** Writes the events that were read, as the contract's JSON. */
+/** Encodes fetch and poll results as JSON documents. */
 final class ReadJson {
-  private static final int BYTES_AROUND = 512;
-  private static final int BYTES_AROUND_EVENT = 128;
+  private static final int RESPONSE_OVERHEAD_BYTES = 512;
+  private static final int EVENT_OVERHEAD_BYTES = 128;
 
   private ReadJson() {}
 
-  static JsonBuffer fetched(FetchResult result, boolean text) {
-    JsonBuffer out = new JsonBuffer(BYTES_AROUND + sizeOf(result.records()));
+  static JsonBuffer encodeFetch(FetchResult result, boolean asText) {
+    JsonBuffer out = new JsonBuffer(RESPONSE_OVERHEAD_BYTES + estimateSize(result.records()));
     out.raw("{\"topic\":").string(result.topic());
     out.raw(",\"partition\":").number(result.partition());
     out.raw(",\"events\":[");
-    writeEvents(out, result.topic(), result.partition(), result.records(), false, text);
+    writeEvents(out, result.topic(), result.partition(), result.records(), false, asText);
     out.raw("],\"next_offset\":").number(result.nextOffset());
     out.raw(",\"end_offset\":").number(result.endOffset());
     out.raw(",\"topic_id\":").string(result.topicId().toString());
@@ -31,10 +31,10 @@ final class ReadJson {
     return out.raw(result.fromLeader() ? "}" : ",\"leader\":false}");
   }
 
-  static JsonBuffer polled(PollResult result, boolean text) {
-    int size = BYTES_AROUND;
+  static JsonBuffer encodePoll(PollResult result, boolean asText) {
+    int size = RESPONSE_OVERHEAD_BYTES;
     for (PartitionRecords records : result.records()) {
-      size += sizeOf(records.records());
+      size += estimateSize(records.records());
     }
     JsonBuffer out = new JsonBuffer(size);
     out.raw("{\"consumer_id\":").number(result.consumerId());
@@ -45,10 +45,12 @@ final class ReadJson {
     out.raw(",\"revoking\":");
     writePartitions(out, result.revoking());
     out.raw(",\"events\":[");
-    boolean comma = false;
+    boolean needsComma = false;
     for (PartitionRecords records : result.records()) {
-      NamedPartition of = records.partition();
-      comma = writeEvents(out, of.topic(), of.partition(), records.records(), comma, text);
+      NamedPartition partition = records.partition();
+      needsComma =
+          writeEvents(
+              out, partition.topic(), partition.partition(), records.records(), needsComma, asText);
     }
     out.raw("],\"cursor\":").string(result.cursor());
     if (!result.skipped().isEmpty()) {
@@ -62,60 +64,62 @@ final class ReadJson {
       String topic,
       int partition,
       List<StoredRecord> records,
-      boolean comma,
-      boolean text) {
-    boolean next = comma;
-    byte[] start = EventJson.startOf(topic, partition);
+      boolean leadingComma,
+      boolean asText) {
+    boolean needsComma = leadingComma;
+    byte[] prefix = EventJson.eventPrefix(topic, partition);
     for (StoredRecord event : records) {
-      if (next) {
+      if (needsComma) {
         out.raw(',');
       }
-      EventJson.writeEvent(out, start, event, text);
-      next = true;
+      EventJson.writeEvent(out, prefix, event, asText);
+      needsComma = true;
     }
-    return next;
+    return needsComma;
   }
 
   private static void writePartitions(JsonBuffer out, List<NamedPartition> partitions) {
     out.raw('[');
     for (int i = 0; i < partitions.size(); i++) {
       out.raw(i > 0 ? ",{" : "{");
-      writeMembers(out, partitions.get(i));
+      writePartitionFields(out, partitions.get(i));
       out.raw('}');
     }
     out.raw(']');
   }
 
-  /** Writes the member {@code "skipped"}. */
+  /** Writes the {@code "skipped"} field. */
   static void writeSkipped(JsonBuffer out, List<Skipped> skipped) {
     out.raw("\"skipped\":[");
     for (int i = 0; i < skipped.size(); i++) {
       out.raw(i > 0 ? ",{" : "{");
-      writeMembers(out, skipped.get(i).partition());
+      writePartitionFields(out, skipped.get(i).partition());
       out.raw(",\"from\":").number(skipped.get(i).fromOffset());
       out.raw(",\"to\":").number(skipped.get(i).toOffset()).raw('}');
     }
     out.raw(']');
   }
 
-  /** Writes an object which says that a stream was to begin behind the partition's end. */
-  static void writeBeyondEnd(JsonBuffer out, BeyondEnd beyond) {
-    writeMembers(out.raw('{'), beyond.partition());
-    out.raw(",\"offset\":").number(beyond.offset());
-    out.raw(",\"end_offset\":").number(beyond.endOffset()).raw('}');
+  /**
+   * Writes an object reporting that the requested start offset is past the end of the partition.
+   */
+  static void writeBeyondEnd(JsonBuffer out, BeyondEnd beyondEnd) {
+    writePartitionFields(out.raw('{'), beyondEnd.partition());
+    out.raw(",\"offset\":").number(beyondEnd.offset());
+    out.raw(",\"end_offset\":").number(beyondEnd.endOffset()).raw('}');
   }
 
-  private static void writeMembers(JsonBuffer out, NamedPartition partition) {
+  private static void writePartitionFields(JsonBuffer out, NamedPartition partition) {
     out.raw("\"topic\":").string(partition.topic());
     out.raw(",\"partition\":").number(partition.partition());
   }
 
-  private static int sizeOf(List<StoredRecord> records) {
+  private static int estimateSize(List<StoredRecord> records) {
     int size = 0;
     for (StoredRecord event : records) {
-      int value = event.value() == null ? 0 : event.value().remaining();
-      int key = event.key() == null ? 0 : event.key().remaining();
-      size += BYTES_AROUND_EVENT + value + key;
+      int valueBytes = event.value() == null ? 0 : event.value().remaining();
+      int keyBytes = event.key() == null ? 0 : event.key().remaining();
+      size += EVENT_OVERHEAD_BYTES + valueBytes + keyBytes;
     }
     return size;
   }

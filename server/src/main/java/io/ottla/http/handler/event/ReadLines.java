@@ -12,48 +12,51 @@ import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import java.util.List;
 
 /**
- * Writes the events that were read, one JSON object per line. If cursors are wanted, a line {@code
- * {"cursor":…}} follows. If events were skipped, there is a line {@code {"skipped":[…]}}.
+ * Encodes fetch and poll results as newline-delimited JSON. The events are preceded by a {@code
+ * {"skipped":[…]}} line if any were skipped, and followed by a {@code {"cursor":…}} line if cursors
+ * were requested.
  */
 final class ReadLines {
-  private static final int BYTES_AROUND = 1024;
+  private static final int RESPONSE_OVERHEAD_BYTES = 1024;
 
   private ReadLines() {}
 
-  static JsonBuffer fetched(FetchResult result, boolean cursors, boolean text) {
+  static JsonBuffer encodeFetch(FetchResult result, boolean includeCursors, boolean asText) {
     var partition = new NamedPartition(result.topic(), result.partition());
-    JsonBuffer out = new JsonBuffer(BYTES_AROUND + sizeBytes(result.runs(), partition, text));
-    writeEvents(out, new PartitionRecords(partition, result.runs()), text);
-    if (cursors) {
+    JsonBuffer out =
+        new JsonBuffer(RESPONSE_OVERHEAD_BYTES + cachedSizeBytes(result.runs(), partition, asText));
+    writeEvents(out, new PartitionRecords(partition, result.runs()), asText);
+    if (includeCursors) {
       writeCursor(out, Long.toString(result.nextOffset()).getBytes(US_ASCII));
     }
     return out;
   }
 
-  static JsonBuffer polled(PollResult result, boolean cursors, boolean text) {
-    int size = BYTES_AROUND + result.cursor().length();
+  static JsonBuffer encodePoll(PollResult result, boolean includeCursors, boolean asText) {
+    int size = RESPONSE_OVERHEAD_BYTES + result.cursor().length();
     for (PartitionRecords records : result.records()) {
-      size += sizeBytes(records.runs(), records.partition(), text);
+      size += cachedSizeBytes(records.runs(), records.partition(), asText);
     }
     JsonBuffer out = new JsonBuffer(size);
     if (!result.skipped().isEmpty()) {
       writeSkipped(out, result.skipped());
     }
-    result.records().forEach(records -> writeEvents(out, records, text));
-    if (cursors) {
+    result.records().forEach(records -> writeEvents(out, records, asText));
+    if (includeCursors) {
       writeCursor(out, result.cursor().getBytes(US_ASCII));
     }
     return out;
   }
 
   /**
-   * Returns the size of the lines that batches share. Other lines are made only when they are
-   * written, and are not counted.
+   * Returns the size of the lines that are cached on their batches. Other lines are encoded only
+   * when written, and are not counted.
    */
-  private static int sizeBytes(List<RecordRun> runs, NamedPartition partition, boolean text) {
+  private static int cachedSizeBytes(
+      List<RecordRun> runs, NamedPartition partition, boolean asText) {
     int size = 0;
     for (RecordRun run : runs) {
-      if (!text && !run.batch().isLarge()) {
+      if (!asText && !run.batch().isLarge()) {
         EventLines lines = EventLines.of(run, partition, false);
         size += lines.end(run.to() - 1) + 1 - lines.start(run.from());
       }
@@ -61,9 +64,9 @@ final class ReadLines {
     return size;
   }
 
-  private static void writeEvents(JsonBuffer out, PartitionRecords records, boolean text) {
+  private static void writeEvents(JsonBuffer out, PartitionRecords records, boolean asText) {
     for (RecordRun run : records.runs()) {
-      EventLines lines = EventLines.of(run, records.partition(), text);
+      EventLines lines = EventLines.of(run, records.partition(), asText);
       out.raw(lines.bytes(), lines.start(run.from()), lines.end(run.to() - 1) + 1);
     }
   }
@@ -74,9 +77,9 @@ final class ReadLines {
   }
 
   /**
-   * Writes a line with a cursor.
+   * Writes a cursor line.
    *
-   * @param cursor ASCII that needs no escapes
+   * @param cursor ASCII text that needs no JSON escaping
    */
   static void writeCursor(JsonBuffer out, byte[] cursor) {
     out.raw("{\"cursor\":\"").raw(cursor, 0, cursor.length).raw("\"}\n");

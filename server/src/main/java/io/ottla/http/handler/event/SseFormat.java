@@ -10,95 +10,93 @@ import io.ottla.service.fetch.reader.DecodedBatch.RecordRun;
 import java.util.Arrays;
 
 /**
- * Writes server-sent events (WHATWG HTML, 9.2). The id of each event is the position at which
- * reading goes on behind it.
+ * Writes a stream as server-sent events (WHATWG HTML, 9.2). Each event's id is the position from
+ * which to resume after it.
  *
- * <p>An id without data gives the stream's position although no event came. So even a client that
- * reconnects before its first event is known. Very long ids stand only at the last event of each
- * partition's share. A client that loses its connection before that event gets some events again.
+ * <p>An id without data reports the position when there is no event, so that a client can resume
+ * even if it reconnects before its first event. Very long ids are written only with each
+ * partition's last event in a {@link Chunk}. A client that disconnects before that event receives
+ * some events again.
  */
 final class SseFormat implements StreamFormat {
   private static final int RETRY_MS = 1_000;
   private static final int LONG_ID_BYTES = 1_024;
-  private static final int FULL_BYTES = 32 * 1024;
+  private static final int WRITE_THRESHOLD_BYTES = 32 * 1024;
 
-  private final boolean text;
+  private final boolean asText;
   private byte[] lastId = new byte[0];
-  private boolean begun;
+  private boolean started;
 
-  SseFormat(boolean text) {
-    this.text = text;
+  SseFormat(boolean asText) {
+    this.asText = asText;
   }
 
   @Override
   public void write(Chunk part, StreamOutput out) {
-    JsonBuffer text = begin(512);
-    byte[] start = part.ids().start();
-    if (start.length > 0 && !Arrays.equals(start, lastId)) {
-      writeId(text, start);
-      text.raw('\n');
+    JsonBuffer buffer = newBuffer(512);
+    byte[] startId = part.ids().start();
+    if (startId.length > 0 && !Arrays.equals(startId, lastId)) {
+      writeId(buffer, startId);
+      buffer.raw('\n');
     }
     if (!part.skipped().isEmpty()) {
-      text.raw("event: skipped\ndata: {");
-      ReadJson.writeSkipped(text, part.skipped());
-      text.raw("}\n\n");
+      buffer.raw("event: skipped\ndata: {");
+      ReadJson.writeSkipped(buffer, part.skipped());
+      buffer.raw("}\n\n");
     }
     if (part.beyondEnd().isPresent()) {
-      text.raw("event: beyond_end\ndata: ");
-      ReadJson.writeBeyondEnd(text, part.beyondEnd().get());
-      text.raw("\n\n");
+      buffer.raw("event: beyond_end\ndata: ");
+      ReadJson.writeBeyondEnd(buffer, part.beyondEnd().get());
+      buffer.raw("\n\n");
     }
     for (int i = 0; i < part.records().size(); i++) {
-      writeRecords(part.records().get(i), i, part.ids(), text, out);
+      writeRecords(part.records().get(i), i, part.ids(), buffer, out);
     }
-    if (part.isEmpty() && text.lengthBytes() == 0) {
-      text.raw(":\n\n");
+    if (part.isEmpty() && buffer.lengthBytes() == 0) {
+      buffer.raw(":\n\n");
     }
-    out.write(text.array(), 0, text.lengthBytes());
+    out.write(buffer.array(), 0, buffer.lengthBytes());
   }
 
-  /**
-   * Returns a new buffer. Only the first one of a stream is not empty: it holds the time after
-   * which to reconnect.
-   */
-  private JsonBuffer begin(int initialBytes) {
-    JsonBuffer text = new JsonBuffer(initialBytes);
-    if (!begun) {
-      begun = true;
-      text.raw("retry: ").number(RETRY_MS).raw('\n');
+  /** Returns a new buffer. The first buffer of a stream starts with the reconnection delay. */
+  private JsonBuffer newBuffer(int initialBytes) {
+    JsonBuffer buffer = new JsonBuffer(initialBytes);
+    if (!started) {
+      started = true;
+      buffer.raw("retry: ").number(RETRY_MS).raw('\n');
     }
-    return text;
+    return buffer;
   }
 
   private void writeRecords(
-      PartitionRecords records, int index, EventIds ids, JsonBuffer text, StreamOutput out) {
+      PartitionRecords records, int index, EventIds ids, JsonBuffer buffer, StreamOutput out) {
     for (RecordRun run : records.runs()) {
-      EventLines lines = EventLines.of(run, records.partition(), this.text);
+      EventLines lines = EventLines.of(run, records.partition(), this.asText);
       for (int i = run.from(); i < run.to(); i++) {
         long nextOffset = run.batch().records().get(i).offset() + 1;
         if (lastId.length <= LONG_ID_BYTES || nextOffset == records.nextOffset()) {
-          writeId(text, ids.after(index, nextOffset));
+          writeId(buffer, ids.after(index, nextOffset));
         }
-        text.raw("data: ").raw(lines.bytes(), lines.start(i), lines.end(i)).raw("\n\n");
-        if (text.lengthBytes() > FULL_BYTES) {
-          out.write(text.array(), 0, text.lengthBytes());
-          text.truncateTo(0);
+        buffer.raw("data: ").raw(lines.bytes(), lines.start(i), lines.end(i)).raw("\n\n");
+        if (buffer.lengthBytes() > WRITE_THRESHOLD_BYTES) {
+          out.write(buffer.array(), 0, buffer.lengthBytes());
+          buffer.truncateTo(0);
         }
       }
     }
   }
 
-  private void writeId(JsonBuffer text, byte[] id) {
-    text.raw("id: ").raw(id, 0, id.length).raw('\n');
+  private void writeId(JsonBuffer buffer, byte[] id) {
+    buffer.raw("id: ").raw(id, 0, id.length).raw('\n');
     lastId = id;
   }
 
   @Override
   public void write(Problem problem, StreamOutput out) {
     JsonBuffer document = problem.toJson();
-    JsonBuffer text = begin(document.lengthBytes() + 64);
-    text.raw("event: problem\ndata: ").raw(document.array(), 0, document.lengthBytes());
-    text.raw("\n\n");
-    out.write(text.array(), 0, text.lengthBytes());
+    JsonBuffer buffer = newBuffer(document.lengthBytes() + 64);
+    buffer.raw("event: problem\ndata: ").raw(document.array(), 0, document.lengthBytes());
+    buffer.raw("\n\n");
+    out.write(buffer.array(), 0, buffer.lengthBytes());
   }
 }

@@ -4,11 +4,11 @@ import io.ottla.http.problem.Problem;
 import io.ottla.http.wire.response.StreamOutput;
 import io.ottla.service.consumer.stream.EventStream.Chunk;
 
-/** The format in which a stream of events is written. One owner at a time. */
+/** The wire format of an event stream. Implementations are not thread-safe. */
 interface StreamFormat {
-  /** Writes events, or a sign of life if no events came for a while. */
+  /** Writes the part's events, or a keepalive if there is nothing to send. */
   void write(Chunk part, StreamOutput out);
 
-  /** Writes the problem that ends the stream. */
+  /** Writes the error that terminates the stream. */
   void write(Problem problem, StreamOutput out);
 }

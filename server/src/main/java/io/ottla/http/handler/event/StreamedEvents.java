@@ -10,40 +10,41 @@ import io.ottla.service.consumer.stream.EventStream.Chunk;
 import java.io.IOException;
 import java.time.Duration;
 
-/** A stream of events as the body of an answer. */
+/** Writes an event stream as a response body. */
 final class StreamedEvents implements StreamBody {
-  /** The longest time for which a client hears nothing. */
-  private static final Duration LONGEST_SILENCE = Duration.ofSeconds(10);
+  /** The maximum time between two writes to the client. */
+  private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(10);
 
   private final EventStream events;
-  private final StreamFormat form;
+  private final StreamFormat format;
   private volatile boolean ended;
 
-  StreamedEvents(EventStream events, StreamFormat form) {
+  StreamedEvents(EventStream events, StreamFormat format) {
     this.events = events;
-    this.form = form;
+    this.format = format;
   }
 
   @Override
   public void writeTo(StreamOutput out) throws IOException, InterruptedException {
     events.attachReader(out);
-    // The first part comes at once, even if it only says where the stream begins.
-    Duration wait = Duration.ZERO;
-    while (!ended && !isWhole()) {
-      gatherNext(out, wait);
-      // From here on, only the gathered bytes are held.
+    // Send the first part immediately, even if it only contains the start position.
+    Duration maxWait = Duration.ZERO;
+    while (!ended && !isComplete()) {
+      bufferNextPart(out, maxWait);
+      // The part is no longer referenced, so a blocked flush retains only the buffered bytes.
       out.flush();
-      wait = LONGEST_SILENCE;
+      maxWait = KEEPALIVE_INTERVAL;
     }
   }
 
-  private void gatherNext(StreamOutput out, Duration wait) throws InterruptedException {
-    switch (events.next(wait)) {
-      case ServiceResult.Ok<Chunk>(Chunk part) -> form.write(part, out);
-      case ServiceResult.Rejected<Chunk>(ServiceError refusal) -> {
-        // If the coordinator has moved, the client connects again, and is passed on to it.
-        if (!refusal.requiresForwarding()) {
-          form.write(Problem.of(refusal), out);
+  private void bufferNextPart(StreamOutput out, Duration maxWait) throws InterruptedException {
+    switch (events.next(maxWait)) {
+      case ServiceResult.Ok<Chunk>(Chunk part) -> format.write(part, out);
+      case ServiceResult.Rejected<Chunk>(ServiceError error) -> {
+        // If the coordinator has moved, end without an error. The client reconnects and is
+        // forwarded to the new coordinator.
+        if (!error.requiresForwarding()) {
+          format.write(Problem.of(error), out);
         }
         ended = true;
       }
@@ -51,7 +52,7 @@ final class StreamedEvents implements StreamBody {
   }
 
   @Override
-  public boolean isWhole() {
+  public boolean isComplete() {
     return events.isComplete();
   }
 

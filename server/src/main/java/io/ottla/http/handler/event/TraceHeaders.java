@@ -11,59 +11,60 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * The headers of a request that lead from its events back to the request: {@code traceparent} and
- * {@code X-Request-Id}. A header that an event has itself stays as it is. Immutable.
+ * The request headers that are copied to events for tracing: {@code traceparent} and {@code
+ * X-Request-Id}. An event's own header of the same name takes precedence. Immutable.
  */
 public record TraceHeaders(List<Header> headers) {
-  /** No headers: the events stay as they were sent. */
+  /** Leaves events unchanged. */
   static final TraceHeaders NONE = new TraceHeaders(List.of());
 
   private static final String TRACE_PARENT = "traceparent";
 
-  /** The form of W3C's Trace Context, of which later versions may have more fields. */
-  private static final Pattern TRACE =
+  /** The W3C Trace Context format. Later versions may append fields. */
+  private static final Pattern TRACE_PARENT_PATTERN =
       Pattern.compile("[0-9a-f]{2}-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2}(-[!-~]{1,64})?");
 
-  /** Returns those of the two headers that a request has in a valid form. */
+  /** Extracts the tracing headers from a request, ignoring invalid values. */
   static TraceHeaders of(RequestHeaders request) {
-    List<Header> found = new ArrayList<>();
+    List<Header> headers = new ArrayList<>();
     request
         .first(TRACE_PARENT)
-        .filter(value -> TRACE.matcher(value).matches())
-        .ifPresent(value -> found.add(header(TRACE_PARENT, value)));
-    request.requestId().ifPresent(id -> found.add(header(RequestHeaders.REQUEST_ID, id)));
-    return new TraceHeaders(found);
+        .filter(value -> TRACE_PARENT_PATTERN.matcher(value).matches())
+        .ifPresent(value -> headers.add(header(TRACE_PARENT, value)));
+    request.requestId().ifPresent(id -> headers.add(header(RequestHeaders.REQUEST_ID, id)));
+    return new TraceHeaders(headers);
   }
 
   private static Header header(String name, String value) {
     return new Header(name, value.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** Returns the event with these headers behind its own. */
-  Event in(Event event) {
-    List<Header> all = new ArrayList<>(event.headers());
+  /** Returns a copy of the event with these headers appended. */
+  Event applyTo(Event event) {
+    List<Header> merged = new ArrayList<>(event.headers());
     for (Header header : headers) {
-      if (event.headers().stream().noneMatch(own -> own.name().equalsIgnoreCase(header.name()))) {
-        all.add(header);
+      if (event.headers().stream()
+          .noneMatch(existing -> existing.name().equalsIgnoreCase(header.name()))) {
+        merged.add(header);
       }
     }
     return new Event(
         event.partition(),
         event.key(),
         event.value(),
-        List.copyOf(all),
+        List.copyOf(merged),
         event.timestampMs(),
         event.id(),
         event.delayMs());
   }
 
-  /** Returns the request with these headers in each of its events. */
-  ProduceBody.Parsed in(ProduceBody.Parsed parsed) {
-    return headers.isEmpty() ? parsed : parsed.with(this::in);
+  /** Returns the request with these headers appended to every event. */
+  ProduceBody.Parsed applyTo(ProduceBody.Parsed parsed) {
+    return headers.isEmpty() ? parsed : parsed.mapEvents(this::applyTo);
   }
 
   /** Returns a parser that adds these headers to each event of {@code parser}. */
-  public LineParser in(LineParser parser) {
-    return headers.isEmpty() ? parser : parser.then(this::in);
+  public LineParser applyTo(LineParser parser) {
+    return headers.isEmpty() ? parser : parser.andThen(this::applyTo);
   }
 }

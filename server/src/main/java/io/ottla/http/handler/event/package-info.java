@@ -1,7 +1,4 @@
-/**
- * The handlers of {@code /events}, through which events come in and go out. Used by the table of
- * routes.
- */
+/** Handlers that publish and read events at {@code /events}. Used by the route table. */
 @NullMarked
 package io.ottla.http.handler.event;
 

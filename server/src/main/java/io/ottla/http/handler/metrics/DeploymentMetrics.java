@@ -16,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 
-/** Names the numbers of a deployment's clusters. Used for one scrape. */
+/**
+ * Converts the statistics of a deployment's clusters to metrics. Each instance serves one scrape.
+ */
 final class DeploymentMetrics {
   private final List<ClusterStats> clusters;
   private final Scrape scrape;
@@ -26,13 +28,13 @@ final class DeploymentMetrics {
     this.scrape = scrape;
   }
 
-  /** Adds everything but the traffic. */
-  void add() {
+  /** Adds all cluster metrics except topic traffic. */
+  void collect() {
     Map<String, DiskSpaceMonitor.MeasuredSpace> disks = new HashMap<>();
     for (ClusterStats cluster : clusters) {
       String name = cluster.cluster();
-      cluster.groups().forEach(group -> add(name, group));
-      cluster.replicas().forEach(replica -> add(name, replica));
+      cluster.groups().forEach(group -> addGroup(name, group));
+      cluster.replicas().forEach(replica -> addReplica(name, replica));
       for (BrokerStats broker : cluster.brokers()) {
         String id = Integer.toString(broker.broker());
         scrape.add(Metric.BROKER_UP, broker.state() == BrokerState.RUNNING, name, id);
@@ -49,7 +51,7 @@ final class DeploymentMetrics {
         lag.ageMs()
             .ifPresent(ms -> scrape.add(Metric.LAG_TIME, ms / 1e3, name, lag.group(), lag.topic()));
       }
-      add(name, cluster.maintenance());
+      addMaintenance(name, cluster.maintenance());
     }
     disks.forEach(
         (directory, space) -> {
@@ -58,25 +60,25 @@ final class DeploymentMetrics {
         });
   }
 
-  private void add(String cluster, GroupStats group) {
-    String number = Integer.toString(group.group());
-    scrape.add(Metric.HAS_LEADER, group.hasLeader(), cluster, number);
+  private void addGroup(String cluster, GroupStats group) {
+    String groupId = Integer.toString(group.group());
+    scrape.add(Metric.HAS_LEADER, group.hasLeader(), cluster, groupId);
     if (group.proposals().isPresent()) {
-      ProposalHistograms rounds = group.proposals().get();
-      scrape.set(Metric.ROUND_REQUESTS, rounds.requests(), cluster, number);
-      scrape.set(Metric.ROUND_BYTES, rounds.bytes(), cluster, number);
-      scrape.set(Metric.ROUND_LINGER, rounds.lingerNanos(), cluster, number);
-      scrape.set(Metric.ROUND_TIME, rounds.commitNanos(), cluster, number);
+      ProposalHistograms proposals = group.proposals().get();
+      scrape.set(Metric.PROPOSAL_REQUESTS, proposals.requests(), cluster, groupId);
+      scrape.set(Metric.PROPOSAL_BYTES, proposals.bytes(), cluster, groupId);
+      scrape.set(Metric.PROPOSAL_LINGER, proposals.lingerNanos(), cluster, groupId);
+      scrape.set(Metric.PROPOSAL_TIME, proposals.commitNanos(), cluster, groupId);
     }
   }
 
-  private void add(String cluster, ReplicaStats replica) {
+  private void addReplica(String cluster, ReplicaStats replica) {
     String[] labels = {
       cluster, Integer.toString(replica.group()), Integer.toString(replica.broker())
     };
     scrape.add(Metric.REPLICA_UP, replica.running(), labels);
     if (replica.running()) {
-      scrape.add(Metric.REPLICA_LEADS, replica.isLeader(), labels);
+      scrape.add(Metric.REPLICA_IS_LEADER, replica.isLeader(), labels);
       scrape.add(Metric.REPLICA_TERM, replica.term(), labels);
       scrape.add(Metric.REPLICA_COMMITTED, replica.committedIndex(), labels);
       scrape.add(Metric.REPLICA_APPLIED, replica.appliedIndex(), labels);
@@ -86,38 +88,38 @@ final class DeploymentMetrics {
     }
   }
 
-  private void add(String cluster, MaintenanceStats upkeep) {
-    scrape.add(Metric.EXPIRED, upkeep.expiredRecords(), cluster);
-    scrape.add(Metric.COMPACTIONS, upkeep.compactions(), cluster);
-    scrape.add(Metric.COMPACTED_BYTES, upkeep.compactedBytes(), cluster);
-    scrape.add(Metric.SCRUBBED_BYTES, upkeep.scrubbedBytes(), cluster);
-    scrape.add(Metric.DAMAGED, upkeep.corruptRanges(), cluster);
-    scrape.add(Metric.REPAIRED, upkeep.repairedRanges(), cluster);
+  private void addMaintenance(String cluster, MaintenanceStats stats) {
+    scrape.add(Metric.EXPIRED_EVENTS, stats.expiredRecords(), cluster);
+    scrape.add(Metric.COMPACTIONS, stats.compactions(), cluster);
+    scrape.add(Metric.COMPACTED_BYTES, stats.compactedBytes(), cluster);
+    scrape.add(Metric.SCRUBBED_BYTES, stats.scrubbedBytes(), cluster);
+    scrape.add(Metric.CORRUPT_RANGES, stats.corruptRanges(), cluster);
+    scrape.add(Metric.REPAIRED_RANGES, stats.repairedRanges(), cluster);
   }
 
   /**
-   * Adds the counts of events by topic. A topic without events has counts of 0, so that its first
-   * events are seen as a change. The counts of deleted topics are forgotten.
+   * Adds event and byte counters per topic. Topics without traffic are reported as 0, so that their
+   * first events register as an increase. The counters of deleted topics are dropped.
    */
   void addTraffic(TopicTraffic traffic, Metric events, Metric bytes) {
-    Map<UUID, String[]> names = new HashMap<>();
+    Map<UUID, String[]> labelsByTopic = new HashMap<>();
     for (ClusterStats cluster : clusters) {
       for (TopicStats topic : cluster.topics()) {
-        names.put(topic.id(), new String[] {cluster.cluster(), topic.name()});
+        labelsByTopic.put(topic.id(), new String[] {cluster.cluster(), topic.name()});
       }
     }
-    traffic.retainTopics(names::containsKey);
+    traffic.retainTopics(labelsByTopic::containsKey);
     Map<UUID, TopicTraffic.TrafficCounts> counts = traffic.topics();
     counts.forEach(
-        (id, counted) -> {
-          String[] labels = names.get(id);
+        (id, topicCounts) -> {
+          String[] labels = labelsByTopic.get(id);
           if (labels != null) {
-            scrape.add(events, counted.events(), labels);
-            scrape.add(bytes, counted.bytes(), labels);
+            scrape.add(events, topicCounts.events(), labels);
+            scrape.add(bytes, topicCounts.bytes(), labels);
           }
         });
-    if (names.size() <= TopicTraffic.MAX_TOPICS) {
-      names.forEach(
+    if (labelsByTopic.size() <= TopicTraffic.MAX_TOPICS) {
+      labelsByTopic.forEach(
           (id, labels) -> {
             if (!counts.containsKey(id)) {
               scrape.add(events, 0, labels);

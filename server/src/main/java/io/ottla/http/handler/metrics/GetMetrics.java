@@ -42,38 +42,39 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * {@code GET /metrics}: all metrics in the text format of Prometheus, or as OpenMetrics if {@code
- * Accept} names that format. Everything is read when it is asked for. With {@code names}, the
- * answer has only these metrics.
+ * Handles {@code GET /metrics}: returns metrics in the Prometheus text format, or in OpenMetrics
+ * format if {@code Accept} requests it. Values are collected at scrape time. The {@code names}
+ * parameter restricts the response to the listed metrics.
  */
 public final class GetMetrics implements RequestHandler {
-  private static final KnownFields KNOWN = KnownFields.of(Set.of("names"));
+  private static final KnownFields FIELDS = KnownFields.of(Set.of("names"));
 
-  private final Services use;
+  private final Services services;
   private final ServerCounts counts;
-  private final ExpositionFormatWriter text = PrometheusTextFormatWriter.create();
-  private final ExpositionFormatWriter openMetrics = OpenMetricsTextFormatWriter.create();
+  private final ExpositionFormatWriter textWriter = PrometheusTextFormatWriter.create();
+  private final ExpositionFormatWriter openMetricsWriter = OpenMetricsTextFormatWriter.create();
 
-  /** Holds the metrics of the process, which are set up at the first scrape. */
-  private static final class OfProcess {
+  /** Initializes the process metrics lazily, on the first scrape. */
+  private static final class ProcessMetricsHolder {
     private static final ProcessMetrics METRICS = new ProcessMetrics();
   }
 
   /**
    * Creates a handler.
    *
-   * @param counts the counts of the server that answers
+   * @param counts the counters of the HTTP server that runs it
    */
-  public GetMetrics(Services use, ServerCounts counts) {
-    this.use = use;
+  public GetMetrics(Services services, ServerCounts counts) {
+    this.services = services;
     this.counts = counts;
   }
 
   @Override
   public Reply handle(Request request) throws InvalidJsonException {
     Optional<Set<String>> names =
-        request.fields(KNOWN).text("names").map(text -> Set.copyOf(List.of(text.split(",", -1))));
-    ExpositionFormatWriter writer = openMetrics.accepts(request.accept()) ? openMetrics : text;
+        request.fields(FIELDS).text("names").map(text -> Set.copyOf(List.of(text.split(",", -1))));
+    ExpositionFormatWriter writer =
+        openMetricsWriter.accepts(request.accept()) ? openMetricsWriter : textWriter;
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       writer.write(out, snapshots(names), EscapingScheme.UNDERSCORE_ESCAPING);
@@ -86,51 +87,56 @@ public final class GetMetrics implements RequestHandler {
   private MetricSnapshots snapshots(Optional<Set<String>> names) {
     Scrape scrape = new Scrape();
     scrape.add(Metric.BUILD, 1, System.getProperty("ottla.version", "unknown"));
-    scrape.add(Metric.READY, use.readiness().reasonsNotReady().isEmpty());
+    scrape.add(Metric.READY, services.readiness().reasonsNotReady().isEmpty());
     counts
         .certificates()
         .forEach(
-            (to, until) -> scrape.add(Metric.CERTIFICATE_END, until.get().getEpochSecond(), to));
+            (audience, expiry) ->
+                scrape.add(Metric.CERTIFICATE_EXPIRY, expiry.get().getEpochSecond(), audience));
     addRequests(scrape);
-    for (ServingCluster cluster : use.servedClusters()) {
-      use.queues(Permissions.ALL, Action.DESCRIBE)
+    for (ServingCluster cluster : services.servedClusters()) {
+      services
+          .queues(Permissions.ALL, Action.DESCRIBE)
           .listCached(cluster)
-          .forEach(one -> addQueue(scrape, one));
+          .forEach(queue -> addQueue(scrape, queue));
       addTransactions(scrape, cluster);
     }
-    use.transactionCounts()
+    services
+        .transactionCounts()
         .completed()
         .forEach(
             (labels, count) ->
                 scrape.add(Metric.TRANSACTIONS, count.sum(), labels.toArray(String[]::new)));
-    scrape.set(Metric.TRANSACTION_TIME, use.transactionCounts().httpLatencyNanos());
-    counts.kafka().ifPresent(numbers -> addKafka(scrape, numbers));
-    use.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
-    scrape.set(Metric.PRODUCE_TIME, use.produceEvents(Permissions.ALL).metrics().latencyNanos());
-    scrape.set(Metric.COMMIT_TIME, use.commitOffsets(Permissions.ALL).latencyNanos());
-    scrape.set(Metric.POLL_TIME, use.pollEvents(Permissions.ALL).latencyNanos());
-    scrape.set(Metric.FSYNC_TIME, use.observeDeployment().journalFsyncTimes(), "journal");
-    use.observeDeployment()
+    scrape.set(Metric.TRANSACTION_TIME, services.transactionCounts().httpLatencyNanos());
+    counts.kafka().ifPresent(stats -> addKafka(scrape, stats));
+    services.observeDeployment().nodes().ifPresent(nodes -> addNodes(scrape, nodes));
+    scrape.set(
+        Metric.PRODUCE_TIME, services.produceEvents(Permissions.ALL).metrics().latencyNanos());
+    scrape.set(Metric.COMMIT_TIME, services.commitOffsets(Permissions.ALL).latencyNanos());
+    scrape.set(Metric.POLL_TIME, services.pollEvents(Permissions.ALL).latencyNanos());
+    scrape.set(Metric.FSYNC_TIME, services.observeDeployment().journalFsyncTimes(), "journal");
+    services
+        .observeDeployment()
         .fileFsyncTimes()
         .ifPresent(times -> scrape.set(Metric.FSYNC_TIME, times, "other"));
-    List<ClusterStats> clusters = use.observeDeployment().clusters();
+    List<ClusterStats> clusters = services.observeDeployment().clusters();
     DeploymentMetrics deployment = new DeploymentMetrics(clusters, scrape);
-    deployment.add();
+    deployment.collect();
     deployment.addTraffic(
-        use.produceEvents(Permissions.ALL).metrics().traffic(),
+        services.produceEvents(Permissions.ALL).metrics().traffic(),
         Metric.PUBLISHED_EVENTS,
         Metric.PUBLISHED_BYTES);
     deployment.addTraffic(
-        use.fetchEvents(Permissions.ALL).traffic(), Metric.READ_EVENTS, Metric.READ_BYTES);
-    MetricSnapshots.Builder wanted = MetricSnapshots.builder();
-    Stream.concat(scrape.snapshots().stream(), OfProcess.METRICS.snapshots().stream())
-        .filter(metric -> names.isEmpty() || names.get().contains(nameOf(metric)))
-        .forEach(wanted::metricSnapshot);
-    return wanted.build();
+        services.fetchEvents(Permissions.ALL).traffic(), Metric.READ_EVENTS, Metric.READ_BYTES);
+    MetricSnapshots.Builder builder = MetricSnapshots.builder();
+    Stream.concat(scrape.snapshots().stream(), ProcessMetricsHolder.METRICS.snapshots().stream())
+        .filter(metric -> names.isEmpty() || names.get().contains(exposedName(metric)))
+        .forEach(builder::metricSnapshot);
+    return builder.build();
   }
 
-  /** Returns the name that a metric has in the answer. */
-  private static String nameOf(MetricSnapshot metric) {
+  /** Returns a metric's name as it appears in the response, including its suffix. */
+  private static String exposedName(MetricSnapshot metric) {
     String name = metric.getMetadata().getPrometheusName();
     return switch (metric) {
       case CounterSnapshot _ -> name + "_total";
@@ -143,9 +149,9 @@ public final class GetMetrics implements RequestHandler {
     counts
         .routed()
         .forEach(
-            (route, answers) ->
-                answers
-                    .all()
+            (route, responses) ->
+                responses
+                    .asMap()
                     .forEach(
                         (status, count) ->
                             scrape.add(
@@ -156,62 +162,82 @@ public final class GetMetrics implements RequestHandler {
                                 status.toString())));
     counts
         .unrouted()
-        .all()
+        .asMap()
         .forEach(
             (status, count) ->
                 scrape.add(Metric.REQUESTS, count.sum(), "none", "none", status.toString()));
-    counts.problems().all().forEach((code, n) -> scrape.add(Metric.PROBLEMS, n.sum(), code));
+    counts
+        .problems()
+        .asMap()
+        .forEach((code, count) -> scrape.add(Metric.PROBLEMS, count.sum(), code));
     scrape.add(Metric.CONNECTIONS, counts.connections());
     scrape.add(Metric.STREAMS, counts.streams());
   }
 
-  /** Adds a queue if this node leads all its partitions. */
+  /** Adds a queue's metrics if this node administers its cluster and the counts are available. */
   private static void addQueue(Scrape scrape, ServedQueue queue) {
     if (queue.cluster().isController()
-        && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts n)) {
+        && queue.counts() instanceof ServiceResult.Ok<QueueCounts>(QueueCounts totals)) {
       String cluster = queue.cluster().name();
       String name = queue.queue().name();
-      Map.of("new", n.ready(), "in_flight", n.inFlight(), "waiting", n.waiting(), "dead", n.dead())
+      Map.of(
+              "new",
+              totals.ready(),
+              "in_flight",
+              totals.inFlight(),
+              "waiting",
+              totals.waiting(),
+              "dead",
+              totals.dead())
           .forEach((state, count) -> scrape.add(Metric.QUEUE_EVENTS, count, cluster, name, state));
-      Map.of("accepted", n.accepted(), "failed", n.failed(), "expired", n.expired())
-          .forEach((kind, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, kind));
-      long age =
-          queue.oldestPendingTime().map(at -> at.until(Instant.now()).toSeconds()).orElse(0L);
-      scrape.add(Metric.QUEUE_OLDEST, Math.max(0, age), cluster, name);
+      Map.of("accepted", totals.accepted(), "failed", totals.failed(), "expired", totals.expired())
+          .forEach(
+              (outcome, count) -> scrape.add(Metric.QUEUE_OUTCOMES, count, cluster, name, outcome));
+      long ageSeconds =
+          queue
+              .oldestPendingTime()
+              .map(timestamp -> timestamp.until(Instant.now()).toSeconds())
+              .orElse(0L);
+      scrape.add(Metric.QUEUE_OLDEST, Math.max(0, ageSeconds), cluster, name);
     }
   }
 
   private static void addTransactions(Scrape scrape, ServingCluster cluster) {
     long nowMs = cluster.clock().millis();
     long openSinceMs = nowMs;
-    long owedSinceMs = nowMs;
-    for (LeaderReplica led :
+    long pendingSinceMs = nowMs;
+    for (LeaderReplica leader :
         cluster.dataGroups().stream().flatMap(group -> group.localLeader().stream()).toList()) {
-      List<TransactionalId> open = led.transactions().table().withOpenTransaction();
+      List<TransactionalId> open = leader.transactions().table().withOpenTransaction();
       openSinceMs =
           open.stream().mapToLong(TransactionalId::phaseStartMs).reduce(openSinceMs, Math::min);
-      owedSinceMs =
-          Math.min(owedSinceMs, led.transactions().outbox().oldestEnqueuedAtMs().orElse(nowMs));
+      pendingSinceMs =
+          Math.min(
+              pendingSinceMs, leader.transactions().outbox().oldestEnqueuedAtMs().orElse(nowMs));
       scrape.add(Metric.TRANSACTIONS_OPEN, open.size(), cluster.name());
-      scrape.add(Metric.PROMISES_OWED, led.transactions().outbox().pendingBytes(), cluster.name());
-      led.partitions()
+      scrape.add(
+          Metric.OUTBOX_PENDING_BYTES,
+          leader.transactions().outbox().pendingBytes(),
+          cluster.name());
+      leader
+          .partitions()
           .forEach(
-              one ->
+              partition ->
                   scrape.add(
                       Metric.UNSTABLE_EVENTS,
-                      Math.max(0, one.endOffset() - one.lastStableOffset()),
+                      Math.max(0, partition.endOffset() - partition.lastStableOffset()),
                       cluster.name(),
-                      one.topicName()));
+                      partition.topicName()));
     }
     scrape.add(Metric.TRANSACTION_OLDEST, (nowMs - openSinceMs) / 1e3, cluster.name());
-    scrape.add(Metric.PROMISE_OLDEST, (nowMs - owedSinceMs) / 1e3, cluster.name());
+    scrape.add(Metric.OUTBOX_OLDEST, (nowMs - pendingSinceMs) / 1e3, cluster.name());
   }
 
-  private static void addKafka(Scrape scrape, KafkaStats numbers) {
-    scrape.add(Metric.KAFKA_CONNECTIONS, numbers.connections());
-    scrape.add(Metric.KAFKA_REFUSED, numbers.refused());
-    for (KafkaStats.ApiNumbers api : numbers.apis()) {
-      scrape.set(Metric.KAFKA_TIME, api.nanos(), api.name());
+  private static void addKafka(Scrape scrape, KafkaStats stats) {
+    scrape.add(Metric.KAFKA_CONNECTIONS, stats.connections());
+    scrape.add(Metric.KAFKA_REJECTED, stats.rejectedConnections());
+    for (KafkaStats.ApiStats api : stats.apis()) {
+      scrape.set(Metric.KAFKA_TIME, api.latencyNanos(), api.name());
       scrape.add(Metric.KAFKA_FAILURES, api.failures(), api.name());
       scrape.add(Metric.KAFKA_RECEIVED, api.receivedBytes(), api.name());
       scrape.add(Metric.KAFKA_SENT, api.sentBytes(), api.name());
@@ -223,7 +249,7 @@ public final class GetMetrics implements RequestHandler {
   private void addNodes(Scrape scrape, Nodes nodes) {
     for (Nodes.NodeState node : nodes.states()) {
       String id = Integer.toString(node.id());
-      scrape.add(Metric.NODE_LEADS, node.isController(), id);
+      scrape.add(Metric.NODE_IS_CONTROLLER, node.isController(), id);
       if (node.id() != nodes.members().id()) {
         scrape.add(Metric.NODE_UP, node.isUp(), id);
       }
@@ -231,12 +257,12 @@ public final class GetMetrics implements RequestHandler {
     nodes
         .clockSkews()
         .forEach(
-            (id, ahead) ->
-                scrape.add(Metric.NODE_CLOCK, ahead.toMillis() / 1e3, Integer.toString(id)));
+            (id, skew) ->
+                scrape.add(Metric.NODE_CLOCK_SKEW, skew.toMillis() / 1e3, Integer.toString(id)));
     scrape.add(Metric.NODE_RECEIVED, nodes.traffic().receivedBytes());
     scrape.add(Metric.NODE_SENT, nodes.traffic().sentBytes());
-    scrape.set(Metric.PASSED_TIME, counts.passed().nanos());
-    scrape.add(Metric.PASSED_FAILURES, counts.passed().unanswered());
+    scrape.set(Metric.FORWARDED_TIME, counts.forwarded().latencyNanos());
+    scrape.add(Metric.FORWARDED_FAILURES, counts.forwarded().failures());
   }
 
   private static String path(Route route) {
@@ -244,10 +270,11 @@ public final class GetMetrics implements RequestHandler {
   }
 
   /**
-   * The metrics of Java and of the process, as the library names them. Thread-safe.
+   * JVM and process metrics, under the Prometheus library's standard names. Thread-safe.
    *
-   * <p>Two kinds are left out. Searching for deadlocks stops all threads. The states of threads are
-   * counted in the thread group of the caller, which is a virtual thread here.
+   * <p>Deadlock metrics are excluded because deadlock detection pauses all threads. Thread states
+   * are excluded because the library counts them in the calling thread's group, and scrapes run on
+   * virtual threads.
    */
   private static final class ProcessMetrics {
     private final PrometheusRegistry registry = new PrometheusRegistry();

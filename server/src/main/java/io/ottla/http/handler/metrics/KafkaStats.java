@@ -5,23 +5,24 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The counts of requests and connections of Kafka's clients at one moment. Immutable.
+ * A snapshot of the request and connection statistics for Kafka clients. Immutable.
  *
  * @param connections the number of open connections
- * @param refused the number of connections that were closed because of what their clients sent
+ * @param rejectedConnections the number of connections closed because the client sent invalid or
+ *     disallowed input
  */
-public record KafkaStats(int connections, long refused, List<ApiNumbers> apis) {
+public record KafkaStats(int connections, long rejectedConnections, List<ApiStats> apis) {
   /**
-   * The counts of one API.
+   * Statistics for one Kafka API.
    *
-   * @param name the name, such as {@code Produce}
-   * @param nanos the time until each answer was written
-   * @param errors the number of answers by the name of their first error
-   * @param failures the number of requests that ended their connection
+   * @param name the API name, such as {@code Produce}
+   * @param latencyNanos the time until each response was written
+   * @param errors the number of responses, keyed by the name of their first error
+   * @param failures the number of requests that caused their connection to be closed
    */
-  public record ApiNumbers(
+  public record ApiStats(
       String name,
-      Histogram nanos,
+      Histogram latencyNanos,
       Map<String, Long> errors,
       long failures,
       long receivedBytes,

@@ -7,28 +7,32 @@ import static io.ottla.http.handler.metrics.Metric.Type.HISTOGRAM;
 import java.util.List;
 
 /**
- * The metrics of Ottla itself. Names follow Prometheus: base units, and {@code _total} for
- * counters.
+ * All Ottla-specific metrics. Names follow Prometheus conventions: base units, and a {@code _total}
+ * suffix for counters.
  */
 enum Metric {
-  BUILD(GAUGE, "ottla_build_info", "The version of the server. The value is 1.", "version"),
-  READY(GAUGE, "ottla_ready", "1 if every group has a leader that appends, else 0."),
-  CERTIFICATE_END(
+  BUILD(GAUGE, "ottla_build_info", "Always 1, with the server version as a label.", "version"),
+  READY(GAUGE, "ottla_ready", "1 if every Raft group has a leader that accepts writes, else 0."),
+  CERTIFICATE_EXPIRY(
       GAUGE,
       "ottla_certificate_expiry_timestamp_seconds",
-      "When the certificate that is shown to clients or to peers ends, in seconds since 1970.",
+      "Expiry time of the certificate presented to clients or peers, in seconds since the epoch.",
       "shown_to"),
 
   REQUESTS(
       COUNTER,
       "ottla_http_requests_total",
-      "Answered requests. The route is none if no route has the path and method.",
+      "HTTP requests handled. The route label is none if no route matched the method and path.",
       "method",
       "route",
       "status"),
-  PROBLEMS(COUNTER, "ottla_http_problems_total", "Refused or failed requests.", "code"),
-  CONNECTIONS(GAUGE, "ottla_http_connections", "Open connections."),
-  STREAMS(GAUGE, "ottla_http_streams", "Open streams of events."),
+  PROBLEMS(
+      COUNTER,
+      "ottla_http_problems_total",
+      "Rejected or failed HTTP requests, by error code.",
+      "code"),
+  CONNECTIONS(GAUGE, "ottla_http_connections", "Open HTTP connections."),
+  STREAMS(GAUGE, "ottla_http_streams", "Open event streams."),
 
   QUEUE_EVENTS(
       GAUGE,
@@ -40,13 +44,13 @@ enum Metric {
   QUEUE_OLDEST(
       GAUGE,
       "ottla_queue_oldest_seconds",
-      "Age of about the oldest unfinished event, by its timestamp.",
+      "Approximate age of the oldest unprocessed event, based on its timestamp.",
       "cluster",
       "queue"),
   QUEUE_OUTCOMES(
       COUNTER,
       "ottla_queue_outcomes_total",
-      "Events that were accepted, that failed, or that expired by retention.",
+      "Queue events by outcome: accepted, failed, or expired by retention.",
       "cluster",
       "queue",
       "outcome"),
@@ -54,116 +58,121 @@ enum Metric {
   TRANSACTIONS(
       COUNTER,
       "ottla_transactions_total",
-      "Transactions that were committed, aborted, timed_out or fenced.",
+      "Completed transactions, by outcome: committed, aborted, timed_out or fenced.",
       "outcome",
       "protocol"),
   TRANSACTION_TIME(
-      HISTOGRAM,
-      "ottla_transaction_duration_seconds",
-      "Time of transactions over HTTP that were committed."),
+      HISTOGRAM, "ottla_transaction_duration_seconds", "Latency of committed HTTP transactions."),
   TRANSACTIONS_OPEN(
       GAUGE,
       "ottla_transactions_open",
-      "Open transactions of Kafka's clients that this node coordinates.",
+      "Open Kafka transactions coordinated by this node.",
       "cluster"),
   TRANSACTION_OLDEST(
       GAUGE,
       "ottla_transaction_oldest_seconds",
-      "Age of the oldest open transaction. Readers wait for it.",
+      "Age of the oldest open transaction, which holds back the last stable offset.",
       "cluster"),
-  PROMISES_OWED(
+  OUTBOX_PENDING_BYTES(
       GAUGE,
       "ottla_transaction_outbox_pending_bytes",
-      "Parts of decided transactions that are not known to be in their partitions.",
+      "Bytes of decided transactions whose delivery to their partitions is not yet confirmed.",
       "cluster"),
-  PROMISE_OLDEST(
+  OUTBOX_OLDEST(
       GAUGE,
       "ottla_transaction_outbox_oldest_seconds",
-      "Age of the oldest part that is owed.",
+      "Age of the oldest pending entry in the transaction outbox.",
       "cluster"),
   UNSTABLE_EVENTS(
       GAUGE,
       "ottla_unstable_events",
-      "Events behind an open transaction, in the partitions that this node leads.",
+      "Events past the last stable offset, in partitions whose leader is on this node.",
       "cluster",
       "topic"),
 
   PRODUCE_TIME(
       HISTOGRAM,
       "ottla_produce_duration_seconds",
-      "Time until the outcome of a publish is known. Each piece of an upload counts."),
-  COMMIT_TIME(HISTOGRAM, "ottla_commit_duration_seconds", "Time of explicit commits of offsets."),
+      "Publish latency. Each chunk of an upload is a separate sample."),
+  COMMIT_TIME(HISTOGRAM, "ottla_commit_duration_seconds", "Latency of explicit offset commits."),
   POLL_TIME(
       HISTOGRAM,
       "ottla_poll_duration_seconds",
-      "Time of consumers' polls, without their wait for events."),
+      "Latency of consumer polls, excluding time spent waiting for events."),
 
   KAFKA_TIME(
       HISTOGRAM,
       "ottla_kafka_request_duration_seconds",
-      "Time until a request of a Kafka client is answered, with its wait for events or members.",
+      "Kafka request latency, including time spent waiting for events or group members.",
       "api"),
   KAFKA_ERRORS(
       COUNTER,
       "ottla_kafka_errors_total",
-      "Answers to Kafka's clients with an error, by one error of each.",
+      "Kafka responses that contain an error. Each is counted under one error only.",
       "api",
       "error"),
   KAFKA_FAILURES(
       COUNTER,
       "ottla_kafka_failed_requests_total",
-      "Requests of Kafka's clients that ended their connection.",
+      "Kafka requests that caused their connection to be closed.",
       "api"),
   KAFKA_RECEIVED(
-      COUNTER, "ottla_kafka_received_bytes_total", "Bytes of Kafka clients' requests.", "api"),
+      COUNTER,
+      "ottla_kafka_received_bytes_total",
+      "Request bytes received from Kafka clients.",
+      "api"),
   KAFKA_SENT(
-      COUNTER, "ottla_kafka_sent_bytes_total", "Bytes of answers to Kafka's clients.", "api"),
-  KAFKA_CONNECTIONS(GAUGE, "ottla_kafka_connections", "Open connections of Kafka's clients."),
-  KAFKA_REFUSED(
+      COUNTER, "ottla_kafka_sent_bytes_total", "Response bytes sent to Kafka clients.", "api"),
+  KAFKA_CONNECTIONS(GAUGE, "ottla_kafka_connections", "Open Kafka client connections."),
+  KAFKA_REJECTED(
       COUNTER,
       "ottla_kafka_refused_connections_total",
-      "Connections that were closed because their clients sent no request that is allowed."),
+      "Kafka connections closed because the client sent an invalid or disallowed request."),
 
   PUBLISHED_EVENTS(
-      COUNTER, "ottla_topic_published_events_total", "Committed events.", "cluster", "topic"),
+      COUNTER,
+      "ottla_topic_published_events_total",
+      "Events committed to the topic.",
+      "cluster",
+      "topic"),
   PUBLISHED_BYTES(
       COUNTER,
       "ottla_topic_published_bytes_total",
-      "Keys, values and headers of committed events, uncompressed.",
+      "Uncompressed size of the keys, values and headers of committed events.",
       "cluster",
       "topic"),
   READ_EVENTS(
-      COUNTER, "ottla_topic_read_events_total", "Events read for clients.", "cluster", "topic"),
+      COUNTER, "ottla_topic_read_events_total", "Events read by clients.", "cluster", "topic"),
   READ_BYTES(
       COUNTER,
       "ottla_topic_read_bytes_total",
-      "Keys, values and headers of events read for clients, uncompressed.",
+      "Uncompressed size of the keys, values and headers of events read by clients.",
       "cluster",
       "topic"),
   TOPIC_DISK(
       GAUGE,
       "ottla_topic_disk_bytes",
-      "Segment files of all replicas of a topic.",
+      "Size of the topic's segment files across all replicas.",
       "cluster",
       "topic"),
   LAG(
       GAUGE,
       "ottla_consumer_group_lag_events",
-      "Events of a topic that a consumer group has not committed.",
+      "Events in the topic past the consumer group's committed offsets.",
       "cluster",
       "group",
       "topic"),
   LAG_TIME(
       GAUGE,
       "ottla_consumer_group_lag_seconds",
-      "The age of the oldest event of a topic that a consumer group has not committed.",
+      "Age of the oldest event in the topic that the consumer group has not committed.",
       "cluster",
       "group",
       "topic"),
   IDLE_TIME(
       GAUGE,
       "ottla_consumer_group_idle_seconds",
-      "The time since a consumer group of a topic had an active member or committed.",
+      "Time since the consumer group last had an active member or committed an offset.",
       "cluster",
       "group",
       "topic"),
@@ -171,176 +180,171 @@ enum Metric {
   HAS_LEADER(
       GAUGE,
       "ottla_raft_group_has_leader",
-      "1 if the group has a leader that accepts entries, else 0. Group 0 has the metadata.",
+      "1 if the Raft group has a leader that accepts entries, else 0. Group 0 is the metadata"
+          + " group.",
       "cluster",
       "raft_group"),
   REPLICA_UP(
       GAUGE,
       "ottla_replica_up",
-      "1 if the replica takes part in its group, else 0.",
+      "1 if the replica is participating in its Raft group, else 0.",
       "cluster",
       "raft_group",
       "broker"),
-  REPLICA_LEADS(
+  REPLICA_IS_LEADER(
       GAUGE,
       "ottla_replica_leader",
-      "1 if the replica leads its group, 0 if it follows.",
+      "1 if the replica is the leader of its Raft group, else 0.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_TERM(
       GAUGE,
       "ottla_replica_term",
-      "The newest Raft term that the replica has seen.",
+      "Current Raft term of the replica.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_COMMITTED(
       GAUGE,
       "ottla_replica_committed_index",
-      "The last entry that the replica knows to be committed.",
+      "Raft commit index of the replica.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_APPLIED(
       GAUGE,
       "ottla_replica_applied_index",
-      "The last entry that the replica has applied.",
+      "Index of the last Raft entry applied by the replica.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_LAG(
       GAUGE,
       "ottla_replica_lag_entries",
-      "Committed entries of the group that the replica has not applied.",
+      "Committed Raft entries that the replica has not yet applied.",
       "cluster",
       "raft_group",
       "broker"),
   REPLICA_STALLED(
       GAUGE,
       "ottla_replica_stalled",
-      "1 if the replica makes no progress, for example on a disk that hangs, else 0.",
+      "1 if the replica is making no progress, for example because of a hung disk, else 0.",
       "cluster",
       "raft_group",
       "broker"),
   CHECKPOINT_AGE(
       GAUGE,
       "ottla_replica_checkpoint_age_seconds",
-      "Age of the newest checkpoint, 0 if nothing was applied since.",
+      "Age of the latest checkpoint, or 0 if no entries have been applied since.",
       "cluster",
       "raft_group",
       "broker"),
 
-  ROUND_REQUESTS(
+  PROPOSAL_REQUESTS(
       HISTOGRAM,
       "ottla_proposal_requests",
-      "Requests that were replicated together in one round.",
+      "Requests batched into one Raft proposal.",
       "cluster",
       "raft_group"),
-  ROUND_BYTES(
-      HISTOGRAM, "ottla_proposal_size_bytes", "Size of a round's entry.", "cluster", "raft_group"),
-  ROUND_LINGER(
+  PROPOSAL_BYTES(
+      HISTOGRAM, "ottla_proposal_size_bytes", "Size of a Raft proposal.", "cluster", "raft_group"),
+  PROPOSAL_LINGER(
       HISTOGRAM,
       "ottla_proposal_linger_seconds",
-      "Time for which a round waited for more requests.",
+      "Time that a proposal waited for more requests.",
       "cluster",
       "raft_group"),
-  ROUND_TIME(
+  PROPOSAL_TIME(
       HISTOGRAM,
       "ottla_proposal_commit_seconds",
-      "Time from the submission of a round to its outcome.",
+      "Time from submitting a proposal to receiving its result.",
       "cluster",
       "raft_group"),
 
-  NODE_UP(GAUGE, "ottla_node_up", "1 if the other node answers, else 0.", "node"),
-  NODE_LEADS(
+  NODE_UP(GAUGE, "ottla_node_up", "1 if the peer node is reachable, else 0.", "node"),
+  NODE_IS_CONTROLLER(
       GAUGE,
       "ottla_node_leader",
-      "1 if the node leads the deployment, as far as this one knows, else 0.",
+      "1 if the node is the controller in this node's view, else 0.",
       "node"),
-  NODE_CLOCK(
+  NODE_CLOCK_SKEW(
       GAUGE,
       "ottla_node_clock_ahead_seconds",
-      "How far the other node's clock is ahead of this one's, or behind if negative.",
+      "Offset of the peer's clock from this node's clock. Positive if the peer is ahead.",
       "node"),
   NODE_RECEIVED(
       COUNTER,
       "ottla_node_received_bytes_total",
-      "Bytes from other nodes' brokers, mostly entries to be replicated."),
+      "Bytes received from brokers on other nodes, mainly replicated entries."),
   NODE_SENT(
       COUNTER,
       "ottla_node_sent_bytes_total",
-      "Bytes that other nodes have asked for, mostly copies for replicas that are rebuilt."),
-  PASSED_TIME(
+      "Bytes sent in response to other nodes, mainly data for replica rebuilds."),
+  FORWARDED_TIME(
       HISTOGRAM,
       "ottla_forwarded_request_duration_seconds",
-      "Time until the leading node begins to answer a request that this one has passed on."),
-  PASSED_FAILURES(
+      "Time until the response to a forwarded request starts to arrive."),
+  FORWARDED_FAILURES(
       COUNTER,
       "ottla_forwarded_request_failures_total",
-      "Requests to pass on that no node has answered."),
+      "Requests that could not be forwarded or received no response."),
 
   FSYNC_TIME(
       HISTOGRAM,
       "ottla_fsync_duration_seconds",
-      "Time to force a file: journal is the journals of all groups, other is all other files.",
+      "Fsync latency. The files label is journal for Raft journals and other for all other files.",
       "files"),
   DISK_FREE(
-      GAUGE,
-      "ottla_disk_free_bytes",
-      "Space that the server may still use on the disk.",
-      "data_directory"),
+      GAUGE, "ottla_disk_free_bytes", "Disk space available to the server.", "data_directory"),
   DISK_RESERVE(
       GAUGE,
       "ottla_disk_reserve_bytes",
-      "Free space below which publishing is refused.",
+      "Free space threshold below which publishing is rejected.",
       "data_directory"),
 
-  BROKER_UP(GAUGE, "ottla_broker_up", "1 if the broker runs, else 0.", "cluster", "broker"),
+  BROKER_UP(GAUGE, "ottla_broker_up", "1 if the broker is running, else 0.", "cluster", "broker"),
   REBUILDS(
       COUNTER,
       "ottla_broker_rebuilds_total",
-      "Rebuilds of replicas that have begun since the broker's start.",
+      "Replica rebuilds started since the broker started.",
       "cluster",
       "broker"),
   REBUILDING(
       GAUGE,
       "ottla_broker_rebuilding_replicas",
-      "Replicas of the broker that are being rebuilt now.",
+      "Replicas on the broker that are currently being rebuilt.",
       "cluster",
       "broker"),
-  EXPIRED(
-      COUNTER,
-      "ottla_retention_expired_events_total",
-      "Events that were removed because they exceeded their retention.",
-      "cluster"),
+  EXPIRED_EVENTS(
+      COUNTER, "ottla_retention_expired_events_total", "Events deleted by retention.", "cluster"),
   COMPACTIONS(
       COUNTER,
       "ottla_compaction_passes_total",
-      "Passes over compacted partitions that found closed segments to clean.",
+      "Compaction passes that found closed segments to clean.",
       "cluster"),
   COMPACTED_BYTES(
       COUNTER,
       "ottla_compaction_removed_bytes_total",
-      "Bytes that compaction has removed from the leader's segments.",
+      "Bytes removed from the leader's segments by compaction.",
       "cluster"),
   SCRUBBED_BYTES(
       COUNTER,
       "ottla_scrub_read_bytes_total",
-      "Bytes that the scrubber has read and checked.",
+      "Bytes read and verified by the scrubber.",
       "cluster"),
-  DAMAGED(
+  CORRUPT_RANGES(
       COUNTER,
       "ottla_scrub_damaged_ranges_total",
-      "Damaged ranges that the scrubber has found, again in each round.",
+      "Corrupt ranges found by the scrubber. Unrepaired ranges are counted again on every pass.",
       "cluster"),
-  REPAIRED(
+  REPAIRED_RANGES(
       COUNTER,
       "ottla_scrub_repaired_ranges_total",
-      "Damaged ranges that were repaired from another replica.",
+      "Corrupt ranges repaired from another replica.",
       "cluster");
 
-  /** The types of Prometheus that are used here. */
+  /** The Prometheus metric types in use. */
   enum Type {
     COUNTER,
     GAUGE,
@@ -351,7 +355,7 @@ enum Metric {
   private final String fullName;
   private final String help;
 
-  @SuppressWarnings("ImmutableEnumChecker") // List.of makes lists that never change
+  @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
   private final List<String> labels;
 
   Metric(Type type, String fullName, String help, String... labels) {
@@ -365,7 +369,7 @@ enum Metric {
     return type;
   }
 
-  /** The name as Prometheus shows it, with its suffix. */
+  /** Returns the exposed name, including its suffix. */
   String fullName() {
     return fullName;
   }

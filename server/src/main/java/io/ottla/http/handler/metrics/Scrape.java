@@ -21,57 +21,64 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The values of one scrape, gathered by metric and labels. A metric with the label {@code topic}
- * has at most {@link #MOST_SERIES} series; all others are added up in one more. One owner.
+ * Collects the values of one scrape, by metric and labels. To limit cardinality, a metric with a
+ * {@code topic} label has at most {@link #MAX_SERIES} series, plus one overflow series that
+ * aggregates the rest. Not thread-safe.
  */
 final class Scrape {
-  /** The largest number of series of a metric by topic. */
-  static final int MOST_SERIES = 1_000;
+  /** The maximum number of series of a per-topic metric. */
+  static final int MAX_SERIES = 1_000;
 
-  /** The label of everything beyond the limit. No topic or cluster can have this name. */
+  /** The label value of the overflow series. It is not a valid topic or cluster name. */
   static final String OTHER = "(other)";
 
   private static final double NANOS_PER_SECOND = 1e9;
-  private static final String SECONDS = "_seconds";
-  private static final String BYTES = "_bytes";
+  private static final String SECONDS_SUFFIX = "_seconds";
+  private static final String BYTES_SUFFIX = "_bytes";
 
   private final Map<Metric, Map<List<String>, Double>> values = new EnumMap<>(Metric.class);
   private final Map<Metric, Map<List<String>, Histogram.Snapshot>> histograms =
       new EnumMap<>(Metric.class);
 
-  /** Adds a value to a series. Labels are values only, in the order of the metric's label names. */
+  /**
+   * Adds a value to a series.
+   *
+   * @param labels the label values, in the order of the metric's label names
+   */
   void add(Metric metric, double value, String... labels) {
     Map<List<String>, Double> series = values.computeIfAbsent(metric, _ -> new LinkedHashMap<>());
     List<String> key = List.of(labels);
     if (metric.labels().contains("topic") && !series.containsKey(key) && isFull(series)) {
       key = Collections.nCopies(labels.length, OTHER);
     }
-    // A sum of ages would say nothing.
+    // A sum of ages is meaningless, so use the maximum.
     series.merge(key, value, metric == Metric.LAG_TIME ? Double::max : Double::sum);
   }
 
-  /** Adds a whole number to a series. */
+  /** Adds an integer value to a series. */
   void add(Metric metric, long value, String... labels) {
     add(metric, (double) value, labels);
   }
 
   private static boolean isFull(Map<List<String>, Double> series) {
-    return series.size() >= MOST_SERIES;
+    return series.size() >= MAX_SERIES;
   }
 
-  /** Adds a value of 1 or 0. */
+  /** Adds 1 for true or 0 for false. */
   void add(Metric metric, boolean value, String... labels) {
     add(metric, value ? 1 : 0, labels);
   }
 
-  /** Sets a histogram. Its values are nanoseconds if the metric's unit is seconds. */
+  /**
+   * Sets a histogram series. If the metric's unit is seconds, the samples must be in nanoseconds.
+   */
   void set(Metric metric, Histogram histogram, String... labels) {
     histograms
         .computeIfAbsent(metric, _ -> new LinkedHashMap<>())
         .put(List.of(labels), histogram.snapshot());
   }
 
-  /** Returns the gathered values as the library writes them. */
+  /** Converts the collected values to Prometheus snapshots. */
   List<MetricSnapshot> snapshots() {
     List<MetricSnapshot> snapshots = new ArrayList<>();
     values.forEach((metric, series) -> snapshots.add(snapshot(metric, series)));
@@ -96,26 +103,26 @@ final class Scrape {
 
   private static MetricSnapshot histogram(
       Metric metric, Map<List<String>, Histogram.Snapshot> series) {
-    double scale = metric.fullName().endsWith(SECONDS) ? NANOS_PER_SECOND : 1;
+    double scale = metric.fullName().endsWith(SECONDS_SUFFIX) ? NANOS_PER_SECOND : 1;
     List<HistogramDataPointSnapshot> points = new ArrayList<>(series.size());
     series.forEach(
-        (labels, seen) ->
+        (labels, snapshot) ->
             points.add(
                 HistogramDataPointSnapshot.builder()
-                    .classicHistogramBuckets(buckets(seen, scale))
-                    .sum(seen.sum() / scale)
+                    .classicHistogramBuckets(buckets(snapshot, scale))
+                    .sum(snapshot.sum() / scale)
                     .labels(labels(metric, labels))
                     .build()));
     return new HistogramSnapshot(metadata(metric), points);
   }
 
-  private static ClassicHistogramBuckets buckets(Histogram.Snapshot seen, double scale) {
-    double[] bounds = new double[seen.counts().length];
-    for (int i = 0; i < seen.bounds().length; i++) {
-      bounds[i] = seen.bounds()[i] / scale;
+  private static ClassicHistogramBuckets buckets(Histogram.Snapshot snapshot, double scale) {
+    double[] bounds = new double[snapshot.counts().length];
+    for (int i = 0; i < snapshot.bounds().length; i++) {
+      bounds[i] = snapshot.bounds()[i] / scale;
     }
     bounds[bounds.length - 1] = Double.POSITIVE_INFINITY;
-    return ClassicHistogramBuckets.of(bounds, seen.counts());
+    return ClassicHistogramBuckets.of(bounds, snapshot.counts());
   }
 
   private static Labels labels(Metric metric, List<String> values) {
@@ -131,9 +138,9 @@ final class Scrape {
   }
 
   private static @Nullable Unit unit(String name) {
-    if (name.endsWith(SECONDS)) {
+    if (name.endsWith(SECONDS_SUFFIX)) {
       return Unit.SECONDS;
     }
-    return name.endsWith(BYTES) ? Unit.BYTES : null;
+    return name.endsWith(BYTES_SUFFIX) ? Unit.BYTES : null;
   }
 }

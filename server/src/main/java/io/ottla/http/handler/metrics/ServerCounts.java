@@ -14,8 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the answers and connections of a server. The keys of all counts are the server's own:
- * routes, statuses and codes of problems. Thread-safe; counting an answer takes no lock.
+ * Response and connection counters of an HTTP server. Counters are keyed only by routes, statuses
+ * and error codes, never by client input. Thread-safe; incrementing an existing counter is
+ * lock-free.
  */
 public final class ServerCounts {
   private static final int REQUEST_TIMEOUT = 408;
@@ -23,28 +24,29 @@ public final class ServerCounts {
   private final AtomicInteger connections = new AtomicInteger();
   private final AtomicInteger streams = new AtomicInteger();
   private final KeyedCounts<String> problems = new KeyedCounts<>();
-  private final ForwardedRequestCounter passed = new ForwardedRequestCounter();
+  private final ForwardedRequestCounter forwarded = new ForwardedRequestCounter();
   private final Map<String, Supplier<Instant>> certificates = new ConcurrentHashMap<>();
 
-  /** Reads the counts of Kafka's clients; null while there is no server for them. */
+  /** Supplies the Kafka statistics; null until a Kafka server is registered. */
   private volatile @Nullable Supplier<KafkaStats> kafka;
 
-  /** The answers to requests for which no route was found. */
+  /** Responses to requests that matched no route, by status. */
   private final KeyedCounts<Integer> unrouted = new KeyedCounts<>();
 
-  /** The answers of each route by status. The map is replaced and never changed. */
+  /** Responses by route and status. Copy-on-write. */
   private volatile IdentityHashMap<Route, KeyedCounts<Integer>> routed = new IdentityHashMap<>();
 
-  /** Creates counts that are all zero. */
+  /** Creates counters that start at zero. */
   public ServerCounts() {
-    problems.begin("internal_error"); // an alert compares the first one with the zero before
+    // Export an initial 0, so that alerts detect the first error as an increase.
+    problems.initialize("internal_error");
   }
 
-  /** Counts by the keys of a small set. */
+  /** Counters for a small set of keys. */
   static final class KeyedCounts<K> {
     private final Map<K, LongAdder> counts = new ConcurrentHashMap<>();
 
-    private void begin(K key) {
+    private void initialize(K key) {
       counts.put(key, new LongAdder());
     }
 
@@ -53,62 +55,69 @@ public final class ServerCounts {
       (count == null ? counts.computeIfAbsent(key, _ -> new LongAdder()) : count).increment();
     }
 
-    Map<K, LongAdder> all() {
+    Map<K, LongAdder> asMap() {
       return counts;
     }
   }
 
   /**
-   * Counts an answer.
+   * Records a response.
    *
-   * @param route the route of the request; null if none was found
+   * @param route the matched route, or null if there was none
    */
-  public void answered(@Nullable Route route, Reply reply) {
+  public void recordResponse(@Nullable Route route, Reply reply) {
     (route == null ? unrouted : countsOf(route)).increment(reply.status());
     reply.problem().ifPresent(problem -> problems.increment(problem.code()));
   }
 
-  /** Counts a request that did not arrive in time. */
-  public void gaveUp() {
+  /** Records a request that timed out before it was fully received. */
+  public void recordTimeout() {
     unrouted.increment(REQUEST_TIMEOUT);
     problems.increment("request_timeout");
   }
 
   private KeyedCounts<Integer> countsOf(Route route) {
-    KeyedCounts<Integer> known = routed.get(route);
-    return known == null ? begin(route) : known;
+    KeyedCounts<Integer> existing = routed.get(route);
+    return existing == null ? registerRoute(route) : existing;
   }
 
-  private synchronized KeyedCounts<Integer> begin(Route route) {
-    IdentityHashMap<Route, KeyedCounts<Integer>> more = new IdentityHashMap<>(routed);
-    KeyedCounts<Integer> counts = more.computeIfAbsent(route, _ -> new KeyedCounts<>());
-    routed = more;
+  private synchronized KeyedCounts<Integer> registerRoute(Route route) {
+    IdentityHashMap<Route, KeyedCounts<Integer>> copy = new IdentityHashMap<>(routed);
+    KeyedCounts<Integer> counts = copy.computeIfAbsent(route, _ -> new KeyedCounts<>());
+    routed = copy;
     return counts;
   }
 
-  /** Counts a connection that was accepted, or with -1 one that has ended. */
-  public void connections(int change) {
-    connections.addAndGet(change);
+  /** Adjusts the number of open connections: 1 on accept, -1 on close. */
+  public void addConnections(int delta) {
+    connections.addAndGet(delta);
   }
 
-  /** Counts a stream that has begun, or with -1 one that has ended. */
-  public void streams(int change) {
-    streams.addAndGet(change);
+  /** Adjusts the number of open streams: 1 on start, -1 on end. */
+  public void addStreams(int delta) {
+    streams.addAndGet(delta);
   }
 
-  /** The counts of requests that another node has answered. They are in none of the others. */
-  public ForwardedRequestCounter passed() {
-    return passed;
+  /**
+   * Returns the counters for requests forwarded to another node. Responses from other nodes are
+   * excluded from the remaining counters.
+   */
+  public ForwardedRequestCounter forwarded() {
+    return forwarded;
   }
 
-  /** Shows the counts of Kafka's clients among the metrics from now on. */
-  public void showKafka(Supplier<KafkaStats> numbers) {
-    kafka = numbers;
+  /** Includes the Kafka statistics in subsequent scrapes. */
+  public void registerKafkaStats(Supplier<KafkaStats> stats) {
+    kafka = stats;
   }
 
-  /** Shows the end of the certificate that these get among the metrics from now on. */
-  public void showCertificate(String shownTo, Supplier<Instant> until) {
-    certificates.put(shownTo, until);
+  /**
+   * Includes a certificate's expiry time in subsequent scrapes.
+   *
+   * @param audience the value of the {@code shown_to} label: {@code clients} or {@code peers}
+   */
+  public void registerCertificate(String audience, Supplier<Instant> expiry) {
+    certificates.put(audience, expiry);
   }
 
   Map<String, Supplier<Instant>> certificates() {

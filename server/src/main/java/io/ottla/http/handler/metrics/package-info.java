@@ -1,6 +1,7 @@
 /**
- * {@code GET /metrics}, and the counts of a server's own requests. Only this package knows
- * Prometheus. {@link io.ottla.http.handler.metrics.Metric} lists every metric of the server.
+ * The {@code GET /metrics} endpoint and the HTTP server's request counters. This is the only
+ * package that depends on the Prometheus library. {@link io.ottla.http.handler.metrics.Metric}
+ * lists all Ottla metrics.
  */
 @NullMarked
 package io.ottla.http.handler.metrics;

@@ -20,103 +20,109 @@ import java.util.List;
 import java.util.Set;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
-/** The routes of the pages about the server and its API. Thread-safe. */
+/** Routes for the landing page and the API specification. Thread-safe. */
 public final class PageRoutes {
-  private static final String WHAT =
-      "This is Ottla: a replicated, partitioned log that is spoken to over plain HTTP.";
+  private static final String INTRO =
+      "This is Ottla: a replicated, partitioned log with an HTTP API.";
 
-  /** The paths that need no parameters, each with a description of its answer. */
+  /** The paths listed on the landing page, with descriptions. None of them requires parameters. */
   private static final String[][] PATHS = {
-    {"/console", "all of this in a browser"},
-    {"/docs", "every request, to read about and to try"},
-    {"/openapi.yaml", "the same for programs, in OpenAPI 3.1"},
+    {"/console", "web console"},
+    {"/docs", "interactive API reference"},
+    {"/openapi.yaml", "OpenAPI 3.1 specification"},
     {"/cluster", "clusters and their brokers"},
     {"/topic", "topics, their partitions and replicas"},
     {"/group", "consumer groups"},
-    {"/health/ready", "whether everything is served, and what is missing"},
+    {"/health/ready", "readiness check"},
   };
 
-  private static final String MORE =
-      "GET /events?topic=NAME&partition=0 reads, POST /events publishes; /docs has it all.";
+  private static final String FOOTER =
+      "Read with GET /events?topic=NAME&partition=0 and publish with POST /events. See /docs.";
 
-  /** The description of the API, parsed when it is first asked for. */
-  private static final class ParsedDescription {
+  /** Converts the OpenAPI specification to JSON lazily, on first use. */
+  private static final class OpenApiHolder {
     static final byte[] JSON =
-        new YAMLMapper().readTree(read("openapi.yaml")).toString().getBytes(StandardCharsets.UTF_8);
+        new YAMLMapper()
+            .readTree(readResource("openapi.yaml"))
+            .toString()
+            .getBytes(StandardCharsets.UTF_8);
   }
 
-  private final Services use;
+  private final Services services;
 
-  public PageRoutes(Services use) {
-    this.use = use;
+  public PageRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("GET", "/", this::home).needs(DESCRIBE),
-        Route.of("GET", "/favicon.ico", this::icon).forAnybody().ofNode(),
-        Route.of("GET", "/openapi.yaml", this::openApi).forAnybody().ofNode(),
-        Route.listing("/docs/{file}", this::docsFile).forAnybody().ofNode());
+        Route.of("GET", "/", this::index).requires(DESCRIBE),
+        Route.of("GET", "/favicon.ico", this::icon).allowAnonymous().onAnyNode(),
+        Route.of("GET", "/openapi.yaml", this::openApi).allowAnonymous().onAnyNode(),
+        Route.listing("/docs/{file}", this::docsFile).allowAnonymous().onAnyNode());
   }
 
   /**
-   * {@code GET /}: describes the server, its state and its main paths in text. Browsers get the
-   * console instead.
+   * {@code GET /}: returns a plain-text overview with the server's status and main paths. Browsers
+   * get the console instead.
    */
-  private Reply home(Request request) throws InvalidJsonException {
+  private Reply index(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.text(text(state(request.rights())));
+    return Reply.text(renderIndex(statusLine(request.permissions())));
   }
 
-  private String state(Permissions caller) {
-    List<String> reasons = use.readiness().reasonsNotReady();
+  private String statusLine(Permissions permissions) {
+    List<String> reasons = services.readiness().reasonsNotReady();
     List<String> names =
-        use.describeClusters(caller).describeAll().stream().map(ClusterDescription::name).toList();
-    String served =
+        services.describeClusters(permissions).describeAll().stream()
+            .map(ClusterDescription::name)
+            .toList();
+    String clusterSummary =
         names.isEmpty()
-            ? "It has no cluster yet: POST /topic or POST /cluster makes one."
-            : "It serves " + String.join(", ", names) + ".";
-    return reasons.isEmpty() ? served : served + " Not ready: " + String.join("; ", reasons) + ".";
+            ? "No clusters yet. Create one with POST /topic or POST /cluster."
+            : "Clusters: " + String.join(", ", names) + ".";
+    return reasons.isEmpty()
+        ? clusterSummary
+        : clusterSummary + " Not ready: " + String.join("; ", reasons) + ".";
   }
 
-  private static String text(String state) {
-    StringBuilder text = new StringBuilder(WHAT + "\n" + state + "\n\n");
+  private static String renderIndex(String statusLine) {
+    StringBuilder text = new StringBuilder(INTRO + "\n" + statusLine + "\n\n");
     for (String[] path : PATHS) {
       text.append("  %-15s%s%n".formatted(path[0], path[1]));
     }
-    return text.append("\n").append(MORE).append("\n").toString();
+    return text.append("\n").append(FOOTER).append("\n").toString();
   }
 
-  /** {@code GET /favicon.ico}: the icon that browsers ask for with every page. */
+  /** {@code GET /favicon.ico}: returns the site icon. */
   private Reply icon(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.image(read("icon.png"));
+    return Reply.image(readResource("icon.png"));
   }
 
-  /** {@code GET /openapi.yaml}: the description of every route, in OpenAPI 3.1. */
+  /** {@code GET /openapi.yaml}: returns the OpenAPI 3.1 specification. */
   private Reply openApi(Request request) throws InvalidJsonException {
     request.fields(Set.of());
-    return Reply.bytes(ContentTypes.YAML, read("openapi.yaml"));
+    return Reply.bytes(ContentTypes.YAML, readResource("openapi.yaml"));
   }
 
   /**
-   * {@code GET /docs/openapi.json}: the same description as JSON, from which the console draws its
-   * reference.
+   * {@code GET /docs/openapi.json}: returns the specification as JSON, from which the console
+   * renders its API reference.
    */
   private Reply docsFile(Request request) throws InvalidJsonException, ProblemException {
     request.fields(Set.of());
     if (!request.pathParameter(0).equals("openapi.json")) {
-      throw new ProblemException(
-          Problem.of(404, "route_not_found", "The page /docs has no such file."));
+      throw new ProblemException(Problem.of(404, "route_not_found", "No such file under /docs."));
     }
-    return Reply.bytes(ContentTypes.JSON, ParsedDescription.JSON);
+    return Reply.bytes(ContentTypes.JSON, OpenApiHolder.JSON);
   }
 
-  /** Returns the content of a file that the program contains. */
-  private static byte[] read(String name) {
+  /** Reads a class path resource of this package. */
+  private static byte[] readResource(String name) {
     try (InputStream in = PageRoutes.class.getResourceAsStream(name)) {
       if (in == null) {
-        throw new IllegalStateException("the program lacks its file " + name);
+        throw new IllegalStateException("class path resource not found: " + name);
       }
       return in.readAllBytes();
     } catch (IOException e) {

@@ -1,6 +1,6 @@
 /**
- * The answers to people who open the server in a browser, or ask it with {@code curl} without a
- * path: what the server is, its state, and the description of its API. Used by the table of routes.
+ * Informational pages: the plain-text landing page with the server's status, the favicon and the
+ * OpenAPI specification. Used by the route table.
  */
 @NullMarked
 package io.ottla.http.handler.page;

@@ -42,80 +42,87 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The routes that take and finish the events of a queue, and those of its dead letters.
+ * Routes that take and acknowledge queue events, and that list, redrive and discard dead letters.
  * Thread-safe.
  */
 public final class QueueEventRoutes {
   private static final int MAX_BYTES = 4 << 20;
   private static final int MAX_REASON_CHARS = 200;
-  private static final int MOST_ACKS = 2 * Lease.MAX_EVENTS;
-  private static final List<String> VERDICTS = List.of("reject", "release", "accept", "renew");
-  private static final KnownFields ACK = known("cluster", "delay_ms", "reason");
-  private static final KnownFields TAKE =
-      known("cluster", "delay_ms", "reason", "id", "max_events", "wait_ms");
+  private static final int MAX_ACKS = 2 * Lease.MAX_EVENTS;
+  private static final List<String> ACK_TYPES = List.of("reject", "release", "accept", "renew");
+  private static final KnownFields ACK_FIELDS = ackTypesAnd("cluster", "delay_ms", "reason");
+  private static final KnownFields TAKE_FIELDS =
+      ackTypesAnd("cluster", "delay_ms", "reason", "id", "max_events", "wait_ms");
   private static final Pattern CURSOR = Pattern.compile("(\\d{1,9})-(\\d{1,18})");
 
-  private final Services use;
+  private final Services services;
 
-  public QueueEventRoutes(Services use) {
-    this.use = use;
+  public QueueEventRoutes(Services services) {
+    this.services = services;
   }
 
-  private static KnownFields known(String... names) {
-    return KnownFields.of(Set.copyOf(Stream.concat(VERDICTS.stream(), Stream.of(names)).toList()));
+  private static KnownFields ackTypesAnd(String... names) {
+    return KnownFields.of(Set.copyOf(Stream.concat(ACK_TYPES.stream(), Stream.of(names)).toList()));
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/queue/{name}/take", request -> work(request, true))
-            .ofNode()
-            .needs(CONSUME),
-        Route.of("POST", "/queue/{name}/ack", request -> work(request, false))
-            .ofNode()
-            .needs(CONSUME),
-        Route.of("GET", "/queue/{name}/dead", this::listDead).needs(CONSUME),
-        Route.of("POST", "/queue/{name}/redrive", r -> settle(r, AckType.REDRIVE)).needs(OPERATE),
-        Route.of("DELETE", "/queue/{name}/dead", r -> settle(r, AckType.DISCARD)).needs(OPERATE));
+        Route.of("POST", "/queue/{name}/take", request -> ackAndTake(request, true))
+            .onAnyNode()
+            .requires(CONSUME),
+        Route.of("POST", "/queue/{name}/ack", request -> ackAndTake(request, false))
+            .onAnyNode()
+            .requires(CONSUME),
+        Route.of("GET", "/queue/{name}/dead", this::listDeadLetters).requires(CONSUME),
+        Route.of("POST", "/queue/{name}/redrive", r -> settleDeadLetters(r, AckType.REDRIVE))
+            .requires(OPERATE),
+        Route.of("DELETE", "/queue/{name}/dead", r -> settleDeadLetters(r, AckType.DISCARD))
+            .requires(OPERATE));
   }
 
-  /** An ack, with the lease as the worker has written it. */
-  private record SentAck(String text, Lease lease, Ack ack) {}
+  /** An acknowledgement, with the lease string exactly as the worker sent it. */
+  private record ParsedAck(String text, Lease lease, Ack ack) {}
 
-  private Reply work(Request request, boolean takes)
+  private Reply ackAndTake(Request request, boolean isTake)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    Fields fields = request.fields(takes ? TAKE : ACK);
-    List<SentAck> sent = acks(fields);
-    ReadLimits limits = limits(request, fields, takes ? 1 : 0);
+    Fields fields = request.fields(isTake ? TAKE_FIELDS : ACK_FIELDS);
+    List<ParsedAck> parsed = parseAcks(fields);
+    ReadLimits limits = parseLimits(request, fields, isTake ? 1 : 0);
     StringBuilder identity = new StringBuilder(fields.text("id").orElse(""));
-    sent.stream()
-        .filter(one -> one.ack.type() != AckType.RENEW)
-        .map(SentAck::text)
+    parsed.stream()
+        .filter(item -> item.ack.type() != AckType.RENEW)
+        .map(ParsedAck::text)
         .distinct()
         .forEach(identity::append);
     ServedQueue queue =
-        orProblem(QueueRoutes.find(use, request, fields, CONSUME).requireNotWebhook());
-    Map<Long, QueueKey> places = new HashMap<>();
-    queue.partitions().forEach(one -> places.put(Lease.partitionHashOf(one.key()), one.key()));
+        orProblem(QueueRoutes.findQueue(services, request, fields, CONSUME).requireNotWebhook());
+    Map<Long, QueueKey> keysById = new HashMap<>();
+    queue
+        .partitions()
+        .forEach(
+            partition -> keysById.put(Lease.partitionHashOf(partition.key()), partition.key()));
     Map<QueueKey, List<Ack>> acks = new HashMap<>();
-    for (SentAck one : sent) {
-      QueueKey key = places.get(one.lease.partitionHash());
+    for (ParsedAck item : parsed) {
+      QueueKey key = keysById.get(item.lease.partitionHash());
       if (key != null) {
-        acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(one.ack);
+        acks.computeIfAbsent(key, _ -> new ArrayList<>()).add(item.ack);
       }
     }
     long lease = identity.isEmpty() ? Lease.randomId() : Lease.idForRequest(identity.toString());
     LeaseScope scope = identity.isEmpty() ? LeaseScope.ATTEMPT : LeaseScope.REQUEST;
     TakeResult result =
-        use.takeEvents().take(queue, new TakeRequest(lease, scope, acks, limits, request.caller()));
+        services
+            .takeEvents()
+            .take(queue, new TakeRequest(lease, scope, acks, limits, request.client()));
     if (result.error().isPresent()) {
       throw new ProblemException(Problem.of(result.error().get()));
     }
 
     Set<String> lost = new LinkedHashSet<>();
-    for (SentAck one : sent) {
-      QueueKey key = places.get(one.lease.partitionHash());
-      if (key == null || result.ackResults().get(key).staleAcks().contains(one.ack)) {
-        lost.add('"' + one.text + '"');
+    for (ParsedAck item : parsed) {
+      QueueKey key = keysById.get(item.lease.partitionHash());
+      if (key == null || result.ackResults().get(key).staleAcks().contains(item.ack)) {
+        lost.add('"' + item.text + '"');
       }
     }
     JsonBuffer out = new JsonBuffer(512 * (1 + result.events().size()));
@@ -126,89 +133,95 @@ public final class QueueEventRoutes {
             events.isEmpty()
                 ? queue.queue().settings().leaseMs()
                 : events.getFirst().partition().rules().leaseMs());
-    if (takes) {
+    if (isTake) {
       out.raw(",\"lease\":")
           .raw(events.isEmpty() ? "null" : '"' + Lease.encode(lease, events) + '"');
-      write(
+      writeEvents(
           out,
           events,
-          one -> out.raw(",\"lease\":\"").raw(Lease.encode(lease, List.of(one))).raw('"'));
+          event -> out.raw(",\"lease\":\"").raw(Lease.encode(lease, List.of(event))).raw('"'));
     }
     return Reply.json(200, out.raw('}'));
   }
 
-  private static ReadLimits limits(Request request, Fields fields, int usualEvents)
+  private static ReadLimits parseLimits(Request request, Fields fields, int defaultMaxEvents)
       throws InvalidJsonException {
-    int maxEvents = fields.integer("max_events", 1, Lease.MAX_EVENTS).orElse(usualEvents);
-    return new ReadLimits(maxEvents, MAX_BYTES, fields.maxWait(), request.memory().answer());
+    int maxEvents = fields.integer("max_events", 1, Lease.MAX_EVENTS).orElse(defaultMaxEvents);
+    return new ReadLimits(maxEvents, MAX_BYTES, fields.maxWait(), request.memory().response());
   }
 
   /**
-   * Reads the acks. Those of single events come first, so they are exceptions to their answer's.
+   * Parses the acknowledgements and sorts them by the width of their lease, so that one for a
+   * single event overrides one for its batch.
    */
-  private static List<SentAck> acks(Fields fields) throws InvalidJsonException {
+  private static List<ParsedAck> parseAcks(Fields fields) throws InvalidJsonException {
     long delayMs = fields.longInteger("delay_ms", 0, Event.MAX_DELAY_MS).orElse(Ack.BACK_OFF);
     String reason = fields.text("reason").orElse("");
     if (reason.codePointCount(0, reason.length()) > MAX_REASON_CHARS) {
       throw fields.invalid("reason", "must have at most " + MAX_REASON_CHARS + " characters");
     }
-    List<SentAck> acks = new ArrayList<>();
-    long events = 0;
-    for (String name : VERDICTS) {
+    List<ParsedAck> acks = new ArrayList<>();
+    long eventCount = 0;
+    for (String name : ACK_TYPES) {
       for (String text : fields.oneOrMoreTexts(name)) {
-        AckType verdict = AckType.valueOf(name.toUpperCase(Locale.ROOT));
+        AckType ackType = AckType.valueOf(name.toUpperCase(Locale.ROOT));
         Lease lease =
             Lease.parse(text)
-                .orElseThrow(() -> fields.invalid(name, "must have leases that take has answered"));
+                .orElseThrow(() -> fields.invalid(name, "must contain leases returned by /take"));
         for (var range : lease.ranges().entrySet()) {
-          Ack ack = new Ack(verdict, lease.id(), range.getKey(), range.getValue(), delayMs, reason);
-          acks.add(new SentAck(text, lease, ack));
-          events += ack.end() - ack.first();
+          Ack ack = new Ack(ackType, lease.id(), range.getKey(), range.getValue(), delayMs, reason);
+          acks.add(new ParsedAck(text, lease, ack));
+          eventCount += ack.end() - ack.first();
         }
-        if (acks.size() > MOST_ACKS || events > ServedQueue.PARTITION_CAPACITY) {
+        if (acks.size() > MAX_ACKS || eventCount > ServedQueue.PARTITION_CAPACITY) {
           throw fields.invalid(
-              name, "is too long: a request may name 2,000 leases with 10,000 events");
+              name, "exceeds the limit of 2,000 leases or 10,000 events per request");
         }
       }
     }
     acks.sort(
         Comparator.comparingLong(
-            one -> one.lease.ranges().lastEntry().getValue() - one.lease.ranges().firstKey()));
+            item -> item.lease.ranges().lastEntry().getValue() - item.lease.ranges().firstKey()));
     return acks;
   }
 
-  /** Writes the member {@code events}. Each event gets its delivery, and more members. */
-  private static void write(JsonBuffer out, List<QueueEvent> events, Consumer<QueueEvent> more) {
+  /**
+   * Writes the {@code events} array. Each event includes its delivery count and the fields written
+   * by {@code extraFields}.
+   */
+  private static void writeEvents(
+      JsonBuffer out, List<QueueEvent> events, Consumer<QueueEvent> extraFields) {
     out.raw(",\"events\":[");
-    byte[] start = {};
+    byte[] prefix = {};
     for (int i = 0; i < events.size(); i++) {
       QueueEvent event = events.get(i);
-      QueuePartition of = event.partition();
-      if (i == 0 || !of.key().equals(events.get(i - 1).partition().key())) {
-        start = EventJson.startOf(of.topic().name(), of.key().partition());
+      QueuePartition partition = event.partition();
+      if (i == 0 || !partition.key().equals(events.get(i - 1).partition().key())) {
+        prefix = EventJson.eventPrefix(partition.topic().name(), partition.key().partition());
       }
-      EventJson.writeEvent(out.raw(i > 0 ? "," : ""), start, event.record(), false);
+      EventJson.writeEvent(out.raw(i > 0 ? "," : ""), prefix, event.record(), false);
       out.truncateTo(out.lengthBytes() - 1);
       out.raw(",\"delivery\":").number(event.range().deliveries());
-      more.accept(event);
+      extraFields.accept(event);
       out.raw('}');
     }
     out.raw(']');
   }
 
-  private Reply listDead(Request request) throws InvalidJsonException, ProblemException {
+  private Reply listDeadLetters(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "max_events", "cursor"));
-    ReadLimits limits = limits(request, fields, 100);
+    ReadLimits limits = parseLimits(request, fields, 100);
     Matcher cursor = CURSOR.matcher(fields.text("cursor").orElse("0-0"));
     if (!cursor.matches()) {
-      throw fields.invalid("cursor", "must be that of an earlier answer");
+      throw fields.invalid("cursor", "must be a cursor from a previous response");
     }
-    ServedQueue queue = QueueRoutes.find(use, request, fields, CONSUME);
-    int from = Integer.parseInt(cursor.group(1));
+    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, CONSUME);
+    int partitionIndex = Integer.parseInt(cursor.group(1));
     List<QueueEvent> events =
         orProblem(
-            use.queueReader()
-                .readDeadLetters(queue, from, Long.parseLong(cursor.group(2)), limits));
+            services
+                .queueReader()
+                .readDeadLetters(queue, partitionIndex, Long.parseLong(cursor.group(2)), limits));
     JsonBuffer out = new JsonBuffer(512).raw("{\"cursor\":");
     if (events.isEmpty()) {
       out.raw("null");
@@ -216,50 +229,51 @@ public final class QueueEventRoutes {
       QueueEvent last = events.getLast();
       out.string(queue.partitions().indexOf(last.partition()) + "-" + (last.offset() + 1));
     }
-    write(
+    writeEvents(
         out,
         events,
         event -> {
-          long keptMs = event.partition().topic().config().retentionMs();
-          Instant expiry = Instant.ofEpochMilli(event.record().timestampMs()).plusMillis(keptMs);
+          long retentionMs = event.partition().topic().config().retentionMs();
+          Instant expiry =
+              Instant.ofEpochMilli(event.record().timestampMs()).plusMillis(retentionMs);
           out.raw(",\"reason\":").string(event.range().reason());
-          out.raw(",\"expires_at\":").raw(keptMs < 0 ? "null" : "\"" + expiry + "\"");
+          out.raw(",\"expires_at\":").raw(retentionMs < 0 ? "null" : "\"" + expiry + "\"");
         });
     return Reply.json(200, out.raw('}'));
   }
 
-  record SettledLetters(long count) {}
+  record CountJson(long count) {}
 
-  /** Redrives or discards the named dead letters, or all. */
-  private Reply settle(Request request, AckType verdict)
+  /** Redrives or discards the listed dead letters, or all of them if {@code events} is absent. */
+  private Reply settleDeadLetters(Request request, AckType ackType)
       throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster", "events"));
     if (fields.isNull("events")) {
-      throw fields.invalid("events", "cannot be null; leave it out to mean all");
+      throw fields.invalid("events", "cannot be null; omit it to select all dead letters");
     }
     List<Fields> events = fields.objects("events", Set.of("topic", "partition", "offset"));
-    ServedQueue queue = QueueRoutes.find(use, request, fields, OPERATE);
-    Map<QueueKey, List<Ack>> named = new HashMap<>();
+    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, OPERATE);
+    Map<QueueKey, List<Ack>> acksByPartition = new HashMap<>();
     for (Fields event : events) {
-      int number = event.partition().orElseThrow(() -> event.missing("partition"));
+      int partitionId = event.partition().orElseThrow(() -> event.missing("partition"));
       long offset =
           event.longInteger("offset", 0, Long.MAX_VALUE).orElseThrow(() -> event.missing("offset"));
       QueuePartition partition =
           queue
-              .partition(event.requiredText("topic"), number)
-              .orElseThrow(() -> event.invalid("partition", "is no partition of this queue"));
-      named
+              .partition(event.requiredText("topic"), partitionId)
+              .orElseThrow(() -> event.invalid("partition", "is not a partition of this queue"));
+      acksByPartition
           .computeIfAbsent(partition.key(), _ -> new ArrayList<>())
-          .add(new Ack(verdict, 0, offset, offset + 1));
+          .add(new Ack(ackType, 0, offset, offset + 1));
     }
-    List<Ack> all = List.of(new Ack(verdict, 0, 0, Long.MAX_VALUE));
+    List<Ack> ackAll = List.of(new Ack(ackType, 0, 0, Long.MAX_VALUE));
     long count = 0;
     for (QueuePartition partition : queue.partitions()) {
-      List<Ack> acks = fields.has("events") ? named.get(partition.key()) : all;
+      List<Ack> acks = fields.has("events") ? acksByPartition.get(partition.key()) : ackAll;
       if (acks != null) {
         count += orProblem(partition.ack(acks)).settledCounts().stream().reduce(0L, Long::sum);
       }
     }
-    return Reply.json(200, new SettledLetters(count));
+    return Reply.json(200, new CountJson(count));
   }
 }

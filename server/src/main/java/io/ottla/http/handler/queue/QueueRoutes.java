@@ -32,24 +32,24 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** The routes that create, describe, change and delete queues. Thread-safe. */
+/** Routes that create, describe, alter and delete queues. Thread-safe. */
 public final class QueueRoutes {
-  private final Services use;
+  private final Services services;
 
-  public QueueRoutes(Services use) {
-    this.use = use;
+  public QueueRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/queue", this::create).needs(OPERATE),
-        Route.listing("/queue", this::list).needs(DESCRIBE),
-        Route.listing("/queue/{name}", this::describe).needs(DESCRIBE),
-        Route.of("PATCH", "/queue/{name}", this::alter).needs(OPERATE),
-        Route.of("DELETE", "/queue/{name}", this::delete).needs(OPERATE));
+        Route.of("POST", "/queue", this::create).requires(OPERATE),
+        Route.listing("/queue", this::list).requires(DESCRIBE),
+        Route.listing("/queue/{name}", this::describe).requires(DESCRIBE),
+        Route.of("PATCH", "/queue/{name}", this::alter).requires(OPERATE),
+        Route.of("DELETE", "/queue/{name}", this::delete).requires(OPERATE));
   }
 
-  record ListedQueues(List<QueueJson> queues) {}
+  record QueueListJson(List<QueueJson> queues) {}
 
   @JsonPropertyOrder({"name", "cluster", "topics", "sums"})
   record QueueJson(
@@ -63,23 +63,23 @@ public final class QueueRoutes {
       boolean webhook,
       @JsonUnwrapped CountsJson sums,
       Map<String, CountsJson> byTopic) {
-    static QueueJson of(ServedQueue served) throws ProblemException {
+    static QueueJson of(ServedQueue servedQueue) throws ProblemException {
       Map<String, CountsJson> byTopic = new LinkedHashMap<>();
-      Queue queue = orProblem(served.awaitReady()).queue();
-      for (Topic topic : served.topics()) {
-        byTopic.put(topic.name(), CountsJson.of(served.forTopic(topic)));
+      Queue queue = orProblem(servedQueue.awaitReady()).queue();
+      for (Topic topic : servedQueue.topics()) {
+        byTopic.put(topic.name(), CountsJson.of(servedQueue.forTopic(topic)));
       }
       QueueSettings settings = queue.settings();
       return new QueueJson(
           queue.name(),
-          served.cluster().name(),
+          servedQueue.cluster().name(),
           List.copyOf(byTopic.keySet()),
           settings.leaseMs(),
           settings.maxDeliveries(),
           settings.ordered(),
           settings.paused(),
           queue.webhook().isPresent(),
-          CountsJson.of(served),
+          CountsJson.of(servedQueue),
           byTopic);
     }
   }
@@ -94,16 +94,16 @@ public final class QueueRoutes {
       Optional<Instant> oldestAt,
       boolean failing) {
     static CountsJson of(ServedQueue queue) throws ProblemException {
-      QueueCounts n = orProblem(queue.counts());
+      QueueCounts counts = orProblem(queue.counts());
       return new CountsJson(
-          n.ready(),
-          n.inFlight(),
-          n.waiting(),
-          n.dead(),
-          n.accepted(),
-          n.expired(),
+          counts.ready(),
+          counts.inFlight(),
+          counts.waiting(),
+          counts.dead(),
+          counts.accepted(),
+          counts.expired(),
           queue.oldestPendingTime(),
-          n.failing());
+          counts.failing());
     }
   }
 
@@ -111,40 +111,47 @@ public final class QueueRoutes {
     Fields fields =
         request.fields(
             Set.of("name", "cluster", "topics", "from", "lease_ms", "max_deliveries", "ordered"));
-    QueueSettings usual = QueueSettings.defaults(QueueSettings.EARLIEST);
+    QueueSettings defaults = QueueSettings.defaults(QueueSettings.EARLIEST);
     return Reply.json(
         201,
         QueueJson.of(
-            create(use.queues(request.rights(), OPERATE), fields, usual, Optional.empty())));
+            create(
+                services.queues(request.permissions(), OPERATE),
+                fields,
+                defaults,
+                Optional.empty())));
   }
 
   static ServedQueue create(
-      Queues queues, Fields fields, QueueSettings usual, Optional<Webhook> webhook)
+      Queues queues, Fields fields, QueueSettings defaults, Optional<Webhook> webhook)
       throws InvalidJsonException, ProblemException {
     String name = fields.requiredText("name");
     List<String> topics = fields.texts("topics");
     if (topics.isEmpty() || topics.size() > Queues.MAX_TOPICS) {
       throw fields.invalid("topics", "must list 1 to " + Queues.MAX_TOPICS + " topics");
     }
-    QueueSettings settings = settings(fields).apply(usual);
+    QueueSettings settings = parseSettingsUpdate(fields).apply(defaults);
     return orProblem(queues.create(fields.text("cluster"), name, topics, settings, webhook));
   }
 
-  /** Reads the settings that a request names. All others stay as they are. */
-  static UnaryOperator<QueueSettings> settings(Fields fields) throws InvalidJsonException {
+  /**
+   * Returns a function that applies the settings in the request and leaves the others unchanged.
+   */
+  static UnaryOperator<QueueSettings> parseSettingsUpdate(Fields fields)
+      throws InvalidJsonException {
     Optional<Long> fromMs = fields.startFrom("from").map(QueueRoutes::fromMs);
     var leaseMs =
         fields.integer("lease_ms", QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
-    var deliveries = fields.integer("max_deliveries", 1, QueueSettings.MAX_DELIVERIES_LIMIT);
+    var maxDeliveries = fields.integer("max_deliveries", 1, QueueSettings.MAX_DELIVERIES_LIMIT);
     Optional<Boolean> ordered = fields.bool("ordered");
     Optional<Boolean> paused = fields.bool("paused");
-    return old ->
+    return current ->
         new QueueSettings(
-            fromMs.orElse(old.fromMs()),
-            leaseMs.orElse(old.leaseMs()),
-            deliveries.orElse(old.maxDeliveries()),
-            ordered.orElse(old.ordered()),
-            paused.orElse(old.paused()));
+            fromMs.orElse(current.fromMs()),
+            leaseMs.orElse(current.leaseMs()),
+            maxDeliveries.orElse(current.maxDeliveries()),
+            ordered.orElse(current.ordered()),
+            paused.orElse(current.paused()));
   }
 
   private static long fromMs(StartFrom from) {
@@ -158,41 +165,43 @@ public final class QueueRoutes {
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
     Optional<String> cluster = request.fields(Set.of("cluster")).text("cluster");
     List<QueueJson> queues = new ArrayList<>();
-    for (ServedQueue queue : orProblem(use.queues(request.rights(), DESCRIBE).list(cluster))) {
+    for (ServedQueue queue :
+        orProblem(services.queues(request.permissions(), DESCRIBE).list(cluster))) {
       queues.add(QueueJson.of(queue));
     }
-    return Reply.json(200, new ListedQueues(queues));
+    return Reply.json(200, new QueueListJson(queues));
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
     Fields fields = request.fields(Set.of("cluster"));
-    return Reply.json(200, QueueJson.of(find(use, request, fields, DESCRIBE)));
+    return Reply.json(200, QueueJson.of(findQueue(services, request, fields, DESCRIBE)));
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(Set.of("cluster", "lease_ms", "max_deliveries", "ordered", "paused"));
-    UnaryOperator<QueueSettings> change = settings(fields);
-    ServedQueue queue = find(use, request, fields, OPERATE);
+    UnaryOperator<QueueSettings> update = parseSettingsUpdate(fields);
+    ServedQueue queue = findQueue(services, request, fields, OPERATE);
     if (fields.has("lease_ms") && queue.queue().webhook().isPresent()) {
-      throw fields.invalid("lease_ms", "is fixed for a webhook");
+      throw fields.invalid("lease_ms", "cannot be changed for a webhook");
     }
-    Queues queues = use.queues(request.rights(), OPERATE);
-    var altered = queues.alter(queue, old -> old.with(change.apply(old.settings())));
-    return Reply.json(200, QueueJson.of(orProblem(altered)));
+    Queues queues = services.queues(request.permissions(), OPERATE);
+    var result = queues.alter(queue, current -> current.with(update.apply(current.settings())));
+    return Reply.json(200, QueueJson.of(orProblem(result)));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    ServedQueue queue = find(use, request, request.fields(Set.of("cluster")), OPERATE);
-    orProblem(use.queues(request.rights(), OPERATE).delete(queue));
+    ServedQueue queue = findQueue(services, request, request.fields(Set.of("cluster")), OPERATE);
+    orProblem(services.queues(request.permissions(), OPERATE).delete(queue));
     return Reply.noContent();
   }
 
-  /** Finds the queue that the path names. */
-  static ServedQueue find(Services use, Request request, Fields fields, Action action)
+  /** Looks up the queue named in the path and authorizes the action on it. */
+  static ServedQueue findQueue(Services services, Request request, Fields fields, Action action)
       throws InvalidJsonException, ProblemException {
     return orProblem(
-        use.queues(request.rights(), action)
+        services
+            .queues(request.permissions(), action)
             .find(fields.text("cluster"), request.pathParameter(0)));
   }
 }

@@ -28,29 +28,37 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.UnaryOperator;
 
-/** The routes of webhooks. Their dead letters have the routes of queues. Thread-safe. */
+/**
+ * Routes that manage webhooks. A webhook's dead letters are managed through the queue routes.
+ * Thread-safe.
+ */
 public final class WebhookRoutes {
-  private static final Set<String> CLUSTER = Set.of("cluster");
+  private static final Set<String> CLUSTER_FIELD = Set.of("cluster");
 
-  private final Services use;
+  private final Services services;
 
-  public WebhookRoutes(Services use) {
-    this.use = use;
+  public WebhookRoutes(Services services) {
+    this.services = services;
   }
 
   public List<Route> routes() {
     return List.of(
-        Route.of("POST", "/webhook", this::create).needs(OPERATE),
-        Route.listing("/webhook", this::list).needs(DESCRIBE),
-        Route.listing("/webhook/{name}", this::describe).needs(DESCRIBE),
-        Route.of("PATCH", "/webhook/{name}", this::alter).needs(OPERATE),
-        Route.of("DELETE", "/webhook/{name}", this::delete).needs(OPERATE),
-        Route.of("POST", "/webhook/{name}/test", this::test).needs(OPERATE));
+        Route.of("POST", "/webhook", this::create).requires(OPERATE),
+        Route.listing("/webhook", this::list).requires(DESCRIBE),
+        Route.listing("/webhook/{name}", this::describe).requires(DESCRIBE),
+        Route.of("PATCH", "/webhook/{name}", this::alter).requires(OPERATE),
+        Route.of("DELETE", "/webhook/{name}", this::delete).requires(OPERATE),
+        Route.of("POST", "/webhook/{name}/test", this::test).requires(OPERATE));
   }
 
-  record ListedWebhooks(List<WebhookJson> webhooks) {}
+  record WebhookListJson(List<WebhookJson> webhooks) {}
 
-  /** A webhook. Only operators see its secret and its URL, which may be a secret, too. */
+  /**
+   * JSON representation of a webhook. The secret and the URL, which may also be confidential, are
+   * visible only to operators.
+   *
+   * @param answers the most recent delivery attempts
+   */
   @JsonPropertyOrder("queue")
   record WebhookJson(
       @JsonUnwrapped QueueJson queue,
@@ -59,79 +67,92 @@ public final class WebhookRoutes {
       String state,
       List<DeliveryAttempt> answers) {}
 
-  private WebhookJson json(Request request, ServedQueue queue) throws ProblemException {
-    Optional<Webhook> shown = queue.queue().webhook().filter(_ -> request.rights().allows(OPERATE));
+  private WebhookJson toJson(Request request, ServedQueue queue) throws ProblemException {
+    Optional<Webhook> visibleWebhook =
+        queue.queue().webhook().filter(_ -> request.permissions().allows(OPERATE));
     return new WebhookJson(
         QueueJson.of(queue),
-        shown.map(Webhook::url),
-        shown.map(one -> one.secrets().getFirst()),
-        use.webhooks().state(queue),
-        use.webhooks().recentAttempts(queue));
+        visibleWebhook.map(Webhook::url),
+        visibleWebhook.map(webhook -> webhook.secrets().getFirst()),
+        services.webhooks().state(queue),
+        services.webhooks().recentAttempts(queue));
   }
 
   private Reply create(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
             Set.of("name", "cluster", "topics", "from", "max_deliveries", "ordered", "url"));
-    String url = orProblem(use.webhooks().validateUrl(fields.requiredText("url")));
+    String url = orProblem(services.webhooks().validateUrl(fields.requiredText("url")));
     var webhook = Optional.of(Webhooks.rotateSecret(new Webhook(url, List.of(), 0)));
-    var made =
+    var queue =
         QueueRoutes.create(
-            use.queues(request.rights(), OPERATE), fields, Webhooks.DEFAULT_SETTINGS, webhook);
-    return Reply.json(201, json(request, made));
+            services.queues(request.permissions(), OPERATE),
+            fields,
+            Webhooks.DEFAULT_SETTINGS,
+            webhook);
+    return Reply.json(201, toJson(request, queue));
   }
 
   private Reply list(Request request) throws InvalidJsonException, ProblemException {
-    Optional<String> cluster = request.fields(CLUSTER).text("cluster");
+    Optional<String> cluster = request.fields(CLUSTER_FIELD).text("cluster");
     List<WebhookJson> webhooks = new ArrayList<>();
-    for (ServedQueue queue : orProblem(use.queues(request.rights(), DESCRIBE).list(cluster))) {
+    for (ServedQueue queue :
+        orProblem(services.queues(request.permissions(), DESCRIBE).list(cluster))) {
       if (queue.queue().webhook().isPresent()) {
-        webhooks.add(json(request, queue));
+        webhooks.add(toJson(request, queue));
       }
     }
-    return Reply.json(200, new ListedWebhooks(webhooks));
+    return Reply.json(200, new WebhookListJson(webhooks));
   }
 
   private Reply describe(Request request) throws InvalidJsonException, ProblemException {
-    return Reply.json(200, json(request, find(request, request.fields(CLUSTER))));
+    return Reply.json(200, toJson(request, findWebhook(request, request.fields(CLUSTER_FIELD))));
   }
 
   private Reply alter(Request request) throws InvalidJsonException, ProblemException {
     Fields fields =
         request.fields(
             Set.of("cluster", "max_deliveries", "ordered", "paused", "url", "new_secret"));
-    UnaryOperator<QueueSettings> settings = QueueRoutes.settings(fields);
-    boolean rotates = fields.bool("new_secret").orElse(false);
+    UnaryOperator<QueueSettings> settingsUpdate = QueueRoutes.parseSettingsUpdate(fields);
+    boolean rotateSecret = fields.bool("new_secret").orElse(false);
     Optional<String> url = fields.text("url");
     if (url.isPresent()) {
-      orProblem(use.webhooks().validateUrl(url.get()));
+      orProblem(services.webhooks().validateUrl(url.get()));
     }
-    UnaryOperator<Queue> change =
+    UnaryOperator<Queue> update =
         queue -> {
-          Webhook old = queue.webhook().orElseThrow();
-          Webhook moved = new Webhook(url.orElse(old.url()), old.secrets(), old.rotatedAtMs());
+          Webhook current = queue.webhook().orElseThrow();
+          Webhook updated =
+              new Webhook(url.orElse(current.url()), current.secrets(), current.rotatedAtMs());
           return queue
-              .with(settings.apply(queue.settings()))
-              .with(rotates ? Webhooks.rotateSecret(moved) : moved);
+              .with(settingsUpdate.apply(queue.settings()))
+              .with(rotateSecret ? Webhooks.rotateSecret(updated) : updated);
         };
-    var altered = use.queues(request.rights(), OPERATE).alter(find(request, fields), change);
-    return Reply.json(200, json(request, orProblem(altered)));
+    var result =
+        services.queues(request.permissions(), OPERATE).alter(findWebhook(request, fields), update);
+    return Reply.json(200, toJson(request, orProblem(result)));
   }
 
   private Reply delete(Request request) throws InvalidJsonException, ProblemException {
-    orProblem(use.queues(request.rights(), OPERATE).delete(find(request, request.fields(CLUSTER))));
+    orProblem(
+        services
+            .queues(request.permissions(), OPERATE)
+            .delete(findWebhook(request, request.fields(CLUSTER_FIELD))));
     return Reply.noContent();
   }
 
   private Reply test(Request request) throws InvalidJsonException, ProblemException {
-    return Reply.json(200, use.webhooks().sendTestMessage(find(request, request.fields(CLUSTER))));
+    return Reply.json(
+        200,
+        services.webhooks().sendTestMessage(findWebhook(request, request.fields(CLUSTER_FIELD))));
   }
 
-  private ServedQueue find(Request request, Fields fields)
+  private ServedQueue findWebhook(Request request, Fields fields)
       throws InvalidJsonException, ProblemException {
-    ServedQueue queue = QueueRoutes.find(use, request, fields, DESCRIBE);
+    ServedQueue queue = QueueRoutes.findQueue(services, request, fields, DESCRIBE);
     return queue.queue().webhook().isPresent()
         ? queue
-        : orProblem(ServiceResult.rejected(ErrorCode.QUEUE_NOT_FOUND, "this queue is no webhook"));
+        : orProblem(
+            ServiceResult.rejected(ErrorCode.QUEUE_NOT_FOUND, "this queue is not a webhook"));
   }
 }

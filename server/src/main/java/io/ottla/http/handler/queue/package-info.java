@@ -1,4 +1,4 @@
-/** The routes of queues, their workers and webhooks. They run on the thread of the request. */
+/** Routes for queues, queue workers and webhooks. Handlers run on the request's thread. */
 @NullMarked
 package io.ottla.http.handler.queue;
 

@@ -17,247 +17,251 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an upload's body to its end, or to the first invalid line. Cuts the body into lines, makes
- * events of them and hands the events over. Lines end with LF or CRLF, and the last line may end
- * with the body. Blank lines are skipped, but counted. Run once, on a thread of its own.
+ * Splits an upload's body into lines, parses them into events and passes the events to the
+ * committer. Stops at the end of the body or at the first invalid line. Lines end with LF or CRLF;
+ * the last terminator is optional. Blank lines are skipped but count toward line numbers. Runs
+ * once, on a dedicated thread.
  *
- * <p>Events are slices of the buffer that their bytes were read into. So a buffer is written again
- * only when none of its events waits to be committed; else the reader goes on in a new buffer.
+ * <p>Events are slices of the read buffer, so a buffer is reused only after all its events are
+ * committed. Otherwise the reader continues in a new buffer.
  *
- * <p>Buffers grow while the reader is ahead of the committer. A buffer that is larger than the
- * first one is taken from the memory for bodies. If there is no memory left, the reader keeps its
- * buffer and waits for each piece.
+ * <p>Buffers grow while the reader is ahead of the committer. Every buffer after the initial one is
+ * reserved from the request memory pool. If the pool is exhausted, the reader keeps its buffer and
+ * waits for each chunk to commit.
  */
 final class LineReader implements Runnable {
-  /** The largest line. A record has at most 3 MiB, which base64 makes a third larger. */
+  /** The maximum line length. A record is at most 3 MiB, and base64 adds a third. */
   static final int MAX_LINE_BYTES = 8 * 1024 * 1024;
 
-  private static final int FIRST_BUFFER_BYTES = 16 * 1024;
-  private static final int USUAL_BUFFER_BYTES = 256 * 1024;
-  private static final int MOST_EVENTS_AT_ONCE = 1024;
-  private static final int MOST_BYTES_AT_ONCE = 256 * 1024;
+  private static final int INITIAL_BUFFER_BYTES = 16 * 1024;
+  private static final int TARGET_BUFFER_BYTES = 256 * 1024;
+  private static final int MAX_EVENTS_PER_FLUSH = 1024;
+  private static final int MAX_BYTES_PER_FLUSH = 256 * 1024;
 
-  /** The approximate memory that an event takes beside the bytes of its line. */
-  private static final int EVENT_BYTES = 128;
+  /** The approximate memory per event in addition to its line. */
+  private static final int EVENT_OVERHEAD_BYTES = 128;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(3);
+  private static final Duration MEMORY_TIMEOUT = Duration.ofSeconds(3);
 
-  /** The pause between attempts to take memory. Between them, the client may also have gone. */
-  private static final Duration PAUSE = Duration.ofMillis(20);
+  /**
+   * The delay between attempts to reserve memory. Each retry also checks whether the upload was
+   * abandoned.
+   */
+  private static final Duration MEMORY_RETRY_INTERVAL = Duration.ofMillis(20);
 
   private final StreamingRequestBody body;
   private final LineParser parser;
-  private final Function<Event, @Nullable ServiceError> check;
-  private final UploadChunks pieces;
+  private final Function<Event, @Nullable ServiceError> validator;
+  private final UploadChunks chunks;
   private final MemoryReservation memory;
 
-  private byte[] buffer = new byte[FIRST_BUFFER_BYTES];
+  private byte[] buffer = new byte[INITIAL_BUFFER_BYTES];
 
-  /** The memory that was taken for the buffer. */
-  private long heldBytes;
+  /** The memory reserved for the current buffer. */
+  private long reservedBufferBytes;
 
-  /**
-   * The position of the first line that is not read yet. The bytes before it may belong to events.
-   */
-  private int lineFrom;
+  /** The start of the first unparsed line. Events may still reference the bytes before it. */
+  private int lineStart;
 
-  /** The position up to which that line has no end. */
-  private int searchedTo;
+  /** The position at which the search for the line terminator resumes. */
+  private int scanPosition;
 
-  /** The position behind the last byte that has arrived. */
-  private int end;
+  /** The end of the received bytes (exclusive). */
+  private int limit;
 
-  /** The number of the first line that is not read yet, from 0. */
-  private long line;
+  /** The zero-based number of the first unparsed line. */
+  private long lineIndex;
 
-  private List<NumberedEvent> parsed = new ArrayList<>();
+  private List<NumberedEvent> parsedEvents = new ArrayList<>();
   private int parsedBytes;
 
   /**
-   * Creates a reader of {@code body}.
+   * Creates a reader for {@code body}.
    *
-   * @param check returns the reason for which the topic refuses an event; null if it takes the
-   *     event
+   * @param validator returns the error if the topic rejects an event, or null if the event is valid
    */
   LineReader(
       StreamingRequestBody body,
       LineParser parser,
-      Function<Event, @Nullable ServiceError> check,
-      UploadChunks pieces,
+      Function<Event, @Nullable ServiceError> validator,
+      UploadChunks chunks,
       MemoryReservation memory) {
     this.body = body;
     this.parser = parser;
-    this.check = check;
-    this.pieces = pieces;
+    this.validator = validator;
+    this.chunks = chunks;
     this.memory = memory;
   }
 
   @Override
   public void run() {
     Problem problem =
-        new Problem(500, "internal_error", false, "The server failed; its log says why.", Map.of());
+        new Problem(
+            500,
+            "internal_error",
+            false,
+            "Internal server error. See the server log for details.",
+            Map.of());
     try {
       problem = readAll();
-      handOver();
+      flushEvents();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      pieces.end(problem);
+      chunks.endInput(problem);
     }
   }
 
-  /**
-   * Reads to the end of the body. Returns null, or the problem that stopped the reader before the
-   * end.
-   */
+  /** Reads the body. Returns the error that stopped the reader, or null if there was none. */
   private @Nullable Problem readAll() throws InterruptedException {
     try {
-      int read = 0;
-      while (read >= 0 && !body.isAbandoned()) {
-        read = body.read(buffer, end, buffer.length - end);
-        end += Math.max(0, read);
+      int bytesRead = 0;
+      while (bytesRead >= 0 && !body.isAbandoned()) {
+        bytesRead = body.read(buffer, limit, buffer.length - limit);
+        limit += Math.max(0, bytesRead);
         parseLines();
-        handOver();
-        if (end == buffer.length) {
-          makeRoom();
+        flushEvents();
+        if (limit == buffer.length) {
+          compactOrGrowBuffer();
         }
       }
-      if (lineFrom < end) {
-        parse(end);
+      if (lineStart < limit) {
+        parseLine(limit);
       }
       return null;
     } catch (ProblemException e) {
       return e.problem();
     } catch (InvalidJsonException e) {
-      return Problem.of(e.refusal()).with("line", line + 1);
+      return Problem.of(e.error()).with("line", lineIndex + 1);
     }
   }
 
   private void parseLines() throws InvalidJsonException, ProblemException, InterruptedException {
     while (true) {
-      int lineEnd = lineEnd();
+      int lineEnd = findLineEnd();
       if (lineEnd < 0) {
-        if (end - lineFrom > MAX_LINE_BYTES) {
-          throw tooLong();
+        if (limit - lineStart > MAX_LINE_BYTES) {
+          throw lineTooLong();
         }
         return;
       }
-      parse(lineEnd);
-      lineFrom = lineEnd + 1;
-      searchedTo = lineFrom;
-      line++;
+      parseLine(lineEnd);
+      lineStart = lineEnd + 1;
+      scanPosition = lineStart;
+      lineIndex++;
     }
   }
 
-  private int lineEnd() {
+  private int findLineEnd() {
     byte[] bytes = buffer;
-    int to = end;
-    for (int i = searchedTo; i < to; i++) {
+    int to = limit;
+    for (int i = scanPosition; i < to; i++) {
       if (bytes[i] == '\n') {
         return i;
       }
     }
-    searchedTo = to;
+    scanPosition = to;
     return -1;
   }
 
-  /** Reads the line up to its end. */
-  private void parse(int lineEnd)
+  /** Parses the current line, which ends at {@code lineEnd} (exclusive). */
+  private void parseLine(int lineEnd)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    int from = LineParser.begin(buffer, lineFrom, lineEnd, line == 0);
-    int to = LineParser.end(buffer, from, lineEnd);
+    int from = LineParser.trimStart(buffer, lineStart, lineEnd, lineIndex == 0);
+    int to = LineParser.trimEnd(buffer, from, lineEnd);
     if (from == to) {
       return;
     }
     if (to - from > MAX_LINE_BYTES) {
-      throw tooLong();
+      throw lineTooLong();
     }
     Event event = parser.parse(buffer, from, to);
     if (event == null) {
       return;
     }
-    ServiceError refusal = check.apply(event);
-    if (refusal != null) {
-      throw new InvalidJsonException(refusal);
+    ServiceError error = validator.apply(event);
+    if (error != null) {
+      throw new InvalidJsonException(error);
     }
-    boolean enough =
-        parsed.size() == MOST_EVENTS_AT_ONCE || parsedBytes + to - from > MOST_BYTES_AT_ONCE;
-    if (enough) {
-      handOver();
+    boolean isFull =
+        parsedEvents.size() == MAX_EVENTS_PER_FLUSH
+            || parsedBytes + to - from > MAX_BYTES_PER_FLUSH;
+    if (isFull) {
+      flushEvents();
     }
-    parsed.add(new NumberedEvent(line, event));
+    parsedEvents.add(new NumberedEvent(lineIndex, event));
     parsedBytes += to - from;
   }
 
-  private ProblemException tooLong() {
+  private ProblemException lineTooLong() {
     return new ProblemException(
         Problem.of(
                 413,
                 "record_too_large",
-                "A line may have at most " + MAX_LINE_BYTES / (1024 * 1024) + " MiB.")
-            .with("line", line + 1));
+                "The line exceeds the limit of " + MAX_LINE_BYTES / (1024 * 1024) + " MiB.")
+            .with("line", lineIndex + 1));
   }
 
-  private void handOver() throws InterruptedException {
-    if (parsed.isEmpty()) {
+  private void flushEvents() throws InterruptedException {
+    if (parsedEvents.isEmpty()) {
       return;
     }
-    long held =
-        (long) EVENT_BYTES * parsed.size()
-            + NumberedEvent.countWithIds(parsed) * Event.ID_HEAP_BYTES;
-    if (!memory.tryReserve(held)) {
-      pieces.awaitIdle();
-      held = 0;
+    long reservedBytes =
+        (long) EVENT_OVERHEAD_BYTES * parsedEvents.size()
+            + NumberedEvent.countWithIds(parsedEvents) * Event.ID_HEAP_BYTES;
+    if (!memory.tryReserve(reservedBytes)) {
+      chunks.awaitIdle();
+      reservedBytes = 0;
     }
-    pieces.put(parsed, parsedBytes, held);
-    parsed = new ArrayList<>();
+    chunks.put(parsedEvents, parsedBytes, reservedBytes);
+    parsedEvents = new ArrayList<>();
     parsedBytes = 0;
   }
 
-  /** Makes room in a full buffer, and keeps the beginning of the line that is not complete yet. */
-  private void makeRoom() throws ProblemException, InterruptedException {
-    int tailBytes = end - lineFrom;
+  /** Compacts or replaces a full buffer, preserving the incomplete last line. */
+  private void compactOrGrowBuffer() throws ProblemException, InterruptedException {
+    int tailBytes = limit - lineStart;
     boolean longLine = tailBytes > buffer.length / 2;
-    if (!longLine && buffer.length <= USUAL_BUFFER_BYTES && pieces.isIdle()) {
+    if (!longLine && buffer.length <= TARGET_BUFFER_BYTES && chunks.isIdle()) {
       moveTail(buffer);
       return;
     }
-    int wanted =
+    int newCapacity =
         Math.max(
-            Math.min(2 * buffer.length, USUAL_BUFFER_BYTES),
-            tailBytes > USUAL_BUFFER_BYTES / 2 ? Math.min(2 * tailBytes, MAX_LINE_BYTES + 2) : 0);
-    if (!memory.tryReserve(wanted)) {
-      pieces.awaitIdle();
-      if (!pieces.isIdle()) {
-        return; // the upload is over, but its last piece may still need the buffer
+            Math.min(2 * buffer.length, TARGET_BUFFER_BYTES),
+            tailBytes > TARGET_BUFFER_BYTES / 2 ? Math.min(2 * tailBytes, MAX_LINE_BYTES + 2) : 0);
+    if (!memory.tryReserve(newCapacity)) {
+      chunks.awaitIdle();
+      if (!chunks.isIdle()) {
+        return; // The upload has ended, but its last chunk may still reference the buffer.
       }
       if (tailBytes < buffer.length) {
         moveTail(buffer);
         return;
       }
-      awaitMemory(wanted);
+      awaitMemory(newCapacity);
     }
-    long before = heldBytes;
-    moveTail(new byte[wanted]);
-    heldBytes = wanted;
-    pieces.release(before);
+    long previousBytes = reservedBufferBytes;
+    moveTail(new byte[newCapacity]);
+    reservedBufferBytes = newCapacity;
+    chunks.releaseAfterCommit(previousBytes);
   }
 
-  private void moveTail(byte[] into) {
-    System.arraycopy(buffer, lineFrom, into, 0, end - lineFrom);
-    buffer = into;
-    end -= lineFrom;
-    searchedTo -= lineFrom;
-    lineFrom = 0;
+  private void moveTail(byte[] target) {
+    System.arraycopy(buffer, lineStart, target, 0, limit - lineStart);
+    buffer = target;
+    limit -= lineStart;
+    scanPosition -= lineStart;
+    lineStart = 0;
   }
 
   private void awaitMemory(int bytes) throws ProblemException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + PATIENCE.toNanos();
+    long deadlineNanos = System.nanoTime() + MEMORY_TIMEOUT.toNanos();
     while (!memory.tryReserve(bytes)) {
       if (body.isAbandoned() || System.nanoTime() - deadlineNanos > 0) {
         throw ProblemException.overloaded();
       }
-      Thread.sleep(PAUSE);
+      Thread.sleep(MEMORY_RETRY_INTERVAL);
     }
   }
 }

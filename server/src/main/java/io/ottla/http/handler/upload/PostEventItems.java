@@ -16,73 +16,76 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * {@code POST /events} with a JSON array, as log shippers send it. Each element is an event, or the
- * value of one. All events are checked before the first is appended.
+ * Handles {@code POST /events} with a JSON array, as sent by log shippers. Each element is an event
+ * or an event value. All events are validated before the first is appended.
  *
- * <p>The events are then committed piece by piece, so that an array may be larger than a single
- * append. The answer is like the one to lines: its status shows whether all events are committed.
+ * <p>The events are committed in chunks, so the array may exceed the size limit of a single append.
+ * The response is the same as for an NDJSON upload: its status indicates whether all events were
+ * committed.
  */
 public final class PostEventItems implements RequestHandler {
-  private static final int PIECE_BYTES = 1024 * 1024;
-  private static final int PIECE_EVENTS = 16 * 1024;
+  private static final int MAX_CHUNK_BYTES = 1024 * 1024;
+  private static final int MAX_CHUNK_EVENTS = 16 * 1024;
 
-  private final PostEventLines.UploadOpener open;
-  private final RequestHandler others;
+  private final PostEventLines.UploadOpener opener;
+  private final RequestHandler fallback;
 
   /**
-   * Creates a handler that calls {@code open}.
+   * Creates a handler that appends events through {@code opener}.
    *
-   * @param others answers requests whose body is an object, unless they have {@code items}
+   * @param fallback handles requests that have neither an array body nor the {@code items}
+   *     parameter
    */
-  public PostEventItems(PostEventLines.UploadOpener open, RequestHandler others) {
-    this.open = open;
-    this.others = others;
+  public PostEventItems(PostEventLines.UploadOpener opener, RequestHandler fallback) {
+    this.opener = opener;
+    this.fallback = fallback;
   }
 
   @Override
   public Reply handle(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
-    boolean meant =
+    boolean isArrayRequest =
         JsonItems.isArray(request.body(), request.bodyLengthBytes())
             || request.query().containsKey(UploadQuery.ITEMS);
-    return meant ? publish(request) : others.handle(request);
+    return isArrayRequest ? publish(request) : fallback.handle(request);
   }
 
   private Reply publish(Request request)
       throws InvalidJsonException, ProblemException, InterruptedException {
     UploadQuery query = UploadQuery.ofItems(request);
     ProduceStream stream =
-        RequestHandler.orProblem(open.open(request.rights(), query.streamRequest()));
+        RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
     List<NumberedEvent> events =
         JsonItems.read(request.body(), request.bodyLengthBytes(), query.parser(), stream::validate);
-    long idBytes = ProduceBody.heapBytesOfIds(NumberedEvent.countWithIds(events));
+    long idBytes = ProduceBody.idHeapBytes(NumberedEvent.countWithIds(events));
     if (idBytes > 0 && !request.memory().request().tryReserve(idBytes)) {
       throw ProblemException.overloaded().notAppended();
     }
-    Optional<ServiceError> refusal = append(events, stream);
-    return refusal.isPresent()
-        ? UploadReply.failed(Problem.of(refusal.get()), stream.progress())
+    Optional<ServiceError> error = appendInChunks(events, stream);
+    return error.isPresent()
+        ? UploadReply.failed(Problem.of(error.get()), stream.progress())
         : UploadReply.committed(query.streamRequest().topic(), stream.progress());
   }
 
-  private static Optional<ServiceError> append(List<NumberedEvent> events, ProduceStream stream) {
-    List<NumberedEvent> piece = new ArrayList<>();
-    long pieceBytes = 0;
+  private static Optional<ServiceError> appendInChunks(
+      List<NumberedEvent> events, ProduceStream stream) {
+    List<NumberedEvent> chunk = new ArrayList<>();
+    long chunkBytes = 0;
     for (NumberedEvent event : events) {
       long sizeBytes = event.event().sizeBytes();
-      boolean full = pieceBytes + sizeBytes > PIECE_BYTES || piece.size() == PIECE_EVENTS;
-      if (full && !piece.isEmpty()) {
-        Optional<ServiceError> refusal = stream.append(piece);
-        if (refusal.isPresent()) {
-          return refusal;
+      boolean full = chunkBytes + sizeBytes > MAX_CHUNK_BYTES || chunk.size() == MAX_CHUNK_EVENTS;
+      if (full && !chunk.isEmpty()) {
+        Optional<ServiceError> error = stream.append(chunk);
+        if (error.isPresent()) {
+          return error;
         }
-        piece = new ArrayList<>();
-        pieceBytes = 0;
+        chunk = new ArrayList<>();
+        chunkBytes = 0;
       }
-      piece.add(event);
-      pieceBytes += sizeBytes;
+      chunk.add(event);
+      chunkBytes += sizeBytes;
     }
-    Optional<ServiceError> refusal = piece.isEmpty() ? Optional.empty() : stream.append(piece);
-    return refusal.isPresent() ? refusal : stream.finish();
+    Optional<ServiceError> error = chunk.isEmpty() ? Optional.empty() : stream.append(chunk);
+    return error.isPresent() ? error : stream.finish();
   }
 }

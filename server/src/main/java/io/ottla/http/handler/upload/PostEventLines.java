@@ -1,6 +1,6 @@
 package io.ottla.http.handler.upload;
 
-import io.ottla.http.handler.upload.UploadChunks.Piece;
+import io.ottla.http.handler.upload.UploadChunks.Chunk;
 import io.ottla.http.json.InvalidJsonException;
 import io.ottla.http.problem.Problem;
 import io.ottla.http.problem.ProblemException;
@@ -20,23 +20,23 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * {@code POST /events} with a body of lines: commits the events while they arrive, and answers with
- * the outcome. A body without an event is answered with a count of 0.
+ * Handles {@code POST /events} with an NDJSON body: commits the events as they are received, and
+ * responds with the result. A body without events succeeds with a count of 0.
  */
 public final class PostEventLines implements StreamingRequestHandler {
-  private final UploadOpener open;
+  private final UploadOpener opener;
 
-  /** Begins to append to a topic. */
+  /** Opens produce streams for uploads. */
   @FunctionalInterface
   public interface UploadOpener {
     /** Opens the stream that appends the events of one body. */
-    ServiceResult<ProduceStream> open(Permissions caller, StreamRequest request)
+    ServiceResult<ProduceStream> open(Permissions permissions, StreamRequest request)
         throws InterruptedException;
   }
 
-  /** Creates a handler that calls {@code open}. */
-  public PostEventLines(UploadOpener open) {
-    this.open = open;
+  /** Creates a handler that appends events through {@code opener}. */
+  public PostEventLines(UploadOpener opener) {
+    this.opener = opener;
   }
 
   @Override
@@ -44,39 +44,36 @@ public final class PostEventLines implements StreamingRequestHandler {
       throws InvalidJsonException, ProblemException, InterruptedException {
     UploadQuery query = UploadQuery.ofLines(request);
     ProduceStream stream =
-        RequestHandler.orProblem(open.open(request.rights(), query.streamRequest()));
+        RequestHandler.orProblem(opener.open(request.permissions(), query.streamRequest()));
     try (MemoryReservation memory = new MemoryReservation(body.memory())) {
-      UploadChunks pieces = new UploadChunks(memory);
-      body.readBy(new LineReader(body, query.parser(), stream::validate, pieces, memory));
-      return new Upload(query.streamRequest().topic(), stream, pieces, body).commit();
+      UploadChunks chunks = new UploadChunks(memory);
+      body.readAsync(new LineReader(body, query.parser(), stream::validate, chunks, memory));
+      return new Upload(query.streamRequest().topic(), stream, chunks, body).commit();
     }
   }
 
   /**
-   * Commits one upload, piece after piece, until the body ends or something is wrong. If a line is
-   * wrong, the events before it are still committed. Nothing of the rest is or will be appended.
-   * Used once, by the connection's thread.
+   * Commits one upload chunk by chunk, until the body ends or an error occurs. If a line is
+   * invalid, the events before it are still committed, and those after it are never appended. Used
+   * once, by the connection's thread.
    */
   private static final class Upload {
-    /**
-     * The interval at which an upload checks whether its client is silent or its server is
-     * stopping.
-     */
-    private static final Duration LOOK = Duration.ofMillis(500);
+    /** How often an upload checks for an idle client or server shutdown. */
+    private static final Duration CHECK_INTERVAL = Duration.ofMillis(500);
 
     private final String topic;
     private final ProduceStream stream;
-    private final UploadChunks pieces;
+    private final UploadChunks chunks;
     private final StreamingRequestBody body;
 
-    Upload(String topic, ProduceStream stream, UploadChunks pieces, StreamingRequestBody body) {
+    Upload(String topic, ProduceStream stream, UploadChunks chunks, StreamingRequestBody body) {
       this.topic = topic;
       this.stream = stream;
-      this.pieces = pieces;
+      this.chunks = chunks;
       this.body = body;
     }
 
-    /** Commits the events that come, and returns the answer. */
+    /** Commits events until the upload ends, and returns the response. */
     Reply commit() throws InterruptedException {
       try {
         Optional<Problem> problem = commitAll();
@@ -85,27 +82,28 @@ public final class PostEventLines implements StreamingRequestHandler {
             : UploadReply.committed(topic, stream.progress());
       } finally {
         body.abandon();
-        pieces.stop();
+        chunks.stop();
       }
     }
 
     private Optional<Problem> commitAll() throws InterruptedException {
       while (true) {
-        Piece piece = pieces.take(LOOK);
-        if (piece != null) {
-          Optional<ServiceError> refusal = stream.append(piece.events());
-          if (refusal.isPresent()) {
-            return refusal.map(Problem::of);
+        Chunk chunk = chunks.take(CHECK_INTERVAL);
+        if (chunk != null) {
+          Optional<ServiceError> error = stream.append(chunk.events());
+          if (error.isPresent()) {
+            return error.map(Problem::of);
           }
-          pieces.committed(piece);
-        } else if (pieces.areOver()) {
-          Problem problem = pieces.problem();
+          chunks.markCommitted(chunk);
+        } else if (chunks.isDrained()) {
+          Problem problem = chunks.problem();
           return problem != null ? Optional.of(problem) : stream.finish().map(Problem::of);
-        } else if (body.isSilent()) {
+        } else if (body.isIdleTimedOut()) {
           return Optional.of(
-              Problem.of(408, "request_timeout", "Nothing has arrived for too long."));
+              Problem.of(
+                  408, "request_timeout", "Timed out waiting for more of the request body."));
         }
-        if (body.mustEnd()) {
+        if (body.isServerStopping()) {
           return Optional.of(
               new Problem(503, "not_ready", true, "The server is stopping.", Map.of()));
         }

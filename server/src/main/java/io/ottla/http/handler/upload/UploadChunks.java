@@ -11,78 +11,84 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands an upload's events from the thread that reads them to the thread that commits them. While a
- * piece is committed, the next one gathers, up to a bound at which the reader waits. So pieces grow
- * with the load, and events that trickle in are committed at once. Thread-safe, for one reader and
- * one committer.
+ * A bounded buffer that passes an upload's events from the reader thread to the committer thread.
+ *
+ * <p>While one chunk is being committed, the next one accumulates, and the reader blocks when it is
+ * full. Chunks therefore grow with the load, while events that arrive slowly are committed
+ * immediately. Thread-safe for one reader and one committer.
  */
 final class UploadChunks {
-  private static final int FULL_BYTES = 1024 * 1024;
-  private static final int FULL_EVENTS = 16 * 1024;
+  private static final int MAX_CHUNK_BYTES = 1024 * 1024;
+  private static final int MAX_CHUNK_EVENTS = 16 * 1024;
 
   private final MemoryReservation memory;
   private final ReentrantLock lock = new ReentrantLock();
 
-  /** Signalled when events have gathered, or the end has come. */
-  private final Condition gathered = lock.newCondition();
+  /** Signalled when events are added or the input ends. */
+  private final Condition eventsAvailable = lock.newCondition();
 
-  /** Signalled when a piece was taken or committed, or the committer has stopped. */
-  private final Condition moved = lock.newCondition();
+  /** Signalled when a chunk is taken or committed, or the committer stops. */
+  private final Condition committerProgress = lock.newCondition();
 
-  // Guarded by the lock, like all fields below.
+  // All fields below are guarded by lock.
   private List<NumberedEvent> events = new ArrayList<>();
-  private int eventsBytes;
-  private long heldBytes;
+  private int sizeBytes;
+  private long reservedBytes;
   private boolean committing;
-  private boolean ended;
+  private boolean inputEnded;
   private boolean stopped;
   private @Nullable Problem problem;
 
   /**
-   * The events that are committed together.
+   * Events that are committed together.
    *
-   * @param heldBytes the memory that is no longer needed when the piece is committed
+   * @param reservedBytes the memory to release once the chunk is committed
    */
-  record Piece(List<NumberedEvent> events, long heldBytes) {}
+  record Chunk(List<NumberedEvent> events, long reservedBytes) {}
 
   UploadChunks(MemoryReservation memory) {
     this.memory = memory;
   }
 
   /**
-   * Adds events to the next piece. Waits while that piece has no room for them; an empty piece
-   * always has room. Called by the reader.
+   * Adds events to the next chunk, blocking while they do not fit. An empty chunk accepts any size.
+   * Called by the reader.
    *
-   * @param bytes the size of their lines
-   * @param held the memory that was taken for them
+   * @param lineBytes the total size of the events' lines
+   * @param memoryBytes the memory reserved for the events
    */
-  void put(List<NumberedEvent> more, int bytes, long held) throws InterruptedException {
+  void put(List<NumberedEvent> newEvents, int lineBytes, long memoryBytes)
+      throws InterruptedException {
     lock.lockInterruptibly();
     try {
-      while (!stopped && !events.isEmpty() && !hasRoom(more.size(), bytes)) {
-        moved.await();
+      while (!stopped && !events.isEmpty() && !hasCapacity(newEvents.size(), lineBytes)) {
+        committerProgress.await();
       }
-      events.addAll(more);
-      eventsBytes += bytes;
-      heldBytes += held;
-      gathered.signal();
+      events.addAll(newEvents);
+      sizeBytes += lineBytes;
+      reservedBytes += memoryBytes;
+      eventsAvailable.signal();
     } finally {
       lock.unlock();
     }
   }
 
-  private boolean hasRoom(int moreEvents, int moreBytes) {
-    return eventsBytes + moreBytes <= FULL_BYTES && events.size() + moreEvents <= FULL_EVENTS;
+  private boolean hasCapacity(int additionalEvents, int additionalBytes) {
+    return sizeBytes + additionalBytes <= MAX_CHUNK_BYTES
+        && events.size() + additionalEvents <= MAX_CHUNK_EVENTS;
   }
 
-  /** Gives memory back once everything that was put is committed. Called by the reader. */
-  void release(long held) {
+  /**
+   * Releases memory once all events added so far are committed. Does not block. Called by the
+   * reader.
+   */
+  void releaseAfterCommit(long memoryBytes) {
     lock.lock();
     try {
       if (isIdle()) {
-        memory.release(held);
+        memory.release(memoryBytes);
       } else {
-        heldBytes += held;
+        reservedBytes += memoryBytes;
       }
     } finally {
       lock.unlock();
@@ -90,9 +96,9 @@ final class UploadChunks {
   }
 
   /**
-   * Returns whether everything that was put is committed, so that nobody needs its bytes any more.
-   * A piece whose outcome is unknown never counts as committed: it may still be on its way. Called
-   * by the reader.
+   * Returns whether all events added so far are committed, so that their buffer can be reused. A
+   * chunk with an unknown outcome never counts as committed, because it may still be in flight.
+   * Called by the reader.
    */
   boolean isIdle() {
     lock.lock();
@@ -104,14 +110,14 @@ final class UploadChunks {
   }
 
   /**
-   * Waits until everything that was put is committed, or the committer has stopped. Called by the
+   * Blocks until all events added so far are committed or the committer stops. Called by the
    * reader.
    */
   void awaitIdle() throws InterruptedException {
     lock.lockInterruptibly();
     try {
       while (!stopped && !isIdle()) {
-        moved.await();
+        committerProgress.await();
       }
     } finally {
       lock.unlock();
@@ -119,72 +125,75 @@ final class UploadChunks {
   }
 
   /**
-   * Declares that nothing more will be put. Called by the reader.
+   * Signals that no more events will be added. Called by the reader.
    *
-   * @param why the problem for which the rest of the body is not read; null at the end of the body
+   * @param failure the error that stopped the reader, or null at the end of the body
    */
-  void end(@Nullable Problem why) {
+  void endInput(@Nullable Problem failure) {
     lock.lock();
     try {
-      problem = why;
-      ended = true;
-      gathered.signal();
+      problem = failure;
+      inputEnded = true;
+      eventsAvailable.signal();
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * Returns the next piece; null if the end has come, or if there is no piece in time. Called by
-   * the committer.
+   * Waits for the next chunk. Called by the committer.
+   *
+   * @return the chunk, or null at the end of the input or on timeout
    */
-  @Nullable Piece take(Duration longest) throws InterruptedException {
-    long leftNanos = longest.toNanos();
+  @Nullable Chunk take(Duration timeout) throws InterruptedException {
+    long remainingNanos = timeout.toNanos();
     lock.lockInterruptibly();
     try {
       while (events.isEmpty()) {
-        if (ended || leftNanos <= 0) {
+        if (inputEnded || remainingNanos <= 0) {
           return null;
         }
-        leftNanos = gathered.awaitNanos(leftNanos);
+        remainingNanos = eventsAvailable.awaitNanos(remainingNanos);
       }
-      Piece piece = new Piece(events, heldBytes);
+      Chunk chunk = new Chunk(events, reservedBytes);
       events = new ArrayList<>(events.size());
-      eventsBytes = 0;
-      heldBytes = 0;
+      sizeBytes = 0;
+      reservedBytes = 0;
       committing = true;
-      moved.signal();
-      return piece;
+      committerProgress.signal();
+      return chunk;
     } finally {
       lock.unlock();
     }
   }
 
-  /** Declares that the piece is committed. Called by the committer. */
-  void committed(Piece piece) {
-    memory.release(piece.heldBytes());
+  /** Marks the chunk as committed and releases its memory. Called by the committer. */
+  void markCommitted(Chunk chunk) {
+    memory.release(chunk.reservedBytes());
     lock.lock();
     try {
       committing = false;
-      moved.signal();
-    } finally {
-      lock.unlock();
-    }
-  }
-
-  /** Returns whether all pieces were taken and no more will come. Called by the committer. */
-  boolean areOver() {
-    lock.lock();
-    try {
-      return ended && events.isEmpty();
+      committerProgress.signal();
     } finally {
       lock.unlock();
     }
   }
 
   /**
-   * The problem for which the rest of the body is not read; null if the whole body was read. Known
-   * once the reader has ended.
+   * Returns whether the input has ended and all chunks have been taken. Called by the committer.
+   */
+  boolean isDrained() {
+    lock.lock();
+    try {
+      return inputEnded && events.isEmpty();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /**
+   * Returns the error that stopped the reader, or null if it read the entire body. Valid only after
+   * {@link #endInput}.
    */
   @Nullable Problem problem() {
     lock.lock();
@@ -195,12 +204,14 @@ final class UploadChunks {
     }
   }
 
-  /** Declares that nothing more will be taken. Called by the committer. */
+  /**
+   * Signals that no more chunks will be taken, and unblocks the reader. Called by the committer.
+   */
   void stop() {
     lock.lock();
     try {
       stopped = true;
-      moved.signal();
+      committerProgress.signal();
     } finally {
       lock.unlock();
     }

@@ -1,7 +1,7 @@
 package io.ottla.http.handler.upload;
 
 import io.ottla.http.codec.DumpLine;
-import io.ottla.http.codec.DumpLine.Placing;
+import io.ottla.http.codec.DumpLine.Partitioning;
 import io.ottla.http.codec.EventLine;
 import io.ottla.http.codec.Fields;
 import io.ottla.http.codec.LineParser;
@@ -18,12 +18,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parameters beside a body of many events. Immutable.
+ * The query parameters of an NDJSON or JSON array upload. Immutable.
  *
- * @param parser the parser of the body's lines or elements
+ * @param parser parses each line or array element
  */
 record UploadQuery(StreamRequest streamRequest, LineParser parser) {
-  /** The parameter that says what the elements of a JSON array are. */
+  /** The parameter that selects how array elements are interpreted. */
   static final String ITEMS = "items";
 
   private static final String LINES = "lines";
@@ -31,64 +31,71 @@ record UploadQuery(StreamRequest streamRequest, LineParser parser) {
   private static final String KEY_MISSING = "key_missing";
   private static final String PARTITION = "partition";
 
-  private static final KnownFields WITH_LINES = knownWith(LINES);
-  private static final KnownFields WITH_ITEMS = knownWith(ITEMS);
+  private static final KnownFields NDJSON_FIELDS = fieldsFor(LINES);
+  private static final KnownFields ARRAY_FIELDS = fieldsFor(ITEMS);
 
-  private static KnownFields knownWith(String kind) {
-    return ProduceQuery.knownWith(Set.of(kind, KEY, KEY_MISSING, PARTITION));
+  private static KnownFields fieldsFor(String modeField) {
+    return ProduceQuery.commonFieldsAnd(Set.of(modeField, KEY, KEY_MISSING, PARTITION));
   }
 
-  /** Reads the parameters of a body of lines. */
+  /** Parses the parameters of an NDJSON upload. */
   static UploadQuery ofLines(Request request) throws InvalidJsonException {
-    return read(request, WITH_LINES, LINES);
+    return parse(request, NDJSON_FIELDS, LINES);
   }
 
-  /** Reads the parameters of a body that is an array. */
+  /** Parses the parameters of a JSON array upload. */
   static UploadQuery ofItems(Request request) throws InvalidJsonException {
-    return read(request, WITH_ITEMS, ITEMS);
+    return parse(request, ARRAY_FIELDS, ITEMS);
   }
 
-  private static UploadQuery read(Request request, KnownFields known, String kind)
+  private static UploadQuery parse(Request request, KnownFields allowedFields, String modeField)
       throws InvalidJsonException {
-    Fields fields = request.queryFields(known);
-    ProduceQuery query = ProduceQuery.read(fields, request.headers());
+    Fields fields = request.queryFields(allowedFields);
+    ProduceQuery query = ProduceQuery.parse(fields, request.headers());
     return new UploadQuery(
         new StreamRequest(
             query.cluster(), fields.requiredText("topic"), query.timeout(), query.producer()),
-        query.trace().in(query.id().in(parser(fields, kind))));
+        query.trace().applyTo(query.idempotencyKey().applyTo(createParser(fields, modeField))));
   }
 
-  private static LineParser parser(Fields fields, String kind) throws InvalidJsonException {
-    return switch (fields.text(kind).orElse("event")) {
+  private static LineParser createParser(Fields fields, String modeField)
+      throws InvalidJsonException {
+    return switch (fields.text(modeField).orElse("event")) {
       case "event" -> {
-        refuse(fields, kind, KEY, KEY_MISSING, PARTITION);
+        rejectFields(fields, modeField, KEY, KEY_MISSING, PARTITION);
         yield new EventLine();
       }
-      case "value" -> values(fields);
+      case "value" -> valueParser(fields);
       case "dump" -> {
-        refuse(fields, kind, KEY, KEY_MISSING);
-        yield dump(fields);
+        rejectFields(fields, modeField, KEY, KEY_MISSING);
+        yield dumpParser(fields);
       }
-      default -> throw fields.invalid(kind, "must be event, value or dump");
+      default -> throw fields.invalid(modeField, "must be event, value or dump");
     };
   }
 
-  private static void refuse(Fields fields, String kind, String... ofValues)
+  private static void rejectFields(Fields fields, String modeField, String... names)
       throws InvalidJsonException {
-    for (String field : ofValues) {
+    for (String field : names) {
       if (fields.has(field)) {
         throw InvalidJsonException.field(
-            field, "\"" + field + "\" goes with " + kind + "=value; an event says its own.");
+            field,
+            "\""
+                + field
+                + "\" requires "
+                + modeField
+                + "=value; otherwise each event has its own key and partition.");
       }
     }
   }
 
-  private static LineParser values(Fields fields) throws InvalidJsonException {
+  private static LineParser valueParser(Fields fields) throws InvalidJsonException {
     Optional<String> pointer = fields.text(KEY);
     if (pointer.isEmpty() && fields.has(KEY_MISSING)) {
-      throw fields.invalid(KEY_MISSING, "needs \"key\", which says where keys are");
+      throw fields.invalid(
+          KEY_MISSING, "requires \"key\", a JSON pointer to the key in each value");
     }
-    boolean mayHaveNone =
+    boolean keyOptional =
         switch (fields.text(KEY_MISSING).orElse("error")) {
           case "error" -> false;
           case "null" -> true;
@@ -96,16 +103,16 @@ record UploadQuery(StreamRequest streamRequest, LineParser parser) {
         };
     return new ValueLine(
         pointer.isPresent() ? KeyPointer.parse(KEY, pointer.get()) : null,
-        mayHaveNone,
+        keyOptional,
         partition(fields));
   }
 
-  private static LineParser dump(Fields fields) throws InvalidJsonException {
+  private static LineParser dumpParser(Fields fields) throws InvalidJsonException {
     if (fields.text(PARTITION).filter("same"::equals).isPresent()) {
-      return new DumpLine(Placing.SAME, null);
+      return new DumpLine(Partitioning.ORIGINAL, null);
     }
     Integer partition = partition(fields);
-    return new DumpLine(partition == null ? Placing.BY_KEY : Placing.FIXED, partition);
+    return new DumpLine(partition == null ? Partitioning.BY_KEY : Partitioning.FIXED, partition);
   }
 
   private static @Nullable Integer partition(Fields fields) throws InvalidJsonException {

@@ -10,11 +10,11 @@ import io.ottla.service.produce.ProduceStream.Progress;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Makes the answers to events that were appended piece by piece. */
+/** Builds the responses to uploads, which are committed in chunks. */
 final class UploadReply {
   private UploadReply() {}
 
-  /** Returns the answer if all events are committed. */
+  /** Returns the response for an upload whose events were all committed. */
   static Reply committed(String topic, Progress progress) {
     JsonBuffer out = new JsonBuffer(256);
     PartitionsJson.write(out, topic, progress);
@@ -22,27 +22,28 @@ final class UploadReply {
   }
 
   /**
-   * Returns the answer if not all events are committed. The answer says which events are.
+   * Returns the error response for a failed upload, including the offsets of the events that were
+   * committed.
    *
-   * @param problem the reason; its {@code appended} is about the other events
+   * @param problem the error; its {@code appended} field refers to the remaining events
    */
   static Reply failed(Problem problem, Progress progress) {
     Map<String, Object> partitions = new LinkedHashMap<>();
     progress
         .partitions()
-        .forEach((partition, extent) -> partitions.put(partition.toString(), members(extent)));
+        .forEach((partition, range) -> partitions.put(partition.toString(), toFields(range)));
     return Reply.problem(
         problem
             .with("count", progress.count())
             .with("partitions", partitions)
-            .withAppendedUnlessSaid(Appended.NO));
+            .withDefaultAppended(Appended.NO));
   }
 
-  private static Map<String, Object> members(CommittedRange extent) {
-    Map<String, Object> members = new LinkedHashMap<>();
-    members.put("first", extent.first());
-    members.put("last", extent.last());
-    members.put("count", extent.count());
-    return members;
+  private static Map<String, Object> toFields(CommittedRange range) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("first", range.first());
+    fields.put("last", range.last());
+    fields.put("count", range.count());
+    return fields;
   }
 }

@@ -1,8 +1,9 @@
 /**
- * Uploads: bodies of one event per line that are committed while they arrive. The connection's
- * thread commits the events ({@link io.ottla.http.handler.upload.PostEventLines}). A second virtual
- * thread reads and parses them ({@link io.ottla.http.handler.upload.LineReader}). {@link
- * io.ottla.http.handler.upload.UploadChunks} hands them over between the threads.
+ * Streaming uploads: request bodies with one event per line, committed while they are still being
+ * received. A virtual thread reads and parses the lines ({@link
+ * io.ottla.http.handler.upload.LineReader}), and the connection's thread commits the events ({@link
+ * io.ottla.http.handler.upload.PostEventLines}). {@link io.ottla.http.handler.upload.UploadChunks}
+ * is the bounded buffer between the two threads.
  */
 @NullMarked
 package io.ottla.http.handler.upload;

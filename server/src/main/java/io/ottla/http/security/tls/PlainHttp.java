@@ -12,50 +12,52 @@ import java.net.Socket;
 import javax.net.ssl.SSLException;
 
 /**
- * Tells clients that speak plain HTTP that this port speaks TLS. They would otherwise see a
- * connection that ends without an answer. Stateless.
+ * Sends an explanatory error to clients that use plain HTTP on a TLS port. Their connection would
+ * otherwise be closed without a response.
  */
 final class PlainHttp {
-  private static final int MOST_DROPPED_BYTES = 1 << 20;
-  private static final Problem REFUSAL =
-      Problem.of(400, "tls_required", "This port speaks TLS: write https:// in place of http://.");
+  private static final int MAX_DRAINED_BYTES = 1 << 20;
+  private static final Problem TLS_REQUIRED =
+      Problem.of(400, "tls_required", "This port requires TLS. Use https:// instead of http://.");
 
   private PlainHttp() {}
 
   /**
-   * Waits for the first byte of a connection. Returns this byte, which belongs to the handshake.
+   * Blocks for the first byte of a connection, and rejects the client if it looks like the start of
+   * an HTTP method.
    *
-   * @throws IOException if the client is gone, or has been told that it must speak TLS
+   * @return the consumed byte, to be replayed to the TLS handshake
+   * @throws IOException if the connection failed or the client was rejected
    */
-  static InputStream refuseOn(Socket accepted) throws IOException {
-    int first = accepted.getInputStream().read();
-    if (first < 'A' || first > 'Z') { // a handshake begins with the byte 22 (RFC 8446, 5.1)
-      return new ByteArrayInputStream(first < 0 ? new byte[0] : new byte[] {(byte) first});
+  static InputStream rejectIfPlaintext(Socket socket) throws IOException {
+    int firstByte = socket.getInputStream().read();
+    if (firstByte < 'A' || firstByte > 'Z') { // a handshake starts with byte 22 (RFC 8446, 5.1)
+      return new ByteArrayInputStream(firstByte < 0 ? new byte[0] : new byte[] {(byte) firstByte});
     }
-    JsonBuffer body = REFUSAL.toJson().raw('\n');
-    String head =
+    JsonBuffer body = TLS_REQUIRED.toJson().raw('\n');
+    String headers =
         "HTTP/1.1 400 Bad Request\r\nContent-Type: application/problem+json\r\nContent-Length: "
             + body.lengthBytes()
             + "\r\nConnection: close\r\n\r\n";
-    OutputStream out = accepted.getOutputStream();
-    out.write(head.getBytes(US_ASCII));
+    OutputStream out = socket.getOutputStream();
+    out.write(headers.getBytes(US_ASCII));
     out.write(body.array(), 0, body.lengthBytes());
-    accepted.shutdownOutput();
-    drop(accepted.getInputStream());
-    throw new SSLException("the client speaks plain HTTP");
+    socket.shutdownOutput();
+    drain(socket.getInputStream());
+    throw new SSLException("client sent plain HTTP to a TLS port");
   }
 
   /**
-   * Takes in the rest of a request. A connection that is closed with unread input is reset, and its
-   * client may never see the answer (RFC 9112, 9.6).
+   * Reads and discards the rest of the request. Closing a socket with unread input resets the
+   * connection, and the client may never see the response (RFC 9112, 9.6).
    */
-  private static void drop(InputStream in) throws IOException {
-    byte[] dropped = new byte[8_192];
-    long droppedBytes = 0;
-    int count = in.read(dropped);
-    while (count >= 0 && droppedBytes < MOST_DROPPED_BYTES) {
-      droppedBytes += count;
-      count = in.read(dropped);
+  private static void drain(InputStream in) throws IOException {
+    byte[] buffer = new byte[8_192];
+    long drainedBytes = 0;
+    int count = in.read(buffer);
+    while (count >= 0 && drainedBytes < MAX_DRAINED_BYTES) {
+      drainedBytes += count;
+      count = in.read(buffer);
     }
   }
 }

@@ -1,4 +1,7 @@
-/** TLS: the certificates of this server and of its clients, and their handshakes. */
+/**
+ * TLS support for the HTTP listener: socket configuration, handshake timeouts and detection of
+ * plaintext clients.
+ */
 @NullMarked
 package io.ottla.http.security.tls;
 

@@ -1,6 +1,6 @@
 package io.ottla.http.wire.body;
 
-/** Decodes a body as it arrives. One owner at a time. */
+/** Decompresses a request body incrementally. Implementations are not thread-safe. */
 interface BodyDecoder extends ByteSource, AutoCloseable {
   @Override
   void close();

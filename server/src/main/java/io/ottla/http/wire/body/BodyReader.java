@@ -6,40 +6,39 @@ import io.ottla.platform.memory.MemoryPool;
 import java.util.Arrays;
 
 /**
- * Reads a body whole. The size of each body is bounded, and so is the memory of all bodies
- * together. Memory is taken as bytes arrive, never because a header promises them. One owner at a
- * time; {@link #close} gives the memory back.
+ * Reads an entire request body into memory. Both the size of each body and the total for all bodies
+ * are bounded. Memory is reserved as bytes arrive, never up front based on {@code Content-Length},
+ * and is released by {@link #close}. Not thread-safe.
  */
 public final class BodyReader implements AutoCloseable {
   private static final int MIB = 1024 * 1024;
 
-  /** The largest body that is read whole, decoded. */
+  /** The maximum size of a buffered body after decompression. */
   public static final int MAX_BODY_BYTES = 16 * MIB;
 
   /**
-   * The size up to which a body takes no shared memory: there are only as many bodies as
-   * connections.
+   * Bodies up to this size reserve no pool memory, because the connection limit bounds their total.
    */
-  private static final int FIRST_BYTES = 4 * 1024;
+  private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
 
   /**
-   * The factor by which a full buffer grows. A large buffer has at most this many times the size of
-   * what has arrived.
+   * The factor by which a full buffer grows. It also bounds the ratio of allocated to received
+   * bytes.
    */
-  private static final int GROWTH = 4;
+  private static final int GROWTH_FACTOR = 4;
 
   private static final byte[] EMPTY = new byte[0];
 
   private final MemoryPool memory;
   private byte[] bytes = EMPTY;
   private int lengthBytes;
-  private long chargedBytes;
+  private long reservedBytes;
 
   public BodyReader(MemoryPool memory) {
     this.memory = memory;
   }
 
-  /** The array whose first {@link #lengthBytes} are the body. */
+  /** Returns the buffer, whose first {@link #lengthBytes} bytes are the body. */
   public byte[] bytes() {
     return bytes;
   }
@@ -48,25 +47,34 @@ public final class BodyReader implements AutoCloseable {
     return lengthBytes;
   }
 
-  /** Reads the whole body. Refuses it if it has more than {@code maxBytes}, decoded. */
+  /**
+   * Blocks until the entire body has been read.
+   *
+   * @throws ProblemException if the decompressed body exceeds {@code maxBytes} (413), the memory
+   *     pool is exhausted (503), or the body is malformed (400)
+   */
   public void read(StreamingRequestBody body, int maxBytes) throws ProblemException {
-    long promisedBytes = body.promisedBytes();
-    if (promisedBytes > maxBytes) {
+    long contentLength = body.contentLength();
+    if (contentLength > maxBytes) {
       throw tooLarge(maxBytes);
     }
-    bytes = new byte[promisedBytes < 0 ? FIRST_BYTES : (int) Math.min(promisedBytes, FIRST_BYTES)];
-    int read = 0;
-    byte[] oneMore = new byte[1];
-    while (read >= 0) {
+    bytes =
+        new byte
+            [contentLength < 0
+                ? INITIAL_BUFFER_BYTES
+                : (int) Math.min(contentLength, INITIAL_BUFFER_BYTES)];
+    int bytesRead = 0;
+    byte[] lookahead = new byte[1];
+    while (bytesRead >= 0) {
       if (lengthBytes < bytes.length) {
-        read = body.read(bytes, lengthBytes, bytes.length - lengthBytes);
-        lengthBytes += Math.max(0, read);
+        bytesRead = body.read(bytes, lengthBytes, bytes.length - lengthBytes);
+        lengthBytes += Math.max(0, bytesRead);
       } else {
-        // Most bodies have the announced size, and need no larger array.
-        read = body.read(oneMore, 0, 1);
-        if (read > 0) {
-          grow(promisedBytes, maxBytes);
-          bytes[lengthBytes++] = oneMore[0];
+        // Check for the end before growing, because the buffer usually fits the body exactly.
+        bytesRead = body.read(lookahead, 0, 1);
+        if (bytesRead > 0) {
+          grow(contentLength, maxBytes);
+          bytes[lengthBytes++] = lookahead[0];
         }
       }
       if (lengthBytes > maxBytes) {
@@ -75,28 +83,29 @@ public final class BodyReader implements AutoCloseable {
     }
   }
 
-  private void grow(long promisedBytes, int maxBytes) throws ProblemException {
-    int wanted = Math.min(Math.max(FIRST_BYTES, GROWTH * bytes.length), maxBytes + 1);
-    if (promisedBytes > lengthBytes) {
-      wanted = (int) Math.min(wanted, promisedBytes);
+  private void grow(long contentLength, int maxBytes) throws ProblemException {
+    int newCapacity =
+        Math.min(Math.max(INITIAL_BUFFER_BYTES, GROWTH_FACTOR * bytes.length), maxBytes + 1);
+    if (contentLength > lengthBytes) {
+      newCapacity = (int) Math.min(newCapacity, contentLength);
     }
-    long more = Math.max(0, wanted - FIRST_BYTES) - chargedBytes;
-    if (!memory.tryReserve(more)) {
+    long additionalBytes = Math.max(0, newCapacity - INITIAL_BUFFER_BYTES) - reservedBytes;
+    if (!memory.tryReserve(additionalBytes)) {
       throw ProblemException.overloaded();
     }
-    chargedBytes += more;
-    bytes = Arrays.copyOf(bytes, wanted);
+    reservedBytes += additionalBytes;
+    bytes = Arrays.copyOf(bytes, newCapacity);
   }
 
   private static ProblemException tooLarge(int maxBytes) {
-    String most = maxBytes % MIB == 0 ? maxBytes / MIB + " MiB" : maxBytes + " bytes";
+    String limit = maxBytes % MIB == 0 ? maxBytes / MIB + " MiB" : maxBytes + " bytes";
     return new ProblemException(
-        Problem.of(413, "body_too_large", "A body may have at most " + most + " here."));
+        Problem.of(413, "body_too_large", "The request body exceeds the limit of " + limit + "."));
   }
 
   @Override
   public void close() {
-    memory.release(chargedBytes);
-    chargedBytes = 0;
+    memory.release(reservedBytes);
+    reservedBytes = 0;
   }
 }

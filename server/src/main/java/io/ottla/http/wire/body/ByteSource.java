@@ -2,15 +2,14 @@ package io.ottla.http.wire.body;
 
 import io.ottla.http.problem.ProblemException;
 
-/** A source of bytes that arrive over time. One owner at a time. */
+/** A blocking source of bytes. Implementations are not thread-safe. */
 @FunctionalInterface
 interface ByteSource {
   /**
-   * Reads the bytes that are there, at least one and at most {@code length}. Waits for the first
-   * one.
+   * Reads up to {@code length} bytes, blocking until at least one is available.
    *
-   * @return the number of bytes that were read; -1 at the end
-   * @throws ProblemException if the bytes are not what was announced
+   * @return the number of bytes read, or -1 at the end of the input
+   * @throws ProblemException if the input does not match its declared length or encoding
    */
-  int read(byte[] into, int from, int length) throws ProblemException;
+  int read(byte[] buffer, int from, int length) throws ProblemException;
 }

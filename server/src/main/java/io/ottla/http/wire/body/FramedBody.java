@@ -12,12 +12,12 @@ import io.ottla.http.problem.ProblemException;
 import java.io.UncheckedIOException;
 
 /**
- * The body of a request as it was sent, without the framing that says where it ends (RFC 9112, 6
- * and 7). A chunk is read piece by piece, however large it claims to be. Chunk extensions and
- * trailers are skipped. One owner at a time.
+ * Reads a request body delimited by {@code Content-Length} or chunked transfer encoding (RFC 9112,
+ * 6 and 7), without decompressing it. Chunks are read incrementally, regardless of their declared
+ * size. Chunk extensions and trailers are skipped. Not thread-safe.
  */
 public final class FramedBody implements ByteSource {
-  /** The size of a body that comes in chunks. */
+  /** The content length of a body that uses chunked transfer encoding. */
   public static final long CHUNKED = -1;
 
   private static final byte[] CONTINUE = "HTTP/1.1 100 Continue\r\n\r\n".getBytes(US_ASCII);
@@ -27,68 +27,69 @@ public final class FramedBody implements ByteSource {
 
   private final DataReader in;
   private final DataWriter out;
-  private final long promisedBytes;
-  private final boolean waitsToBeAsked;
-  private boolean begun;
+  private final long contentLength;
+  private final boolean expectsContinue;
+  private boolean started;
 
-  /** The number of bytes left of the body, or of the chunk that is being read. */
-  private long leftBytes;
+  /** The unread bytes of the body or, if it is chunked, of the current chunk. */
+  private long remainingBytes;
 
-  private boolean withinChunks;
-  private volatile boolean whole;
+  private boolean afterFirstChunk;
+  private volatile boolean complete;
 
   /**
-   * Creates a body that has not been read yet.
+   * Creates an unread body.
    *
-   * @param promisedBytes its size; {@link #CHUNKED} if it is unknown
-   * @param waitsToBeAsked whether its sender waits until somebody reads
+   * @param contentLength the size in bytes, or {@link #CHUNKED}
+   * @param expectsContinue whether the client waits for {@code 100 Continue}, which is sent on the
+   *     first read
    */
-  public FramedBody(DataReader in, DataWriter out, long promisedBytes, boolean waitsToBeAsked) {
+  public FramedBody(DataReader in, DataWriter out, long contentLength, boolean expectsContinue) {
     this.in = in;
     this.out = out;
-    this.promisedBytes = promisedBytes;
-    this.waitsToBeAsked = waitsToBeAsked;
-    this.leftBytes = promisedBytes == CHUNKED ? 0 : promisedBytes;
-    this.whole = promisedBytes == 0;
+    this.contentLength = contentLength;
+    this.expectsContinue = expectsContinue;
+    this.remainingBytes = contentLength == CHUNKED ? 0 : contentLength;
+    this.complete = contentLength == 0;
   }
 
-  /** The size that was announced; 0 if there is no body, and -1 if the size is unknown. */
-  long promisedBytes() {
-    return promisedBytes;
+  /** Returns the declared size: 0 if there is no body, or -1 if it is chunked. */
+  long contentLength() {
+    return contentLength;
   }
 
   /**
-   * Returns whether the whole body was read, so that the connection stands at the next request.
+   * Returns whether the entire body has been read, so that the next request can follow.
    * Thread-safe.
    */
-  boolean isWhole() {
-    return whole;
+  boolean isComplete() {
+    return complete;
   }
 
-  /** Returns whether the sender still waits, since nobody has asked for the body. */
-  boolean isWithheld() {
-    return waitsToBeAsked && !begun;
+  /** Returns whether the client is still waiting for {@code 100 Continue}. */
+  boolean isAwaitingContinue() {
+    return expectsContinue && !started;
   }
 
   @Override
-  public int read(byte[] into, int from, int length) throws ProblemException {
-    if (whole || length == 0) {
-      return whole ? -1 : 0;
+  public int read(byte[] buffer, int from, int length) throws ProblemException {
+    if (complete || length == 0) {
+      return complete ? -1 : 0;
     }
     try {
-      if (!begun) {
-        ask();
+      if (!started) {
+        sendContinueIfExpected();
       }
-      if (promisedBytes == CHUNKED && leftBytes == 0 && !beginChunk()) {
-        whole = true;
+      if (contentLength == CHUNKED && remainingBytes == 0 && !beginChunk()) {
+        complete = true;
         return -1;
       }
       in.ensureAvailable();
-      int size = (int) Math.min(Math.min(length, leftBytes), in.available());
-      int read = in.readBuffer(size).read(into, from, size);
-      leftBytes -= read;
-      whole = promisedBytes != CHUNKED && leftBytes == 0;
-      return read;
+      int size = (int) Math.min(Math.min(length, remainingBytes), in.available());
+      int bytesRead = in.readBuffer(size).read(buffer, from, size);
+      remainingBytes -= bytesRead;
+      complete = contentLength != CHUNKED && remainingBytes == 0;
+      return bytesRead;
     } catch (DataReader.InsufficientDataAvailableException
         | CloseConnectionException
         | SocketWriterException
@@ -99,31 +100,28 @@ public final class FramedBody implements ByteSource {
     }
   }
 
-  private void ask() {
-    begun = true;
-    if (waitsToBeAsked && in.available() == 0) {
+  private void sendContinueIfExpected() {
+    started = true;
+    if (expectsContinue && in.available() == 0) {
       out.writeNow(BufferData.create(CONTINUE));
     }
   }
 
-  /**
-   * Reads the first line of a chunk. Returns false if it is the last chunk, after reading the
-   * trailers behind it.
-   */
+  /** Reads a chunk's size line. For the last chunk, also skips the trailers and returns false. */
   private boolean beginChunk() throws ProblemException {
-    if (withinChunks && (in.read() != '\r' || in.read() != '\n')) {
+    if (afterFirstChunk && (in.read() != '\r' || in.read() != '\n')) {
       throw malformed();
     }
-    withinChunks = true;
-    leftBytes = chunkBytes(readLine(MAX_CHUNK_LINE_BYTES));
-    if (leftBytes == 0) {
+    afterFirstChunk = true;
+    remainingBytes = parseChunkSize(readLine(MAX_CHUNK_LINE_BYTES));
+    if (remainingBytes == 0) {
       skipTrailers();
     }
-    return leftBytes > 0;
+    return remainingBytes > 0;
   }
 
-  /** Returns the size with which the line begins. An extension may follow, which is ignored. */
-  private static long chunkBytes(byte[] line) throws ProblemException {
+  /** Parses the hexadecimal size at the start of the line, ignoring any chunk extension. */
+  private static long parseChunkSize(byte[] line) throws ProblemException {
     int zeros = 0;
     while (zeros < line.length && line[zeros] == '0') {
       zeros++;
@@ -138,29 +136,29 @@ public final class FramedBody implements ByteSource {
     while (end < line.length && (line[end] == ' ' || line[end] == '\t')) {
       end++;
     }
-    boolean endsThere = end < line.length ? line[end] == ';' : end == digitsEnd;
-    if (digitsEnd == 0 || digitsEnd - zeros > MAX_SIZE_DIGITS || !endsThere) {
+    boolean hasValidEnd = end < line.length ? line[end] == ';' : end == digitsEnd;
+    if (digitsEnd == 0 || digitsEnd - zeros > MAX_SIZE_DIGITS || !hasValidEnd) {
       throw malformed();
     }
     return size;
   }
 
   private void skipTrailers() throws ProblemException {
-    int leftInTrailers = MAX_TRAILERS_BYTES;
+    int trailerBudget = MAX_TRAILERS_BYTES;
     int lengthBytes;
     do {
-      lengthBytes = readLine(leftInTrailers).length;
-      leftInTrailers -= lengthBytes;
+      lengthBytes = readLine(trailerBudget).length;
+      trailerBudget -= lengthBytes;
     } while (lengthBytes > 0);
   }
 
   /**
-   * Reads a line and returns it without its end. Refuses a lone LF in the line, since a proxy may
-   * take it for the end.
+   * Reads a line and returns it without the CRLF. Rejects a bare LF, which a proxy might treat as
+   * the end of the line.
    */
-  private byte[] readLine(int mostBytes) throws ProblemException {
-    int lengthBytes = in.findNewLine(mostBytes);
-    if (lengthBytes == mostBytes) {
+  private byte[] readLine(int maxBytes) throws ProblemException {
+    int lengthBytes = in.findNewLine(maxBytes);
+    if (lengthBytes == maxBytes) {
       throw malformed();
     }
     byte[] line = in.readBytes(lengthBytes);
@@ -173,13 +171,14 @@ public final class FramedBody implements ByteSource {
     return line;
   }
 
-  /** Returns the problem of a body that ends too early. */
+  /** Returns the error for a truncated body. */
   static ProblemException incomplete() {
     return new ProblemException(
-        Problem.of(400, "body_incomplete", "The body ends before its end."));
+        Problem.of(400, "body_incomplete", "The request body ended unexpectedly."));
   }
 
   private static ProblemException malformed() {
-    return new ProblemException(Problem.of(400, "bad_request", "The body is not well-formed."));
+    return new ProblemException(
+        Problem.of(400, "bad_request", "The chunked encoding of the request body is malformed."));
   }
 }

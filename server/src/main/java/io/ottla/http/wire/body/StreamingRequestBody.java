@@ -16,223 +16,236 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The body of a request, decoded, as it arrives. The connection's thread reads it, or one thread
- * that {@link #readBy} started. The methods that only return a state are thread-safe.
+ * A request body that is decompressed as it is read. It has a single reader: the connection's
+ * thread, or the thread started by {@link #readAsync}. Methods that only query state are
+ * thread-safe.
  */
 public final class StreamingRequestBody implements ByteSource, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StreamingRequestBody.class);
-  private static final int DROPPED_AT_ONCE_BYTES = 8 * 1024;
+  private static final int DRAIN_BUFFER_BYTES = 8 * 1024;
 
-  /** The memory that a gzip or deflate decoder holds, most of it outside of the heap. */
+  /** The memory used by a gzip or deflate decoder, mainly off-heap. */
   private static final long INFLATER_BYTES = 48 * 1024;
 
-  /** Many clients read no answer before they have sent everything; the time bounds this, too. */
+  /**
+   * The drain limit is high because many clients send the entire body before they read the
+   * response. Draining is also limited in time.
+   */
   private static final long MAX_DRAINED_BYTES = 256L * 1024 * 1024;
 
-  private static final Duration LONGEST_DRAIN = Duration.ofSeconds(5);
-  private static final Duration SHORTEST_DRAIN = Duration.ofMillis(250);
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration SHUTDOWN_DRAIN_TIMEOUT = Duration.ofMillis(250);
 
   private final FramedBody framed;
   private final MemoryPool memory;
-  private final Duration patience;
+  private final Duration idleTimeout;
   private final BooleanSupplier stopping;
-  private final LongFunction<Duration> received;
-  private volatile long heardNanos = System.nanoTime();
+  private final LongFunction<Duration> throttle;
+  private volatile long lastReadNanos = System.nanoTime();
   private volatile boolean abandoned;
-  private ByteSource decoded;
+  private ByteSource source;
   private @Nullable BodyDecoder decoder;
-  private long takenBytes;
-  private volatile @Nullable Thread reader;
+  private long reservedBytes;
+  private volatile @Nullable Thread readerThread;
 
   /**
-   * The parts of the server that a body depends on.
+   * Server-wide dependencies of request bodies.
    *
-   * @param memory the memory that all bodies share
-   * @param patience how long a streamed body may be silent
+   * @param memory the pool shared by all bodies
+   * @param idleTimeout how long a streamed body may go without data
    * @param stopping returns whether the server is stopping
    */
-  public record BodyContext(MemoryPool memory, Duration patience, BooleanSupplier stopping) {}
+  public record BodyContext(MemoryPool memory, Duration idleTimeout, BooleanSupplier stopping) {}
 
-  /** Creates a body that has not been read yet, and that nobody measures. */
+  /** Creates an unread body that is not subject to a byte rate quota. */
   public StreamingRequestBody(FramedBody framed, BodyContext context) {
     this(framed, context, _ -> Duration.ZERO);
   }
 
   /**
-   * Creates a body that has not been read yet.
+   * Creates an unread body.
    *
-   * @param received counts decoded bytes, and returns the time to wait before more are read
+   * @param throttle records decompressed bytes against a quota and returns the delay before the
+   *     next read
    */
   public StreamingRequestBody(
-      FramedBody framed, BodyContext context, LongFunction<Duration> received) {
-    this.received = received;
+      FramedBody framed, BodyContext context, LongFunction<Duration> throttle) {
+    this.throttle = throttle;
     this.framed = framed;
-    this.decoded = framed;
+    this.source = framed;
     this.memory = context.memory();
-    this.patience = context.patience();
+    this.idleTimeout = context.idleTimeout();
     this.stopping = context.stopping();
   }
 
-  /** Sets the encoding of the body. Must be called before anything is read. */
-  public void decode(Coding coding) throws ProblemException {
+  /**
+   * Sets the content encoding. Must be called before the first read.
+   *
+   * @throws ProblemException with status 503 if the decoder's memory cannot be reserved
+   */
+  public void setEncoding(Coding coding) throws ProblemException {
     switch (coding) {
       case IDENTITY -> {}
       case GZIP -> {
-        takeInflater();
-        decoder = new Gunzip(framed);
+        reserveInflaterMemory();
+        decoder = new GzipDecoder(framed);
       }
       case DEFLATE -> {
-        takeInflater();
-        decoder = new Inflate(framed);
+        reserveInflaterMemory();
+        decoder = new DeflateDecoder(framed);
       }
-      case ZSTD -> decoder = new Unzstd(framed, memory);
+      case ZSTD -> decoder = new ZstdDecoder(framed, memory);
     }
     if (decoder != null) {
-      decoded = decoder;
+      source = decoder;
     }
   }
 
-  private void takeInflater() throws ProblemException {
+  private void reserveInflaterMemory() throws ProblemException {
     if (!memory.tryReserve(INFLATER_BYTES)) {
       throw ProblemException.overloaded();
     }
-    takenBytes = INFLATER_BYTES;
+    reservedBytes = INFLATER_BYTES;
   }
 
   /** Returns whether the request has a body. */
   public boolean exists() {
-    return framed.promisedBytes() != 0;
+    return framed.contentLength() != 0;
   }
 
   @Override
-  public int read(byte[] into, int from, int length) throws ProblemException {
-    int read = decoded.read(into, from, length);
-    Duration wait = received.apply(read);
-    if (!wait.isZero() && Thread.currentThread() == reader) {
-      pause(wait); // an upload has time; others owe it until their next request
+  public int read(byte[] buffer, int from, int length) throws ProblemException {
+    int bytesRead = source.read(buffer, from, length);
+    Duration delay = throttle.apply(bytesRead);
+    if (!delay.isZero() && Thread.currentThread() == readerThread) {
+      // Uploads are throttled here. For other bodies, the quota is enforced on the next request.
+      sleep(delay);
     }
-    heardNanos = System.nanoTime();
-    return read;
+    lastReadNanos = System.nanoTime();
+    return bytesRead;
   }
 
-  private static void pause(Duration time) {
+  private static void sleep(Duration duration) {
     try {
-      Thread.sleep(time);
+      Thread.sleep(duration);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  /** The memory that all bodies share. */
+  /** Returns the memory pool shared by all bodies. */
   public MemoryPool memory() {
     return memory;
   }
 
-  /** The encoded size that the request announced; -1 if it is unknown. */
-  public long promisedBytes() {
-    return framed.promisedBytes();
+  /** Returns the declared size in bytes before decompression, or -1 if the body is chunked. */
+  public long contentLength() {
+    return framed.contentLength();
   }
 
-  /** Returns whether the whole body was read, so that the connection stands at the next request. */
-  public boolean isWhole() {
-    return framed.isWhole();
+  /** Returns whether the entire body has been read, so that the next request can follow. */
+  public boolean isComplete() {
+    return framed.isComplete();
   }
 
-  /** Returns whether the sender has been silent for longer than a streamed body may be. */
-  public boolean isSilent() {
-    return System.nanoTime() - heardNanos > patience.toNanos();
+  /** Returns whether no data has been read for longer than the idle timeout. */
+  public boolean isIdleTimedOut() {
+    return System.nanoTime() - lastReadNanos > idleTimeout.toNanos();
   }
 
   /** Returns whether the server is stopping. */
-  public boolean mustEnd() {
+  public boolean isServerStopping() {
     return stopping.getAsBoolean();
   }
 
-  /** Starts a virtual thread that reads the body, and then drops the rest of it. */
-  public void readBy(Runnable reading) {
-    start(
+  /**
+   * Runs a task that reads the body on a new virtual thread, and then discards whatever it left
+   * unread.
+   */
+  public void readAsync(Runnable task) {
+    startReader(
         () -> {
-          reading.run();
-          drop();
+          task.run();
+          discardRemaining();
         });
   }
 
-  private Thread start(Runnable reading) {
-    Thread started =
+  private Thread startReader(Runnable task) {
+    Thread thread =
         Thread.ofVirtual()
             .name("body-reader")
             .start(
                 () -> {
                   try {
-                    reading.run();
+                    task.run();
                   } catch (RuntimeException | Error e) {
-                    LOG.error("reading a body failed", e);
+                    LOG.error("failed to read request body", e);
                   } finally {
-                    end();
+                    closeDecoder();
                   }
                 });
-    reader = started;
-    return started;
+    readerThread = thread;
+    return thread;
   }
 
-  /** Declares that nobody needs the rest of the body. */
+  /** Signals to the reader that the rest of the body is no longer needed. */
   public void abandon() {
     abandoned = true;
   }
 
-  /** Returns whether somebody has declared that the rest is not needed. */
+  /** Returns whether {@link #abandon} or {@link #drain} has been called. */
   public boolean isAbandoned() {
     return abandoned;
   }
 
   /**
-   * Takes in and drops the rest of the body, so that its sender gets to read the answer. Waits for
-   * at most {@code longest}, and never for more than a few seconds. The connection has to be closed
-   * afterwards, which ends the reader.
+   * Discards the rest of the body, so that the client can finish sending and read the response.
+   * Blocks for at most {@code timeout}, capped at five seconds. The caller must then close the
+   * connection, which ends the reader thread.
    */
-  public void drain(Duration longest) throws InterruptedException {
+  public void drain(Duration timeout) throws InterruptedException {
     abandoned = true;
-    Thread last = reader;
-    if (last == null) {
-      if (framed.isWithheld()) {
+    Thread thread = readerThread;
+    if (thread == null) {
+      if (framed.isAwaitingContinue()) {
         return;
       }
-      last = start(() -> drop());
+      thread = startReader(() -> discardRemaining());
     }
-    Duration most = mustEnd() ? SHORTEST_DRAIN : LONGEST_DRAIN;
-    last.join(longest.compareTo(most) < 0 ? longest : most);
+    Duration maxWait = isServerStopping() ? SHUTDOWN_DRAIN_TIMEOUT : DRAIN_TIMEOUT;
+    thread.join(timeout.compareTo(maxWait) < 0 ? timeout : maxWait);
   }
 
-  private void drop() {
-    byte[] dropped = new byte[DROPPED_AT_ONCE_BYTES];
+  private void discardRemaining() {
+    byte[] buffer = new byte[DRAIN_BUFFER_BYTES];
     try {
-      long left = MAX_DRAINED_BYTES;
-      int read = 0;
-      while (left > 0 && read >= 0) {
-        read = framed.read(dropped, 0, dropped.length);
-        left -= read;
+      long remainingBytes = MAX_DRAINED_BYTES;
+      int bytesRead = 0;
+      while (remainingBytes > 0 && bytesRead >= 0) {
+        bytesRead = framed.read(buffer, 0, buffer.length);
+        remainingBytes -= bytesRead;
       }
     } catch (ProblemException e) {
-      // The rest is not well-formed, or the client has disconnected.
+      // The rest of the body is malformed, or the client disconnected.
     }
   }
 
   @Override
   public void close() {
-    if (reader == null) {
-      end();
+    if (readerThread == null) {
+      closeDecoder();
     }
   }
 
-  private void end() {
+  private void closeDecoder() {
     if (decoder != null) {
       decoder.close();
-      memory.release(takenBytes);
-      takenBytes = 0;
+      memory.release(reservedBytes);
+      reservedBytes = 0;
     }
   }
 
-  /** An encoding of a body. */
+  /** The supported values of {@code Content-Encoding}. */
   enum Coding {
     IDENTITY,
     GZIP,
@@ -240,7 +253,11 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     ZSTD
   }
 
-  /** Returns the encoding of the body. Refuses an encoding that cannot be decoded. */
+  /**
+   * Parses the {@code Content-Encoding} header.
+   *
+   * @throws ProblemException with status 415 if the encoding is not supported
+   */
   public static Coding codingOf(Headers headers) throws ProblemException {
     if (!headers.contains(HeaderNames.CONTENT_ENCODING)) {
       return Coding.IDENTITY;
@@ -248,27 +265,26 @@ public final class StreamingRequestBody implements ByteSource, AutoCloseable {
     Coding coding = Coding.IDENTITY;
     List<String> values = headers.get(HeaderNames.CONTENT_ENCODING).allValues();
     for (String name : String.join(",", values).split(",", -1)) {
-      Coding next = named(name.trim().toLowerCase(Locale.ROOT));
+      Coding next = parseCoding(name.trim().toLowerCase(Locale.ROOT));
       if (next != Coding.IDENTITY && coding != Coding.IDENTITY) {
-        throw unsupported("A body may be encoded once, not in one coding upon another.");
+        throw unsupported("Multiple content encodings are not supported.");
       }
       coding = next == Coding.IDENTITY ? coding : next;
     }
     if (coding == Coding.ZSTD && !Compression.ZSTD.isAvailable()) {
-      throw unsupported("This server cannot load the library for zstd; its log says why.");
+      throw unsupported(
+          "The server could not load the zstd library. See the server log for details.");
     }
     return coding;
   }
 
-  private static Coding named(String name) throws ProblemException {
+  private static Coding parseCoding(String name) throws ProblemException {
     return switch (name) {
       case "identity", "" -> Coding.IDENTITY;
       case "gzip", "x-gzip" -> Coding.GZIP;
       case "deflate" -> Coding.DEFLATE;
       case "zstd" -> Coding.ZSTD;
-      default ->
-          throw unsupported(
-              "The Content-Encoding of a body must be gzip, deflate, zstd or identity.");
+      default -> throw unsupported("Content-Encoding must be gzip, deflate, zstd or identity.");
     };
   }
 

@@ -1,6 +1,6 @@
 /**
- * The body of a request: its framing, its encodings and the memory that it may take. One thread
- * reads a body as its bytes arrive.
+ * Request bodies: framing, decompression and memory accounting. A single thread reads each body as
+ * it arrives.
  */
 @NullMarked
 package io.ottla.http.wire.body;

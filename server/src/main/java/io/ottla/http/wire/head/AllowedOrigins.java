@@ -9,17 +9,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * The names of a server, and the web pages that may use it. Immutable.
+ * The host names under which a server may be addressed, and the browser origins that may call it.
+ * Immutable.
  *
- * @param listenerHost the name or address on which the server listens
- * @param secure whether the server speaks TLS
- * @param allowedHosts more names for the {@code Host} header, without ports
- * @param allowedOrigins the origins of other sites whose pages may use the server, such as {@code
+ * @param listenerHost the host name or address that the server binds
+ * @param secure whether the server uses TLS
+ * @param allowedHosts additional names accepted in the {@code Host} header, without ports
+ * @param allowedOrigins the origins allowed to make cross-origin requests, such as {@code
  *     https://app.example.org}
  */
 public record AllowedOrigins(
     String listenerHost, boolean secure, Set<String> allowedHosts, Set<String> allowedOrigins) {
-  /** Checks the origins. Names are compared in lower case. */
+  /** Converts all names to lower case and validates the origins. */
   public AllowedOrigins {
     listenerHost = listenerHost.toLowerCase(Locale.ROOT);
     allowedHosts = lowerCase(allowedHosts);
@@ -27,28 +28,28 @@ public record AllowedOrigins(
     allowedOrigins.forEach(AllowedOrigins::checkOrigin);
   }
 
-  /** Returns the names of a server without TLS, which no page of another site may use. */
+  /** Returns settings for a server without TLS that allows no cross-origin requests. */
   public static AllowedOrigins of(String listenerHost) {
     return new AllowedOrigins(listenerHost, false, Set.of(), Set.of());
   }
 
-  private static Set<String> lowerCase(Set<String> texts) {
-    return texts.stream()
+  private static Set<String> lowerCase(Set<String> values) {
+    return values.stream()
         .map(text -> text.toLowerCase(Locale.ROOT))
         .collect(Collectors.toUnmodifiableSet());
   }
 
   private static void checkOrigin(String origin) {
     if (!isOrigin(origin)) {
-      throw new IllegalArgumentException("not the origin of a site: " + origin);
+      throw new IllegalArgumentException("invalid origin: " + origin);
     }
   }
 
-  /** Returns whether this is a scheme, a host and perhaps a port, and nothing else. */
+  /** Returns whether the text has the format {@code scheme://host[:port]}. */
   public static boolean isOrigin(String text) {
     try {
       URI uri = new URI(text);
-      // Java sees no host in a name with an underscore, but browsers do.
+      // URI does not accept underscores in host names, but browsers do.
       return new URI(text.replace('_', 'x')).getHost() != null
           && text.equals(uri.getScheme() + "://" + uri.getRawAuthority());
     } catch (URISyntaxException e) {
@@ -56,13 +57,16 @@ public record AllowedOrigins(
     }
   }
 
-  /** The beginning of the origin of this server's own pages. */
+  /** Returns the scheme of this server's own origin, including {@code ://}. */
   String scheme() {
     return secure ? "https://" : "http://";
   }
 
-  /** Returns whether other machines may reach the listener. */
-  public boolean isRemote() {
+  /**
+   * Returns whether other machines may be able to reach the listener. Also true if its host name
+   * cannot be resolved.
+   */
+  public boolean isRemotelyReachable() {
     try {
       return !InetAddress.getByName(listenerHost).isLoopbackAddress();
     } catch (UnknownHostException e) {

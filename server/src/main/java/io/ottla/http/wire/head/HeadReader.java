@@ -17,71 +17,78 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Reads the heads of a connection's requests (RFC 9112, 2 to 6). Accepts what a server must accept,
- * HTTP/1.0 included. Refuses everything that could be read in two ways. One owner at a time.
+ * Parses the request line and headers of each request on a connection (RFC 9112, 2 to 6). Accepts
+ * everything that the RFC requires, including HTTP/1.0, and rejects anything ambiguous. Not
+ * thread-safe.
  */
 public final class HeadReader {
   private static final int MAX_LINE_BYTES = 16 * 1024;
   private static final int MAX_HEADERS_BYTES = 32 * 1024;
   private static final int MAX_EMPTY_LINES = 16;
   private static final String CHUNKED = "chunked";
-  private static final String NOT_IN_HOSTS = "/?#\"<>\\,";
+  private static final String ILLEGAL_HOST_CHARS = "/?#\"<>\\,";
 
-  private final DataReader connection;
+  private final DataReader input;
 
-  public HeadReader(DataReader connection) {
-    this.connection = connection;
+  public HeadReader(DataReader input) {
+    this.input = input;
   }
 
   /**
-   * Waits for the first line of the next request, and returns it without its end. Each byte is one
-   * character. A line that is too long or has no right end is cut, and {@link #read} refuses it.
+   * Blocks for the next request line and returns it without the CRLF, decoded as ISO-8859-1. If the
+   * line is too long or incorrectly terminated, returns the available input, which {@link #read}
+   * then rejects.
    */
-  public String awaitLine() {
+  public String readRequestLine() {
     String line = "";
     for (int i = 0; i <= MAX_EMPTY_LINES && line.isEmpty(); i++) {
       int lengthBytes;
       try {
-        lengthBytes = connection.findNewLine(MAX_LINE_BYTES);
+        lengthBytes = input.findNewLine(MAX_LINE_BYTES);
       } catch (DataReader.IncorrectNewLineException e) {
-        return there();
+        return readAvailable();
       }
       if (lengthBytes == MAX_LINE_BYTES) {
-        return there();
+        return readAvailable();
       }
-      line = new String(connection.readBytes(lengthBytes), ISO_8859_1);
-      connection.skip(2);
+      line = new String(input.readBytes(lengthBytes), ISO_8859_1);
+      input.skip(2);
     }
     return line;
   }
 
-  private String there() {
-    int lengthBytes = Math.min(connection.available(), MAX_LINE_BYTES);
-    return new String(connection.readBytes(lengthBytes), ISO_8859_1);
+  private String readAvailable() {
+    int lengthBytes = Math.min(input.available(), MAX_LINE_BYTES);
+    return new String(input.readBytes(lengthBytes), ISO_8859_1);
   }
 
-  /** Reads the rest of a head that begins with {@code line}. */
+  /**
+   * Parses the request line and reads the headers, blocking until they are complete.
+   *
+   * @throws ProblemException if either is malformed, too large or unsupported
+   */
   public RequestHead read(String line) throws ProblemException {
     if (line.length() >= MAX_LINE_BYTES) {
       throw problem(
           414,
           "uri_too_long",
-          "A request's first line may have at most 16 KiB: put fields into a JSON body.");
+          "The request line exceeds the limit of 16 KiB. Send the parameters in a JSON body.");
     }
     int methodEnd = line.indexOf(' ');
     int targetEnd = line.lastIndexOf(' ');
     boolean hasThreeParts = methodEnd > 0 && methodEnd < targetEnd;
     checkCharacters(line, hasThreeParts ? targetEnd : line.length());
     if (!hasThreeParts) {
-      throw badRequest("A request begins with a line like \"GET /health/live HTTP/1.1\".");
+      throw badRequest(
+          "Malformed request line. Expected a line such as \"GET /health/live HTTP/1.1\".");
     }
     boolean isHttp10 = isHttp10(line.substring(targetEnd + 1));
     String method = line.substring(0, methodEnd);
-    String written = line.substring(methodEnd + 1, targetEnd);
-    if (written.indexOf(' ') >= 0) {
-      throw badRequest("A space in a URL must be written as %20.");
+    String rawTarget = line.substring(methodEnd + 1, targetEnd);
+    if (rawTarget.indexOf(' ') >= 0) {
+      throw badRequest("A space in a URL must be encoded as %20.");
     }
-    RequestTarget target = RequestTarget.of(method, written);
+    RequestTarget target = RequestTarget.of(method, rawTarget);
     Headers headers = readHeaders();
     return new RequestHead(
         method,
@@ -89,36 +96,36 @@ public final class HeadReader {
         isHttp10,
         new RequestHeaders(headers),
         host(headers, target, isHttp10),
-        persists(headers, isHttp10),
-        bodyBytes(headers, isHttp10));
+        isKeepAlive(headers, isHttp10),
+        contentLength(headers, isHttp10));
   }
 
   /**
-   * Refuses characters that do not belong into a URL. Browsers and libraries encode them, but a
-   * person who types a URL may not.
+   * Rejects characters that are not allowed in a URL. Browsers and libraries encode them, but
+   * hand-typed URLs may contain them.
    */
   private static void checkCharacters(String line, int end) throws ProblemException {
     for (int i = 0; i < end; i++) {
       char c = line.charAt(i);
       if (c == '#') {
-        throw badRequest("\"#\" in a URL must be written as %23.");
+        throw badRequest("\"#\" in a URL must be encoded as %23.");
       }
       if (c > '~') {
         throw badRequest(
-            "A URL is ASCII: what is not must be percent-encoded as UTF-8, here "
-                + encoded(line, i)
+            "Non-ASCII characters in a URL must be percent-encoded as UTF-8: write "
+                + encodingHint(line, i)
                 + ".");
       }
       if (c < ' ') {
         throw badRequest(
-            "Lines must end with CR LF, and a URL may have no control characters:"
-                + " write them as %%%02X.".formatted((int) c));
+            "Lines must end with CRLF, and control characters in a URL must be percent-encoded:"
+                + " write %%%02X.".formatted((int) c));
       }
     }
   }
 
-  /** Returns a text such as {@code "ë" as %C3%AB}. */
-  private static String encoded(String line, int from) {
+  /** Returns a hint for an error message, such as {@code "ë" as %C3%AB}. */
+  private static String encodingHint(String line, int from) {
     int end = from;
     StringBuilder encoded = new StringBuilder();
     while (end < line.length() && line.charAt(end) > '~' && end - from < 16) {
@@ -134,15 +141,15 @@ public final class HeadReader {
       return false;
     }
     if (version.length() != 8 || !version.startsWith("HTTP/") || version.charAt(6) != '.') {
-      throw badRequest("A request's first line ends with \"HTTP/1.1\".");
+      throw badRequest("The request line must end with an HTTP version, such as \"HTTP/1.1\".");
     }
     char major = version.charAt(5);
     char minor = version.charAt(7);
     if (!isDigit(major) || !isDigit(minor)) {
-      throw badRequest("A request's first line ends with \"HTTP/1.1\".");
+      throw badRequest("The request line must end with an HTTP version, such as \"HTTP/1.1\".");
     }
     if (major != '1') {
-      throw problem(505, "http_version_not_supported", "This server speaks HTTP/1.1 and HTTP/1.0.");
+      throw problem(505, "http_version_not_supported", "Only HTTP/1.1 and HTTP/1.0 are supported.");
     }
     return minor == '0';
   }
@@ -153,13 +160,13 @@ public final class HeadReader {
 
   private Headers readHeaders() throws ProblemException {
     try {
-      return Http1HeadersParser.readHeaders(connection, MAX_HEADERS_BYTES, true);
+      return Http1HeadersParser.readHeaders(input, MAX_HEADERS_BYTES, true);
     } catch (IllegalStateException e) {
-      throw problem(431, "headers_too_large", "A request's headers may have at most 32 KiB.");
+      throw problem(431, "headers_too_large", "The request headers exceed the limit of 32 KiB.");
     } catch (IllegalArgumentException | DataReader.IncorrectNewLineException e) {
       throw badRequest(
-          "A header is not well-formed: each is a line \"Name: value\" without a space before the"
-              + " colon or control characters, and ends with CR LF.");
+          "Malformed header. Expected \"Name: value\" followed by CRLF, with no control"
+              + " characters and no space before the colon.");
     }
   }
 
@@ -167,11 +174,11 @@ public final class HeadReader {
       throws ProblemException {
     List<String> hosts = headers.all(HeaderNames.HOST, List::of);
     if (hosts.size() != 1 && !(isHttp10 && hosts.isEmpty())) {
-      throw badRequest("A request needs one Host header.");
+      throw badRequest("Exactly one Host header is required.");
     }
     String host = hosts.isEmpty() ? "" : hosts.getFirst();
     if (!hosts.isEmpty() && !isAuthority(host)) {
-      throw badRequest("The Host header must be a host's name or address, and perhaps a port.");
+      throw badRequest("The Host header must be a host name or address with an optional port.");
     }
     return target.authority() == null ? host : target.authority();
   }
@@ -181,15 +188,16 @@ public final class HeadReader {
     int nameEnd = colon > host.lastIndexOf(']') ? colon : host.length();
     for (int i = 0; i < host.length(); i++) {
       char c = host.charAt(i);
-      boolean fits = i > nameEnd ? isDigit(c) : c > ' ' && c <= '~' && NOT_IN_HOSTS.indexOf(c) < 0;
-      if (!fits) {
+      boolean isValid =
+          i > nameEnd ? isDigit(c) : c > ' ' && c <= '~' && ILLEGAL_HOST_CHARS.indexOf(c) < 0;
+      if (!isValid) {
         return false;
       }
     }
     return nameEnd > 0;
   }
 
-  private static boolean persists(Headers headers, boolean isHttp10) {
+  private static boolean isKeepAlive(Headers headers, boolean isHttp10) {
     if (!headers.contains(HeaderNames.CONNECTION)) {
       return !isHttp10;
     }
@@ -197,10 +205,11 @@ public final class HeadReader {
         && (!isHttp10 || headers.containsToken(HeaderValues.CONNECTION_KEEP_ALIVE));
   }
 
-  private static long bodyBytes(Headers headers, boolean isHttp10) throws ProblemException {
+  private static long contentLength(Headers headers, boolean isHttp10) throws ProblemException {
     if (headers.contains(HeaderNames.TRANSFER_ENCODING)) {
       if (isHttp10 || headers.contains(HeaderNames.CONTENT_LENGTH)) {
-        throw badRequest("Transfer-Encoding stands alone, without Content-Length, in HTTP/1.1.");
+        throw badRequest(
+            "Transfer-Encoding requires HTTP/1.1 and cannot be combined with Content-Length.");
       }
       checkChunked(headers);
       return FramedBody.CHUNKED;
@@ -211,7 +220,7 @@ public final class HeadReader {
     try {
       return headers.contentLength().orElse(0);
     } catch (IllegalArgumentException e) {
-      throw badRequest("Content-Length must be one number of bytes.");
+      throw badRequest("Content-Length must be a single non-negative integer.");
     }
   }
 
@@ -225,14 +234,14 @@ public final class HeadReader {
     if (codings.isEmpty()
         || !codings.getLast().equals(CHUNKED)
         || codings.indexOf(CHUNKED) < codings.size() - 1) {
-      throw badRequest("The last Transfer-Encoding of a request must be \"chunked\", once.");
+      throw badRequest("Transfer-Encoding must list \"chunked\" exactly once, as the last coding.");
     }
     if (codings.size() > 1) {
       throw problem(
           501,
           "unsupported_transfer_encoding",
-          "The only Transfer-Encoding here is \"chunked\"; a compressed body has a"
-              + " Content-Encoding.");
+          "Only the \"chunked\" Transfer-Encoding is supported. Use Content-Encoding for"
+              + " compression.");
     }
   }
 

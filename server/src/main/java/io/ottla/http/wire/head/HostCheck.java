@@ -10,108 +10,108 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * Keeps foreign web pages away. A page of another site must not reach the server. Neither must a
- * page whose host name was made to resolve to this machine (DNS rebinding). Thread-safe.
+ * Protects against cross-site requests and DNS rebinding by validating the {@code Host}, {@code
+ * Origin} and {@code Sec-Fetch-Site} headers. Thread-safe.
  *
- * <p>{@code Host} must name the loopback, the listener's own host or an allowed one, with any port,
- * as ports may be forwarded. With TLS, any name is right: the browser has compared it with the
- * certificate. {@code Origin}, which browsers send, must be that same host and port, or an allowed
- * origin.
+ * <p>{@code Host} must be a loopback address, the listener's host or an allowed host. The port is
+ * ignored, because ports may be forwarded. With TLS, any host is accepted, because the browser has
+ * verified it against the certificate. {@code Origin}, if present, must match the request's host
+ * and port or be an allowed origin.
  */
 public final class HostCheck {
   private static final HeaderName FETCH_SITE = HeaderNames.create("Sec-Fetch-Site");
 
-  private final AllowedOrigins sites;
-  private final boolean remote;
+  private final AllowedOrigins origins;
+  private final boolean remotelyReachable;
 
-  /** The last {@code Host} that was accepted, as most clients always send the same. */
-  private volatile String lastAccepted = "";
+  /** Caches the last accepted {@code Host}, because clients usually send the same value. */
+  private volatile String lastAcceptedHost = "";
 
-  public HostCheck(AllowedOrigins sites) {
-    this.sites = sites;
-    this.remote = sites.isRemote();
+  public HostCheck(AllowedOrigins origins) {
+    this.origins = origins;
+    this.remotelyReachable = origins.isRemotelyReachable();
   }
 
   /**
-   * Refuses a request that may come from another site.
+   * Validates the host and origin of a request.
    *
-   * @param host the host that the request is meant for; empty if an HTTP/1.0 client, which is never
-   *     a browser, names none
-   * @return the foreign origin of the request, if it is an allowed one
+   * @param host the requested host; empty if omitted by an HTTP/1.0 client, which is never a
+   *     browser
+   * @return the origin if this is an allowed cross-origin request, otherwise empty
+   * @throws ProblemException with status 403 if the host or origin is not allowed
    */
   public Optional<String> check(String host, RequestHeaders headers) throws ProblemException {
-    if (!host.equals(lastAccepted)) {
-      if (!host.isEmpty() && !sites.secure() && !isOurs(hostName(host))) {
-        throw refused(
-            ("This server does not go by the name %s: the Host header must be 127.0.0.1,"
-                    + " localhost or [::1], with any port. Add the name to the setting"
-                    + " allowed_hosts (--allowed-hosts), or have a proxy send such a Host.")
+    if (!host.equals(lastAcceptedHost)) {
+      if (!host.isEmpty() && !origins.secure() && !isAllowedHost(hostName(host))) {
+        throw forbidden(
+            ("Host %s is not allowed. Add it to allowed_hosts (--allowed-hosts), or"
+                    + " configure your proxy to send a Host header of 127.0.0.1, localhost or"
+                    + " [::1], with any port.")
                 .formatted(ServiceError.abbreviate(hostName(host))));
       }
-      lastAccepted = host;
+      lastAcceptedHost = host;
     }
     Optional<String> origin = headers.first(HeaderNames.ORIGIN);
-    if (origin.isPresent() && !origin.get().equalsIgnoreCase(sites.scheme() + host)) {
-      if (isAllowed(origin.get())) {
+    if (origin.isPresent() && !origin.get().equalsIgnoreCase(origins.scheme() + host)) {
+      if (isAllowedOrigin(origin.get())) {
         return origin;
       }
-      throw refused(
-          ("Requests from pages of another origin are refused, and the Origin was %s."
-                  + " Add it to the setting allowed_origins (--allowed-origins), or have a proxy"
-                  + " that checks its users remove Origin.")
+      throw forbidden(
+          ("Origin %s is not allowed. Add it to allowed_origins (--allowed-origins), or"
+                  + " remove the Origin header in a proxy that authenticates its users.")
               .formatted(ServiceError.abbreviate(origin.get())));
     }
-    if (isFrom(headers, "cross-site")) {
-      throw refused(
-          "Requests from pages of another site are refused. Have a proxy that vouches for its pages"
-              + " remove Sec-Fetch-Site.");
+    if (hasFetchSite(headers, "cross-site")) {
+      throw forbidden(
+          "Cross-site requests are not allowed. For trusted pages, remove the Sec-Fetch-Site"
+              + " header in a proxy.");
     }
     return Optional.empty();
   }
 
   /**
-   * Returns the foreign origin of a request that another node has checked, if it is an allowed one.
+   * Returns the origin of an allowed cross-origin request, otherwise empty. Used for forwarded
+   * requests, which another node has already validated.
    */
-  public Optional<String> foreignOrigin(String host, RequestHeaders headers) {
+  public Optional<String> corsOrigin(String host, RequestHeaders headers) {
     return headers
         .first(HeaderNames.ORIGIN)
-        .filter(origin -> !origin.equalsIgnoreCase(sites.scheme() + host) && isAllowed(origin));
+        .filter(
+            origin -> !origin.equalsIgnoreCase(origins.scheme() + host) && isAllowedOrigin(origin));
   }
 
   /**
-   * Refuses a request with effects if a page of another port or host name may have caused it,
-   * unless the page's origin is an allowed one. Such a request may lack an {@code Origin}, for
-   * example if it is for an image's address.
+   * Rejects a request with side effects from a same-site page on another port or host, unless its
+   * origin is allowed. Such requests, for example image loads, may have no {@code Origin} header.
    */
-  public void checkMayChange(RequestHeaders headers) throws ProblemException {
-    if (isFrom(headers, "same-site")
-        && !headers.first(HeaderNames.ORIGIN).map(this::isAllowed).orElse(false)) {
-      throw refused(
-          "Requests that change something are refused from pages of another port or host name. Have"
-              + " a proxy that vouches for its pages remove Sec-Fetch-Site.");
+  public void checkUnsafeRequest(RequestHeaders headers) throws ProblemException {
+    if (hasFetchSite(headers, "same-site")
+        && !headers.first(HeaderNames.ORIGIN).map(this::isAllowedOrigin).orElse(false)) {
+      throw forbidden(
+          "Requests with side effects are not allowed from pages on another port or host. For"
+              + " trusted pages, remove the Sec-Fetch-Site header in a proxy.");
     }
   }
 
-  private boolean isAllowed(String origin) {
-    return sites.allowedOrigins().contains(origin.toLowerCase(Locale.ROOT));
+  private boolean isAllowedOrigin(String origin) {
+    return origins.allowedOrigins().contains(origin.toLowerCase(Locale.ROOT));
   }
 
-  private static boolean isFrom(RequestHeaders headers, String site) {
+  private static boolean hasFetchSite(RequestHeaders headers, String site) {
     return headers.first(FETCH_SITE).map(site::equalsIgnoreCase).orElse(false);
   }
 
-  private boolean isOurs(String name) {
+  private boolean isAllowedHost(String name) {
     if (name.equals("localhost")
-        || name.equals(sites.listenerHost())
-        || sites.allowedHosts().contains(name)) {
+        || name.equals(origins.listenerHost())
+        || origins.allowedHosts().contains(name)) {
       return true;
     }
     try {
-      // This never asks a name server: a name that is no address literal is refused. No page can
-      // make an address resolve to another machine, so whoever listens beyond the loopback may be
-      // asked by any.
+      // No DNS lookup: anything but an IP literal is rejected. IP literals are immune to DNS
+      // rebinding, so a server that listens on a non-loopback address accepts all of them.
       InetAddress address = InetAddress.ofLiteral(name);
-      return address.isLoopbackAddress() || remote;
+      return address.isLoopbackAddress() || remotelyReachable;
     } catch (IllegalArgumentException e) {
       return false;
     }
@@ -125,7 +125,7 @@ public final class HostCheck {
     return bracketed ? name.substring(1, name.length() - 1) : name;
   }
 
-  private static ProblemException refused(String detail) {
+  private static ProblemException forbidden(String detail) {
     return new ProblemException(Problem.of(403, "forbidden_origin", detail));
   }
 }

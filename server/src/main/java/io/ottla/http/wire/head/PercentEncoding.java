@@ -10,11 +10,11 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Decodes the parts of a URI (RFC 3986) and of a query as forms and browsers write it. */
+/** Decodes percent-encoded URI components (RFC 3986) and form-encoded query strings. */
 public final class PercentEncoding {
   private PercentEncoding() {}
 
-  /** Returns the decoded text; null if {@code encoded} is not percent-encoded UTF-8. */
+  /** Returns the decoded text, or null if {@code encoded} is not valid percent-encoded UTF-8. */
   public static @Nullable String decode(String encoded, boolean plusIsSpace) {
     if (encoded.indexOf('%') < 0 && isAscii(encoded)) {
       return plusIsSpace ? encoded.replace('+', ' ') : encoded;
@@ -43,8 +43,12 @@ public final class PercentEncoding {
     }
   }
 
-  /** Returns the parameters of a query. Each may be given once. */
-  public static Map<String, String> query(String rawQuery) throws ProblemException {
+  /**
+   * Parses a query string into its decoded parameters.
+   *
+   * @throws ProblemException with status 400 if the encoding is invalid or a parameter is repeated
+   */
+  public static Map<String, String> parseQuery(String rawQuery) throws ProblemException {
     if (rawQuery.isEmpty()) {
       return Map.of();
     }
@@ -58,9 +62,9 @@ public final class PercentEncoding {
           throw new ProblemException(invalid("The query is not valid percent-encoded UTF-8."));
         }
         if (parameters.put(name, value) != null) {
-          String shown = ServiceError.abbreviate(name);
+          String displayName = ServiceError.abbreviate(name);
           throw new ProblemException(
-              invalid("\"" + shown + "\" is given twice.").with("field", shown));
+              invalid("\"" + displayName + "\" is given twice.").with("field", displayName));
         }
       }
     }

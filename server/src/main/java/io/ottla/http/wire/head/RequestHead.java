@@ -7,14 +7,13 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request without its body. Immutable.
+ * The request line and headers of a request. Immutable.
  *
- * @param isHttp10 whether its sender knows HTTP/1.0 only: no chunks, and no answers before the
- *     final one
- * @param host the host and port that the request is meant for; empty if an HTTP/1.0 client names
- *     none
- * @param persists whether the connection may have another request after this one
- * @param bodyBytes the size of its body; {@link FramedBody#CHUNKED} if it comes in chunks
+ * @param isHttp10 whether the client uses HTTP/1.0, which supports neither chunked encoding nor
+ *     interim responses
+ * @param host the requested host and port; empty if omitted by an HTTP/1.0 client
+ * @param keepAlive whether the connection can be reused after this request
+ * @param contentLength the body size in bytes, or {@link FramedBody#CHUNKED}
  */
 public record RequestHead(
     String method,
@@ -22,24 +21,26 @@ public record RequestHead(
     boolean isHttp10,
     RequestHeaders headers,
     String host,
-    boolean persists,
-    long bodyBytes) {
+    boolean keepAlive,
+    long contentLength) {
 
+  /** Returns whether the method is {@code HEAD}. */
   public boolean isHead() {
     return method.equals("HEAD");
   }
 
   /**
-   * The target of a request (RFC 9112, 3.2). Immutable.
+   * The request target (RFC 9112, 3.2). Immutable.
    *
-   * @param authority host and port if the target names them, as it does for a proxy
-   * @param path the path, still percent-encoded; begins with a slash, or is {@code *}
-   * @param query the query, still percent-encoded; empty if there is none
+   * @param authority the host and port if the target is an absolute URL, as sent to proxies;
+   *     otherwise null
+   * @param path the percent-encoded path, which starts with a slash or is {@code *}
+   * @param query the percent-encoded query string; empty if absent
    */
   public record RequestTarget(@Nullable String authority, String path, String query) {
     private static final String[] SCHEMES = {"http://", "https://"};
 
-    /** Reads the target of a request with that method. {@code text} is visible ASCII. */
+    /** Parses a request target. {@code text} must consist of visible ASCII characters. */
     static RequestTarget of(String method, String text) throws ProblemException {
       if (text.startsWith("/")) {
         return split(null, text);
@@ -58,7 +59,7 @@ public record RequestHead(
           Problem.of(
               400,
               "bad_request",
-              "The request's target must be a path that begins with \"/\", or a whole http://"
+              "The request target must be a path that starts with \"/\" or an absolute http://"
                   + " URL."));
     }
 
@@ -71,10 +72,12 @@ public record RequestHead(
     }
 
     private static RequestTarget split(@Nullable String authority, String pathAndQuery) {
-      int mark = pathAndQuery.indexOf('?');
-      String path = mark < 0 ? pathAndQuery : pathAndQuery.substring(0, mark);
+      int queryStart = pathAndQuery.indexOf('?');
+      String path = queryStart < 0 ? pathAndQuery : pathAndQuery.substring(0, queryStart);
       return new RequestTarget(
-          authority, path.isEmpty() ? "/" : path, mark < 0 ? "" : pathAndQuery.substring(mark + 1));
+          authority,
+          path.isEmpty() ? "/" : path,
+          queryStart < 0 ? "" : pathAndQuery.substring(queryStart + 1));
     }
   }
 }

@@ -13,20 +13,20 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The headers of a request. In their values, U+FFFD has replaced what is not ASCII. Used by the
- * request's thread.
+ * The headers of a request. Non-ASCII bytes in values have been replaced with U+FFFD. Confined to
+ * the request's thread.
  */
 public final class RequestHeaders {
-  /** The name of the header with a request's id, in the request and in its answer. */
+  /** The header that carries a request id, which is echoed in the response. */
   public static final String REQUEST_ID = "X-Request-Id";
 
-  private static final HeaderName ID = HeaderNames.create(REQUEST_ID);
-  private static final int MOST_ID_CHARS = 128;
+  private static final HeaderName REQUEST_ID_NAME = HeaderNames.create(REQUEST_ID);
+  private static final int MAX_REQUEST_ID_CHARS = 128;
 
   private final Headers headers;
 
-  /** A header as it was sent. Several headers may have the same name. */
-  public record SentHeader(String name, String value) {}
+  /** One header line as received. Names may repeat. */
+  public record RawHeader(String name, String value) {}
 
   RequestHeaders(Headers headers) {
     this.headers = headers;
@@ -39,39 +39,39 @@ public final class RequestHeaders {
     return new RequestHeaders(headers);
   }
 
-  /** Returns the value of a header; the first value if there are several. */
+  /** Returns the first value of a header, or empty if it is absent. */
   public Optional<String> first(String name) {
     return first(HeaderNames.create(name));
   }
 
-  /** Returns the first value of a header that is read often, by its prepared name. */
+  /** Returns the first value of a header, using a precomputed name for frequent lookups. */
   public Optional<String> first(HeaderName name) {
     return headers.first(name);
   }
 
   /**
-   * Returns the value of a header that is a list; empty if there is none. The list may stand on
-   * several lines (RFC 9110, 5.3).
+   * Returns the comma-separated value of a list header, combining repeated lines (RFC 9110, 5.3).
+   * Returns an empty string if the header is absent.
    */
   public String list(String name) {
     return headers.value(HeaderNames.create(name)).orElse("");
   }
 
-  /** Returns whether there are several headers of that name. */
+  /** Returns whether the header occurs more than once. */
   public boolean isRepeated(String name) {
-    HeaderName known = HeaderNames.create(name);
-    return headers.contains(known) && headers.get(known).valueCount() > 1;
+    HeaderName headerName = HeaderNames.create(name);
+    return headers.contains(headerName) && headers.get(headerName).valueCount() > 1;
   }
 
   /**
-   * Returns the headers whose names begin with {@code prefix}, in upper or lower case. They are
-   * sorted by name. Headers of the same name keep the order in which they were sent.
+   * Returns the headers whose names start with {@code prefix}, ignoring case, sorted by name.
+   * Headers with the same name keep their order.
    */
-  public List<SentHeader> beginningWith(String prefix) {
-    String lowerCase = prefix.toLowerCase(Locale.ROOT);
-    List<SentHeader> found = new ArrayList<>();
+  public List<RawHeader> withPrefix(String prefix) {
+    String lowerCasePrefix = prefix.toLowerCase(Locale.ROOT);
+    List<RawHeader> matches = new ArrayList<>();
     headers.stream()
-        .filter(header -> header.headerName().lowerCase().startsWith(lowerCase))
+        .filter(header -> header.headerName().lowerCase().startsWith(lowerCasePrefix))
         .sorted(Comparator.comparing(header -> header.headerName().lowerCase()))
         .forEach(
             header ->
@@ -79,27 +79,27 @@ public final class RequestHeaders {
                     .allValues()
                     .forEach(
                         value ->
-                            found.add(new SentHeader(header.headerName().defaultCase(), value))));
-    return found;
+                            matches.add(new RawHeader(header.headerName().defaultCase(), value))));
+    return matches;
   }
 
-  /** Returns all headers, in the form of the web server's library. */
+  /** Returns the underlying Helidon headers. */
   public Headers all() {
     return headers;
   }
 
-  /** Returns whether the client waits to be asked for the body (RFC 9110, 10.1.1). */
+  /** Returns whether the client sent {@code Expect: 100-continue} (RFC 9110, 10.1.1). */
   public boolean expectsContinue() {
     return headers.contains(HeaderNames.EXPECT) && headers.containsToken(HeaderValues.EXPECT_100);
   }
 
   /**
-   * Returns the id that a client or a proxy has given to the request. Empty if there is none, or if
-   * it is longer than 128 characters or has others than visible ASCII.
+   * Returns the request id set by the client or a proxy. Returns empty unless it consists of 1 to
+   * 128 visible ASCII characters.
    */
   public Optional<String> requestId() {
-    return first(ID)
-        .filter(id -> !id.isEmpty() && id.length() <= MOST_ID_CHARS)
+    return first(REQUEST_ID_NAME)
+        .filter(id -> !id.isEmpty() && id.length() <= MAX_REQUEST_ID_CHARS)
         .filter(id -> id.chars().allMatch(c -> c > ' ' && c < 0x7f));
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The head of a request: its target, its headers, and the media types and hosts that it names. The
- * connection's thread reads the head before a handler is chosen.
+ * Parses and validates the request head, that is, the request line and headers. This includes the
+ * target, media type, host and origin. The connection's thread reads the head before a handler is
+ * selected.
  */
 @NullMarked
 package io.ottla.http.wire.head;

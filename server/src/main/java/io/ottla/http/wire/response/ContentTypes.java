@@ -1,6 +1,6 @@
 package io.ottla.http.wire.response;
 
-/** The media types of answers. */
+/** The media types of responses. */
 public final class ContentTypes {
   public static final String JSON = "application/json";
   static final String NDJSON = "application/x-ndjson";
@@ -9,7 +9,7 @@ public final class ContentTypes {
   static final String PNG = "image/png";
   static final String TAR = "application/x-tar";
 
-  /** The media type of the description of the API (RFC 9512). */
+  /** The media type of the OpenAPI specification (RFC 9512). */
   public static final String YAML = "application/yaml";
 
   public static final String HTML = "text/html; charset=utf-8";

@@ -1,32 +1,34 @@
 package io.ottla.http.wire.response;
 
 import io.helidon.common.buffers.DataReader;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import java.util.concurrent.CountDownLatch;
 
 /**
- * Notices when a client that waits for its answer closes its connection. Without a watch, only a
- * write to the connection would show this. The watch reads from the connection, so nobody else may
- * read before {@link #awaitInput} has returned. Bytes that arrive are left where they are, and end
- * the watch.
+ * Detects that a client has closed its connection while waiting for a response. Otherwise only a
+ * write would reveal this. The detector reads from the connection, so no other thread may read
+ * until {@link #awaitInput} returns. If data arrives, detection ends and the data stays buffered.
  *
- * <p>Used by the connection's thread. Once it is started, it watches on a virtual thread of its
- * own.
+ * <p>Used by the connection's thread. Detection runs on a separate virtual thread.
  */
 public final class DisconnectDetector {
-  private final WatchedClient client;
-  private final CountDownLatch over = new CountDownLatch(1);
+  private final MonitoredClient client;
+  private final CountDownLatch finished = new CountDownLatch(1);
   private boolean started;
-  private volatile boolean isGone;
+  private volatile boolean disconnected;
 
-  public DisconnectDetector(WatchedClient client) {
+  public DisconnectDetector(MonitoredClient client) {
     this.client = client;
   }
 
-  /** Starts the watch. It calls {@code gone}, on its own thread, when the connection ends. */
-  public void start(Runnable gone) {
+  /**
+   * Starts detection. May be called at most once.
+   *
+   * @param onDisconnect called on the detector's thread if the client disconnects
+   */
+  public void start(Runnable onDisconnect) {
     if (started) {
-      throw new IllegalStateException("one watch per request");
+      throw new IllegalStateException("disconnect detector is already started");
     }
     started = true;
     Thread.ofVirtual()
@@ -34,36 +36,36 @@ public final class DisconnectDetector {
         .start(
             () -> {
               try {
-                isGone = ends(client.connection().dataReader());
-                if (isGone) {
-                  gone.run();
+                disconnected = isEndOfStream(client.connection().dataReader());
+                if (disconnected) {
+                  onDisconnect.run();
                 }
               } finally {
-                over.countDown();
+                finished.countDown();
               }
             });
   }
 
   /**
-   * Waits until the client has sent something or has disconnected. Returns at once if there is no
-   * watch.
+   * Blocks until the client sends data or disconnects. Returns immediately if detection was not
+   * started.
    *
-   * @return whether the client's next request can be read
+   * @return false if a disconnect was detected
    */
   public boolean awaitInput() throws InterruptedException {
     if (started) {
-      over.await();
+      finished.await();
     }
-    return !isGone;
+    return !disconnected;
   }
 
-  private static boolean ends(DataReader reader) {
+  private static boolean isEndOfStream(DataReader reader) {
     try {
       reader.ensureAvailable();
       return false;
     } catch (RuntimeException | Error e) {
-      // Helidon has several ways to say that the connection has ended. If the watch itself has
-      // failed, the stream ends as well, and its client comes back.
+      // Helidon reports a closed connection through several exception types. Any other failure also
+      // ends the stream, and the client reconnects.
       return true;
     }
   }

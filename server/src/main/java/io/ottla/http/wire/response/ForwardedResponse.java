@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.helidon.common.buffers.BufferData;
 import io.helidon.common.socket.SocketWriterException;
 import io.helidon.webserver.CloseConnectionException;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
 import java.io.IOException;
@@ -15,136 +15,144 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * An answer of another node of this deployment, which is copied to the client as it comes. Such an
- * answer has a {@code Content-Length}, or ends with its connection. Used once, by the connection's
- * thread.
+ * Another node's response to a forwarded request, copied to the client as it arrives. The response
+ * either has a {@code Content-Length} or ends when its connection closes. Used once, by the
+ * connection's thread.
  */
 public final class ForwardedResponse {
-  private static final int LONGEST_HEAD_BYTES = 64 * 1024;
-  private static final int PIECE_BYTES = 16 * 1024;
+  private static final int MAX_HEADER_BYTES = 64 * 1024;
+  private static final int BUFFER_BYTES = 16 * 1024;
   private static final int NO_CONTENT = 204;
-  private static final int STATUS_AT = 9;
-  private static final String NODE = "\r\nOttla-Node: ";
+  private static final int STATUS_POSITION = 9;
+  private static final String NODE_HEADER_PREFIX = "\r\nOttla-Node: ";
 
-  private final InputStream from;
-  private byte[] head;
+  private final InputStream in;
+  private byte[] headerBytes;
   private final int status;
-  private final boolean isNotLeading;
-  private boolean closes;
-  private long bodyBytes = -1;
+  private final boolean isNotLeader;
+  private boolean closeConnection;
+  private long contentLength = -1;
 
-  /** Waits for the head of the answer, and reads it. */
-  public ForwardedResponse(InputStream from) throws IOException {
-    this.from = from;
+  /** Blocks until the status line and headers have been read. */
+  public ForwardedResponse(InputStream in) throws IOException {
+    this.in = in;
     ByteArrayOutputStream bytes = new ByteArrayOutputStream(512);
-    int line = 0;
+    int lineLength = 0;
     boolean ended = false;
     while (!ended) {
-      int next = from.read();
+      int next = in.read();
       if (next < 0) {
-        throw new EOFException("the node ended the connection before its answer");
+        throw new EOFException("upstream node closed the connection before responding");
       }
       bytes.write(next);
       if (next == '\n') {
-        ended = line == 0;
-        line = 0;
+        ended = lineLength == 0;
+        lineLength = 0;
       } else if (next != '\r') {
-        line++;
+        lineLength++;
       }
-      if (bytes.size() > LONGEST_HEAD_BYTES) {
-        throw new IOException("the head of a node's answer does not end");
+      if (bytes.size() > MAX_HEADER_BYTES) {
+        throw new IOException("upstream response headers are too large");
       }
     }
-    this.head = bytes.toByteArray();
-    List<String> lines = new String(head, ISO_8859_1).lines().toList();
-    this.status = Integer.parseInt(lines.getFirst(), STATUS_AT, STATUS_AT + 3, 10);
-    boolean elsewhere = false;
+    this.headerBytes = bytes.toByteArray();
+    List<String> lines = new String(headerBytes, ISO_8859_1).lines().toList();
+    this.status = Integer.parseInt(lines.getFirst(), STATUS_POSITION, STATUS_POSITION + 3, 10);
+    boolean hasNotLeaderHeader = false;
     for (String header : lines) {
       String lower = header.toLowerCase(Locale.ROOT);
       if (lower.startsWith("content-length:")) {
-        bodyBytes = Long.parseLong(lower.substring(15).trim());
+        contentLength = Long.parseLong(lower.substring(15).trim());
       } else if (lower.startsWith("connection:")) {
-        closes = lower.contains("close");
+        closeConnection = lower.contains("close");
       }
-      elsewhere |= lower.startsWith(NOT_LEADING_LOWER);
+      hasNotLeaderHeader |= lower.startsWith(NOT_LEADER_LOWER_CASE);
     }
-    this.isNotLeading = elsewhere;
+    this.isNotLeader = hasNotLeaderHeader;
   }
 
-  /** The header with which a node says that it has done nothing, as another one leads. */
-  public static final String NOT_LEADING = "Ottla-Not-Leading";
+  /**
+   * The response header by which a node reports that it is not the leader and did not process the
+   * request.
+   */
+  public static final String NOT_LEADER_HEADER = "Ottla-Not-Leading";
 
-  private static final String NOT_LEADING_LOWER = NOT_LEADING.toLowerCase(Locale.ROOT);
+  private static final String NOT_LEADER_LOWER_CASE = NOT_LEADER_HEADER.toLowerCase(Locale.ROOT);
 
-  /** Returns whether the node has done nothing, as another one leads the deployment. */
-  public boolean isNotLeading() {
-    return isNotLeading;
+  /** Returns whether the node left the request unprocessed because it is not the leader. */
+  public boolean isNotLeader() {
+    return isNotLeader;
   }
 
-  /** Tells the client the short way, by the header {@code Ottla-Node}. */
-  public void nameNode(String url) {
-    String text = new String(head, ISO_8859_1);
-    if (!text.contains(NODE)) { // the request may have been passed on twice
-      head = (text.stripTrailing() + NODE + url + "\r\n\r\n").getBytes(ISO_8859_1);
+  /**
+   * Adds the {@code Ottla-Node} header, so that the client can send later requests directly to that
+   * node.
+   */
+  public void addNodeHeader(String url) {
+    String text = new String(headerBytes, ISO_8859_1);
+    if (!text.contains(NODE_HEADER_PREFIX)) { // keep a header that the upstream node has set
+      headerBytes =
+          (text.stripTrailing() + NODE_HEADER_PREFIX + url + "\r\n\r\n").getBytes(ISO_8859_1);
     }
   }
 
   /**
-   * Copies the answer.
+   * Copies the response to the client.
    *
-   * @param isHead whether the request was a HEAD, whose answer has no body
-   * @return whether both connections may have another request
+   * @param isHead whether the request was a HEAD, whose response has no body
+   * @return whether both connections can be kept alive
    */
-  public boolean copyTo(SlowClients slowClients, WatchedClient client, boolean isHead)
+  public boolean copyTo(SlowClientMonitor slowClients, MonitoredClient client, boolean isHead)
       throws IOException {
-    long left = isHead || status == NO_CONTENT ? 0 : bodyBytes;
-    long sent = 0;
-    byte[] piece = new byte[PIECE_BYTES];
-    int room = piece.length;
+    long remaining = isHead || status == NO_CONTENT ? 0 : contentLength;
+    long sentBytes = 0;
+    byte[] buffer = new byte[BUFFER_BYTES];
+    int capacity = buffer.length;
     try {
-      // A short answer is sent at once.
+      // Buffer the headers, so that a short response needs only one write.
       int length = 0;
-      if (head.length < room) {
-        System.arraycopy(head, 0, piece, 0, head.length);
-        length = head.length;
+      if (headerBytes.length < capacity) {
+        System.arraycopy(headerBytes, 0, buffer, 0, headerBytes.length);
+        length = headerBytes.length;
       } else {
-        sent += write(slowClients, client, head, head.length);
+        sentBytes += write(slowClients, client, headerBytes, headerBytes.length);
       }
-      while (left != 0) {
-        int most = left < 0 ? room - length : (int) Math.min(left, room - length);
-        int read = from.read(piece, length, most);
-        if (read < 0) {
-          if (left > 0) {
-            throw new EOFException("the answer ends too early");
+      while (remaining != 0) {
+        int maxBytes =
+            remaining < 0 ? capacity - length : (int) Math.min(remaining, capacity - length);
+        int bytesRead = in.read(buffer, length, maxBytes);
+        if (bytesRead < 0) {
+          if (remaining > 0) {
+            throw new EOFException("upstream response is truncated");
           }
           break;
         }
-        left = left < 0 ? left : left - read;
-        length += read;
-        if (left <= 0 || length == room) {
-          sent += write(slowClients, client, piece, length);
+        remaining = remaining < 0 ? remaining : remaining - bytesRead;
+        length += bytesRead;
+        if (remaining <= 0 || length == capacity) {
+          sentBytes += write(slowClients, client, buffer, length);
           length = 0;
         }
       }
       if (length > 0) {
-        sent += write(slowClients, client, piece, length);
+        sentBytes += write(slowClients, client, buffer, length);
       }
     } finally {
-      client.answered(status, sent);
+      client.recordResponse(status, sentBytes);
     }
-    return !closes && left == 0;
+    return !closeConnection && remaining == 0;
   }
 
   private static int write(
-      SlowClients slowClients, WatchedClient client, byte[] bytes, int length) {
-    slowClients.writing(client);
+      SlowClientMonitor slowClients, MonitoredClient client, byte[] bytes, int length) {
+    slowClients.beginWrite(client);
     try {
       client.connection().dataWriter().writeNow(BufferData.create(bytes, 0, length));
       return length;
     } catch (UncheckedIOException | SocketWriterException e) {
-      throw new CloseConnectionException("The client is gone.", e);
+      throw new CloseConnectionException("The client disconnected.", e);
     } finally {
-      slowClients.written(client);
+      slowClients.endWrite(client);
     }
   }
 }

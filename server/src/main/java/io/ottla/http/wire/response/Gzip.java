@@ -10,74 +10,74 @@ import java.util.regex.Pattern;
 import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 
-/** Compresses whole answers for clients that ask for it (RFC 9110, 12.5.3). Stateless. */
+/** Compresses buffered responses for clients that accept gzip (RFC 9110, 12.5.3). */
 public final class Gzip {
-  /** A smaller answer takes a few packets either way. */
-  private static final int LEAST_BYTES = 4 * 1024;
+  /** Smaller responses fit in a few packets even without compression. */
+  private static final int MIN_COMPRESS_BYTES = 4 * 1024;
 
-  private static final int PIECE_BYTES = 8 * 1024;
+  private static final int BUFFER_BYTES = 8 * 1024;
 
-  /** Finds gzip in a list of codings, unless its quality is 0. */
-  private static final Pattern WANTED =
+  /** Matches gzip in a list of codings, unless its quality is 0. */
+  private static final Pattern ACCEPTS_GZIP =
       Pattern.compile("(?i)(?:^|,) *gzip *(?:$|,|;(?! *q=0(?:\\.0*)? *(?:$|,)))");
 
   private Gzip() {}
 
-  /** Returns whether the client names gzip in {@code Accept-Encoding}. */
-  public static boolean isWanted(RequestHeaders request) {
-    return WANTED.matcher(request.list("Accept-Encoding")).find();
+  /** Returns whether {@code Accept-Encoding} lists gzip as acceptable. */
+  public static boolean isAccepted(RequestHeaders request) {
+    return ACCEPTS_GZIP.matcher(request.list("Accept-Encoding")).find();
   }
 
   /**
-   * Returns the answer compressed, if it is large and the client wants that. It stays as it is if
-   * there is no memory for a second copy just now.
+   * Compresses the response if it is large enough and the client accepts gzip. Returns it unchanged
+   * if memory for the compressed copy is not immediately available.
    *
-   * @param memory the request's claim, which holds the copy from then on
+   * @param memory the reservation to which the compressed copy is charged
    */
-  public static Reply.Whole ifWanted(
-      Reply.Whole reply, RequestHeaders request, MemoryReservation memory) {
+  public static Reply.Buffered maybeCompress(
+      Reply.Buffered reply, RequestHeaders request, MemoryReservation memory) {
     int lengthBytes = reply.body().lengthBytes();
-    if (lengthBytes < LEAST_BYTES
+    if (lengthBytes < MIN_COMPRESS_BYTES
         || reply.headers().containsKey("Content-Encoding")
-        || !isWanted(request)
+        || !isAccepted(request)
         || !memory.tryReserve(lengthBytes)) {
       return reply;
     }
-    JsonBuffer zipped = zip(reply.body());
-    memory.release(Math.max(0, lengthBytes - zipped.array().length));
+    JsonBuffer compressed = compress(reply.body());
+    memory.release(Math.max(0, lengthBytes - compressed.array().length));
     String vary = reply.headers().get("Vary");
-    return new Reply.Whole(
-            reply.status(), reply.contentType(), zipped, reply.headers(), reply.problem())
-        .with("Content-Encoding", "gzip")
-        .with("Vary", vary == null ? "Accept-Encoding" : vary + ", Accept-Encoding");
+    return new Reply.Buffered(
+            reply.status(), reply.contentType(), compressed, reply.headers(), reply.problem())
+        .withHeader("Content-Encoding", "gzip")
+        .withHeader("Vary", vary == null ? "Accept-Encoding" : vary + ", Accept-Encoding");
   }
 
-  private static JsonBuffer zip(JsonBuffer body) {
-    JsonBuffer zipped = new JsonBuffer(body.lengthBytes() / 4);
-    OutputStream into =
+  private static JsonBuffer compress(JsonBuffer body) {
+    JsonBuffer compressed = new JsonBuffer(body.lengthBytes() / 4);
+    OutputStream sink =
         new OutputStream() {
           @Override
           public void write(int oneByte) {
-            zipped.raw((char) oneByte);
+            compressed.raw((char) oneByte);
           }
 
           @Override
           public void write(byte[] bytes, int from, int count) {
-            zipped.raw(bytes, from, from + count);
+            compressed.raw(bytes, from, from + count);
           }
         };
-    try (OutputStream out = new Quick(into)) {
+    try (OutputStream out = new FastGzipOutputStream(sink)) {
       out.write(body.array(), 0, body.lengthBytes());
     } catch (IOException e) {
-      throw new UncheckedIOException("a write to memory cannot fail", e);
+      throw new UncheckedIOException("unexpected failure writing to an in-memory buffer", e);
     }
-    return zipped;
+    return compressed;
   }
 
-  /** Compresses at the quickest level, as a request waits for it. */
-  private static final class Quick extends GZIPOutputStream {
-    private Quick(OutputStream into) throws IOException {
-      super(into, PIECE_BYTES);
+  /** Uses the fastest compression level, because compression adds to request latency. */
+  private static final class FastGzipOutputStream extends GZIPOutputStream {
+    private FastGzipOutputStream(OutputStream sink) throws IOException {
+      super(sink, BUFFER_BYTES);
       def.setLevel(Deflater.BEST_SPEED);
     }
   }

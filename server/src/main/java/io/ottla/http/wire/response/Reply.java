@@ -9,67 +9,70 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** An answer to a request. */
+/** An HTTP response, either buffered or streamed. */
 public sealed interface Reply {
-  /** The way in which programs send a token. */
+  /** The {@code WWW-Authenticate} challenge for bearer tokens. */
   String BEARER_CHALLENGE = "Bearer realm=\"ottla\"";
 
-  /** The ways to send credentials, as a 401 has to list them (RFC 9110, 11.6.1). */
+  /** All supported challenges, which a 401 response must list (RFC 9110, 11.6.1). */
   String CHALLENGE = "Basic realm=\"ottla\", charset=\"UTF-8\", " + BEARER_CHALLENGE;
 
-  /** The status. */
+  /** Returns the HTTP status code. */
   int status();
 
-  /** The media type of the body. */
+  /** Returns the media type of the body. */
   String contentType();
 
-  /** Headers beside the content type and length. */
+  /** Returns the headers other than {@code Content-Type} and {@code Content-Length}. */
   Map<String, String> headers();
 
-  /** The problem that the answer reports; empty if it reports none. */
+  /** Returns the error that this response reports, if any. */
   default Optional<Problem> problem() {
     return Optional.empty();
   }
 
-  /** Returns the same answer with one more header. */
-  Reply with(String header, String value);
+  /** Returns a copy with the header added or replaced. */
+  Reply withHeader(String header, String value);
 
-  /** Returns the same answer with more headers. */
-  default Reply with(Map<String, String> more) {
+  /** Returns a copy with the headers added or replaced. */
+  default Reply withHeaders(Map<String, String> extraHeaders) {
     Reply reply = this;
-    for (Map.Entry<String, String> header : more.entrySet()) {
-      reply = reply.with(header.getKey(), header.getValue());
+    for (Map.Entry<String, String> header : extraHeaders.entrySet()) {
+      reply = reply.withHeader(header.getKey(), header.getValue());
     }
     return reply;
   }
 
-  private static Map<String, String> with(
+  private static Map<String, String> copyWith(
       Map<String, String> headers, String header, String value) {
-    Map<String, String> more = new LinkedHashMap<>(headers);
-    more.put(header, value);
-    return more;
+    Map<String, String> copy = new LinkedHashMap<>(headers);
+    copy.put(header, value);
+    return copy;
   }
 
-  /** An answer that is complete before it is sent. Its buffer belongs to the reply from then on. */
-  record Whole(
+  /**
+   * A response that is built completely before it is sent. It takes ownership of the body buffer.
+   */
+  record Buffered(
       int status,
       String contentType,
       JsonBuffer body,
       Map<String, String> headers,
       Optional<Problem> problem)
       implements Reply {
-    /** Creates an answer that reports no problem. */
-    Whole(int status, String contentType, JsonBuffer body, Map<String, String> headers) {
+    /** Creates a non-error response. */
+    Buffered(int status, String contentType, JsonBuffer body, Map<String, String> headers) {
       this(status, contentType, body, headers, Optional.empty());
     }
 
     @Override
-    public Whole with(String header, String value) {
-      return new Whole(status, contentType, body, Reply.with(headers, header, value), problem);
+    public Buffered withHeader(String header, String value) {
+      return new Buffered(
+          status, contentType, body, Reply.copyWith(headers, header, value), problem);
     }
   }
 
-  /** An answer with status 200 that is written as its parts come. It ends with its connection. */
+  /** A 200 response whose body is written incrementally. The connection is closed when it ends. */
   record Streamed(String contentType, Map<String, String> headers, StreamBody body)
       implements Reply {
     @Override
@@ -78,49 +81,50 @@ public sealed interface Reply {
     }
 
     @Override
-    public Streamed with(String header, String value) {
-      return new Streamed(contentType, Reply.with(headers, header, value), body);
+    public Streamed withHeader(String header, String value) {
+      return new Streamed(contentType, Reply.copyWith(headers, header, value), body);
     }
   }
 
   /**
-   * Returns an answer in JSON. It ends with a line feed, so that a terminal's prompt begins a line.
+   * Returns a JSON response. Appends a newline, so that a shell prompt after it starts on a new
+   * line.
    */
-  static Whole json(int status, JsonBuffer body) {
-    return new Whole(status, ContentTypes.JSON, body.raw('\n'), Map.of());
+  static Buffered json(int status, JsonBuffer body) {
+    return new Buffered(status, ContentTypes.JSON, body.raw('\n'), Map.of());
   }
 
-  /** Returns an answer whose body is the JSON of a record. */
-  static Whole json(int status, Record document) {
+  /** Returns a response with a record serialized as JSON. */
+  static Buffered json(int status, Record document) {
     return json(status, JsonDocument.write(document));
   }
 
-  /** Returns text for a person. */
-  static Whole text(String text) {
-    return whole(ContentTypes.TEXT, text.getBytes(StandardCharsets.UTF_8), Map.of());
+  /** Returns a plain-text response. */
+  static Buffered text(String text) {
+    return buffered(ContentTypes.TEXT, text.getBytes(StandardCharsets.UTF_8), Map.of());
   }
 
-  /** Returns a picture in PNG, which browsers may keep for a day. */
-  static Whole image(byte[] png) {
-    return whole(ContentTypes.PNG, png, Map.of("Cache-Control", "max-age=86400"));
+  /** Returns a PNG image that browsers may cache for one day. */
+  static Buffered image(byte[] png) {
+    return buffered(ContentTypes.PNG, png, Map.of("Cache-Control", "max-age=86400"));
   }
 
-  /** Returns a body of any type. */
-  static Whole bytes(String contentType, byte[] body) {
-    return whole(contentType, body, Map.of());
+  /** Returns a 200 response with the given content type and body. */
+  static Buffered bytes(String contentType, byte[] body) {
+    return buffered(contentType, body, Map.of());
   }
 
-  private static Whole whole(String contentType, byte[] body, Map<String, String> headers) {
+  private static Buffered buffered(String contentType, byte[] body, Map<String, String> headers) {
     JsonBuffer out = new JsonBuffer(body.length).raw(body, 0, body.length);
-    return new Whole(200, contentType, out, headers);
+    return new Buffered(200, contentType, out, headers);
   }
 
-  /** Returns an answer with one JSON value per line. */
-  static Whole lines(JsonBuffer body, Map<String, String> headers) {
-    return new Whole(200, ContentTypes.NDJSON, body, headers);
+  /** Returns a buffered NDJSON response. */
+  static Buffered lines(JsonBuffer body, Map<String, String> headers) {
+    return new Buffered(200, ContentTypes.NDJSON, body, headers);
   }
 
-  /** Returns a stream with one JSON value per line. */
+  /** Returns a streamed NDJSON response. */
   static Streamed lineStream(StreamBody body, Map<String, String> headers) {
     return new Streamed(ContentTypes.NDJSON, headers, body);
   }
@@ -130,7 +134,7 @@ public sealed interface Reply {
     return new Streamed(ContentTypes.EVENT_STREAM, headers, body);
   }
 
-  /** Returns a stream that clients save as a file of this name. */
+  /** Returns a streamed tar archive, to be downloaded under the given file name. */
   static Streamed archive(String fileName, StreamBody body) {
     return new Streamed(
         ContentTypes.TAR,
@@ -138,24 +142,29 @@ public sealed interface Reply {
         body);
   }
 
-  /** Returns an answer with status 304: the client has the current body (RFC 9110, 15.4.5). */
-  static Whole notModified() {
-    return new Whole(304, ContentTypes.TEXT, new JsonBuffer(0), Map.of());
+  /**
+   * Returns a 304 response, meaning that the client's cached copy is current (RFC 9110, 15.4.5).
+   */
+  static Buffered notModified() {
+    return new Buffered(304, ContentTypes.TEXT, new JsonBuffer(0), Map.of());
   }
 
-  /** Returns an answer with status 204 and without a body. */
-  static Whole noContent() {
-    return new Whole(204, ContentTypes.JSON, new JsonBuffer(0), Map.of());
+  /** Returns a 204 response. */
+  static Buffered noContent() {
+    return new Buffered(204, ContentTypes.JSON, new JsonBuffer(0), Map.of());
   }
 
-  /** Returns an answer with status 204 that lists the allowed methods. */
-  static Whole allow(List<String> methods) {
-    return new Whole(
+  /** Returns a 204 response with an {@code Allow} header. */
+  static Buffered allow(List<String> methods) {
+    return new Buffered(
         204, ContentTypes.JSON, new JsonBuffer(0), Map.of("Allow", String.join(", ", methods)));
   }
 
-  /** Returns a problem document. */
-  static Whole problem(Problem problem) {
+  /**
+   * Returns an error response, with {@code Retry-After}, {@code Allow} and {@code WWW-Authenticate}
+   * headers where they apply.
+   */
+  static Buffered problem(Problem problem) {
     Map<String, String> headers = new LinkedHashMap<>();
     long retryAfter = problem.retryAfterSeconds();
     if (retryAfter > 0) {
@@ -167,7 +176,7 @@ public sealed interface Reply {
     if (problem.status() == 401) {
       headers.put("WWW-Authenticate", CHALLENGE);
     }
-    return new Whole(
+    return new Buffered(
         problem.status(),
         ContentTypes.PROBLEM,
         problem.toJson().raw('\n'),

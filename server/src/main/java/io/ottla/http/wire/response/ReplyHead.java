@@ -6,23 +6,23 @@ import io.helidon.http.DateTime;
 import io.ottla.http.json.JsonBuffer;
 import java.util.Map;
 
-/** Writes the first line and the headers of an answer (RFC 9112, 4 and 5). */
+/** Encodes the status line and headers of a response (RFC 9112, 4 and 5). */
 public final class ReplyHead {
-  private static final int BYTES_AROUND = 320;
+  private static final int ESTIMATED_HEADER_BYTES = 320;
   private static final int NO_CONTENT = 204;
   private static final int NOT_MODIFIED = 304;
   private static final byte[] DATE = "Date: ".getBytes(US_ASCII);
   private static final byte[] NO_SNIFF = "X-Content-Type-Options: nosniff\r\n".getBytes(US_ASCII);
   private static final byte[] NO_STORE = "Cache-Control: no-store\r\n".getBytes(US_ASCII);
 
-  /** The state of the connection after the answer. */
+  /** Whether the connection stays open after the response. */
   public enum Persistence {
-    /** Another request may follow, as is usual in HTTP/1.1. */
-    STAYS(""),
-    /** Another request may follow, which an HTTP/1.0 client has to be told. */
-    STAYS_AS_ASKED("Connection: keep-alive\r\n"),
-    /** No other request may follow. */
-    CLOSES("Connection: close\r\n");
+    /** The connection stays open, which is the default in HTTP/1.1. */
+    KEEP_ALIVE(""),
+    /** The connection stays open, which requires a header in HTTP/1.0. */
+    EXPLICIT_KEEP_ALIVE("Connection: keep-alive\r\n"),
+    /** The connection is closed. */
+    CLOSE("Connection: close\r\n");
 
     private final String header;
 
@@ -34,42 +34,45 @@ public final class ReplyHead {
   private ReplyHead() {}
 
   /**
-   * Returns the head of a whole answer.
+   * Encodes the status line and headers of a buffered response.
    *
-   * @param roomBytes the number of bytes that will be written behind the head
+   * @param extraCapacity the number of body bytes that the caller will append to the returned
+   *     buffer
    */
-  static JsonBuffer of(Reply.Whole reply, Persistence connection, int roomBytes) {
+  static JsonBuffer encode(Reply.Buffered reply, Persistence persistence, int extraCapacity) {
     int lengthBytes = reply.body().lengthBytes();
-    JsonBuffer out = new JsonBuffer(BYTES_AROUND + roomBytes);
+    JsonBuffer out = new JsonBuffer(ESTIMATED_HEADER_BYTES + extraCapacity);
     boolean hasContent = reply.status() != NO_CONTENT && reply.status() != NOT_MODIFIED;
-    begin(out, reply, hasContent);
+    writeCommonHeaders(out, reply, hasContent);
     if (hasContent) {
       out.raw("Content-Length: ").number(lengthBytes).raw("\r\n");
     }
-    return out.raw(connection.header).raw("\r\n");
+    return out.raw(persistence.header).raw("\r\n");
   }
 
-  /** Returns the head of an answer that ends with its connection. */
-  static JsonBuffer of(Reply.Streamed reply, boolean chunked) {
-    JsonBuffer out = new JsonBuffer(BYTES_AROUND);
-    begin(out, reply, true);
+  /**
+   * Encodes the status line and headers of a streamed response, which always closes the connection.
+   */
+  static JsonBuffer encode(Reply.Streamed reply, boolean chunked) {
+    JsonBuffer out = new JsonBuffer(ESTIMATED_HEADER_BYTES);
+    writeCommonHeaders(out, reply, true);
     out.raw("X-Accel-Buffering: no\r\n"); // nginx must not buffer the stream
     out.raw(chunked ? "Transfer-Encoding: chunked\r\n" : "");
-    return out.raw(Persistence.CLOSES.header).raw("\r\n");
+    return out.raw(Persistence.CLOSE.header).raw("\r\n");
   }
 
-  private static void begin(JsonBuffer out, Reply reply, boolean hasContent) {
-    byte[] line = Statuses.line(reply.status());
+  private static void writeCommonHeaders(JsonBuffer out, Reply reply, boolean hasContent) {
+    byte[] line = StatusLines.line(reply.status());
     out.raw(line, 0, line.length);
-    byte[] date = DateTime.http1Bytes(); // includes the end of the line
+    byte[] date = DateTime.http1Bytes(); // includes the CRLF
     out.raw(DATE, 0, DATE.length).raw(date, 0, date.length);
     if (hasContent) {
       out.raw("Content-Type: ").raw(reply.contentType()).raw("\r\n");
     }
-    // A browser must not guess another type than the one that is declared.
+    // Disable MIME sniffing in browsers.
     out.raw(NO_SNIFF, 0, NO_SNIFF.length);
     if (!reply.headers().containsKey("Cache-Control")) {
-      // A cache in between would return the same events again and again.
+      // An intermediate cache would otherwise keep returning the same events.
       out.raw(NO_STORE, 0, NO_STORE.length);
     }
     for (Map.Entry<String, String> header : reply.headers().entrySet()) {
@@ -77,30 +80,30 @@ public final class ReplyHead {
     }
   }
 
-  /** The first lines of answers (RFC 9112, 4), by their status. */
-  private static final class Statuses {
-    private static final int LOWEST = 200;
+  /** Precomputed status lines (RFC 9112, 4). */
+  private static final class StatusLines {
+    private static final int MIN_STATUS = 200;
     private static final byte[][] LINES = new byte[400][];
 
     static {
       for (int i = 0; i < LINES.length; i++) {
-        int status = LOWEST + i;
-        LINES[i] = ("HTTP/1.1 " + status + " " + phrase(status) + "\r\n").getBytes(US_ASCII);
+        int status = MIN_STATUS + i;
+        LINES[i] = ("HTTP/1.1 " + status + " " + reasonPhrase(status) + "\r\n").getBytes(US_ASCII);
       }
     }
 
-    private Statuses() {}
+    private StatusLines() {}
 
-    /** Returns the line of a status from 200 to 599, with its end. */
+    /** Returns the status line, including the CRLF, for a status from 200 to 599. */
     static byte[] line(int status) {
-      return LINES[status - LOWEST];
+      return LINES[status - MIN_STATUS];
     }
 
     /**
-     * Returns the words of RFC 9110, 15, of RFC 6585 and of RFC 4918. They are empty for a status
-     * that is never used.
+     * Returns the reason phrase (RFC 9110, 15; RFC 6585; RFC 4918), or an empty string for any
+     * other status.
      */
-    private static String phrase(int status) {
+    private static String reasonPhrase(int status) {
       return switch (status) {
         case 200 -> "OK";
         case 201 -> "Created";

@@ -6,92 +6,94 @@ import io.helidon.common.socket.SocketWriterException;
 import io.helidon.webserver.CloseConnectionException;
 import io.ottla.http.json.JsonBuffer;
 import io.ottla.http.wire.head.RequestHead;
-import io.ottla.http.wire.response.SlowClients.WatchedClient;
+import io.ottla.http.wire.response.SlowClientMonitor.MonitoredClient;
 import io.ottla.platform.memory.MemoryReservation;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 
-/** Writes the answer to one request. Used once, by the connection's thread. */
+/** Writes the response to one request. Used once, by the connection's thread. */
 public final class ReplyWriter {
-  /** The largest body that is copied behind its head, so that both are sent at once. */
+  /** Bodies up to this size are copied into the header buffer and sent in a single write. */
   private static final int MAX_COPIED_BYTES = 128 * 1024;
 
-  private static final int PIECE_BYTES = 64 * 1024;
+  private static final int CHUNK_BYTES = 64 * 1024;
 
   private final DataWriter connection;
-  private final SlowClients slowClients;
-  private final WatchedClient client;
+  private final SlowClientMonitor slowClients;
+  private final MonitoredClient client;
 
-  public ReplyWriter(SlowClients slowClients, WatchedClient client) {
+  public ReplyWriter(SlowClientMonitor slowClients, MonitoredClient client) {
     this.connection = client.connection().dataWriter();
     this.slowClients = slowClients;
     this.client = client;
   }
 
   /**
-   * Writes a whole answer.
+   * Writes a buffered response, blocking while the client is slow to read.
    *
-   * @param headOnly whether the body is left out
+   * @param headersOnly whether to omit the body, as for a HEAD request
    */
-  public void send(Reply.Whole reply, boolean headOnly, ReplyHead.Persistence then) {
+  public void send(Reply.Buffered reply, boolean headersOnly, ReplyHead.Persistence persistence) {
     byte[] body = reply.body().array();
-    int lengthBytes = headOnly ? 0 : reply.body().lengthBytes();
-    boolean atOnce = lengthBytes <= MAX_COPIED_BYTES;
-    JsonBuffer out = ReplyHead.of(reply, then, atOnce ? lengthBytes : 0);
-    if (atOnce) {
+    int lengthBytes = headersOnly ? 0 : reply.body().lengthBytes();
+    boolean singleWrite = lengthBytes <= MAX_COPIED_BYTES;
+    JsonBuffer out = ReplyHead.encode(reply, persistence, singleWrite ? lengthBytes : 0);
+    if (singleWrite) {
       out.raw(body, 0, lengthBytes);
     }
-    slowClients.writing(client);
+    slowClients.beginWrite(client);
     try {
       connection.writeNow(BufferData.create(out.array(), 0, out.lengthBytes()));
       long sentBytes = out.lengthBytes();
-      if (!atOnce) {
+      if (!singleWrite) {
         sendLarge(body, lengthBytes);
         sentBytes += lengthBytes;
       }
-      client.answered(reply.status(), sentBytes);
-      client.meter().recordSent(sentBytes);
+      client.recordResponse(reply.status(), sentBytes);
+      client.quotaTracker().recordSent(sentBytes);
     } catch (UncheckedIOException | SocketWriterException e) {
-      throw new CloseConnectionException("The client is gone.", e);
+      throw new CloseConnectionException("The client disconnected.", e);
     } finally {
-      slowClients.written(client);
+      slowClients.endWrite(client);
     }
   }
 
   /**
-   * Sends a large body in pieces. So a client that takes nothing for long can be told from a slow
-   * one.
+   * Sends a large body in chunks. Each chunk restarts the write timeout, which distinguishes a slow
+   * client from a stalled one.
    */
   private void sendLarge(byte[] bytes, int lengthBytes) {
-    for (int at = 0; at < lengthBytes; at += PIECE_BYTES) {
-      slowClients.writing(client);
-      connection.writeNow(BufferData.create(bytes, at, Math.min(PIECE_BYTES, lengthBytes - at)));
+    for (int position = 0; position < lengthBytes; position += CHUNK_BYTES) {
+      slowClients.beginWrite(client);
+      connection.writeNow(
+          BufferData.create(bytes, position, Math.min(CHUNK_BYTES, lengthBytes - position)));
     }
   }
 
   /**
-   * Writes until the stream ends. Sends the last chunk only if the body is whole, so that a client
-   * can see whether the stream was cut off. The connection has to be closed afterwards.
+   * Writes a streamed response, blocking until it ends. The terminating chunk is sent only if the
+   * body is complete, so that the client can detect truncation. The caller must close the
+   * connection afterwards.
    *
-   * @param memory the memory of the stream's parts, given back as they are sent
+   * @param memory the reservation for buffered stream data, released as the data is sent
    */
   public void stream(Reply.Streamed reply, RequestHead request, MemoryReservation memory) {
     StreamOutput out = new StreamOutput(slowClients, client, memory, !request.isHttp10());
     try (StreamBody body = reply.body()) {
-      out.begin(reply);
+      out.sendHeaders(reply);
       if (!request.isHead()) {
         new DisconnectDetector(client).start(body::end);
         body.writeTo(out);
-        if (body.isWhole()) {
-          out.end();
+        if (body.isComplete()) {
+          out.finish();
         }
       }
     } catch (IOException e) {
-      throw new CloseConnectionException("The client is gone.", e);
+      throw new CloseConnectionException("The client disconnected.", e);
     } catch (InterruptedException e) {
       throw new CloseConnectionException("The server is stopping.", e);
     } finally {
-      client.answered(reply.status(), out.sentBytes());
+      client.recordResponse(reply.status(), out.sentBytes());
     }
   }
 }

@@ -17,122 +17,126 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 
 /**
- * Tells how many of the bytes that were sent to a client on this machine are not read yet. Linux
- * lists both ends of such a connection in its tables, with the bytes that wait there.
+ * Reports how many of the bytes sent to a client on the same host are still unread. Linux lists
+ * both ends of such a connection, with their queue sizes, in {@code /proc/net/tcp} and {@code
+ * tcp6}.
  *
  * <pre>{@code
  * sl  local_address rem_address   st tx_queue rx_queue …
- *  7: 0100007F:1F90 0100007F:D2A4 01 00000000:00000000 …     our end, and below it the client's
- *  8: 0100007F:D2A4 0100007F:1F90 01 00000000:0000012C …     300 bytes are there and not read
+ *  7: 0100007F:1F90 0100007F:D2A4 01 00000000:00000000 …     server socket
+ *  8: 0100007F:D2A4 0100007F:1F90 01 00000000:0000012C …     client socket, 300 bytes unread
  * }</pre>
  *
- * Nothing is known about clients elsewhere, or on other systems. A look costs about a microsecond
- * per connection of the machine, and serves all callers. The pause after a look is fifty times as
- * long as the look, but at most a second. Thread-safe; nobody waits for another thread's look.
+ * <p>No information is available for remote clients or on other operating systems. A scan costs
+ * about one microsecond per connection on the host, and all callers share its result. The next scan
+ * is delayed by 50 times the scan's duration, up to one second. Thread-safe; callers never wait for
+ * another thread's scan.
  */
 final class SocketQueues {
-  private static final int LOOK_PAUSE_FACTOR = 50;
-  private static final long LONGEST_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
-  private static final int LOCAL = 1;
-  private static final int REMOTE = 2;
-  private static final int QUEUES = 4;
+  private static final int SCAN_BACKOFF_FACTOR = 50;
+  private static final long MAX_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final int LOCAL_COLUMN = 1;
+  private static final int REMOTE_COLUMN = 2;
+  private static final int QUEUES_COLUMN = 4;
   private static final int HEX = 16;
-  private static final String MAPPED_V4 = "0000000000000000FFFF0000";
+  private static final String IPV4_MAPPED_PREFIX = "0000000000000000FFFF0000";
 
-  private final Path tables;
-  private final AtomicBoolean looking = new AtomicBoolean();
-  private volatile SocketTables last =
-      new SocketTables(System.nanoTime(), System.nanoTime(), Map.of(), Map.of());
+  private final Path tableDirectory;
+  private final AtomicBoolean scanning = new AtomicBoolean();
+  private volatile Snapshot lastSnapshot =
+      new Snapshot(System.nanoTime(), System.nanoTime(), Map.of(), Map.of());
 
   /**
-   * The contents of the tables at one time.
+   * The result of one scan of the socket tables.
    *
-   * @param nextNanos the time from which on the tables may be read again
-   * @param underWay the bytes that the other end has not confirmed, by both ends, the sender's
-   *     first
-   * @param unread the bytes that have arrived and are not read, by both ends, the reader's first
+   * @param nextScanNanos the earliest time for the next scan
+   * @param unacked bytes not yet acknowledged by the peer, keyed by sender plus receiver endpoint
+   * @param unread bytes received but not yet read, keyed by receiver plus sender endpoint
    */
-  private record SocketTables(
-      long beganNanos, long nextNanos, Map<String, Long> underWay, Map<String, Long> unread) {}
+  private record Snapshot(
+      long startNanos, long nextScanNanos, Map<String, Long> unacked, Map<String, Long> unread) {}
 
   SocketQueues() {
     this(Path.of("/proc/net"));
   }
 
   /**
-   * Creates an instance that reads other tables.
+   * Creates an instance that reads the socket tables from the given location.
    *
-   * @param tables the directory of {@code tcp} and {@code tcp6}
+   * @param tableDirectory the directory that contains {@code tcp} and {@code tcp6}
    */
-  SocketQueues(Path tables) {
-    this.tables = tables;
+  SocketQueues(Path tableDirectory) {
+    this.tableDirectory = tableDirectory;
   }
 
   /**
-   * Returns the number of bytes sent from {@code near} to {@code far} that the other end has not
+   * Returns the number of bytes sent from {@code local} to {@code remote} that the peer has not
    * read.
    *
-   * @param sinceNanos the time at which the last byte was sent, by {@link System#nanoTime}
-   * @return empty if the number is not known, or not at the moment
+   * @param sinceNanos the {@link System#nanoTime} at which the last byte was sent
+   * @return empty if the number is unavailable, or no scan has started since that time
    */
-  OptionalLong unreadBytes(InetSocketAddress near, InetSocketAddress far, long sinceNanos) {
-    if (System.nanoTime() - last.nextNanos() >= 0 && looking.compareAndSet(false, true)) {
+  OptionalLong unreadBytes(InetSocketAddress local, InetSocketAddress remote, long sinceNanos) {
+    if (System.nanoTime() - lastSnapshot.nextScanNanos() >= 0
+        && scanning.compareAndSet(false, true)) {
       try {
-        last = look();
+        lastSnapshot = scan();
       } catch (IOException | RuntimeException e) {
-        return OptionalLong.empty(); // no such tables on this system, or no access
+        return OptionalLong.empty(); // the socket tables are missing or unreadable
       } finally {
-        looking.set(false);
+        scanning.set(false);
       }
     }
-    SocketTables look = last;
-    if (look.beganNanos() - sinceNanos <= 0) {
+    Snapshot snapshot = lastSnapshot;
+    if (snapshot.startNanos() - sinceNanos <= 0) {
       return OptionalLong.empty();
     }
-    String here = name(near);
-    String there = name(far);
-    Long unread = look.unread().get(there + here);
+    String localKey = formatEndpoint(local);
+    String remoteKey = formatEndpoint(remote);
+    Long unread = snapshot.unread().get(remoteKey + localKey);
     return unread == null
         ? OptionalLong.empty()
-        : OptionalLong.of(unread + look.underWay().getOrDefault(here + there, 0L));
+        : OptionalLong.of(unread + snapshot.unacked().getOrDefault(localKey + remoteKey, 0L));
   }
 
   /**
-   * Reads the tables. Bytes move from one queue into the other, so the queue that they leave is
-   * read first.
+   * Scans the socket tables. Bytes move from the send queue to the receive queue, so the send
+   * queues are read first to avoid missing any.
    */
-  private SocketTables look() throws IOException {
-    long beganNanos = System.nanoTime();
-    Map<String, Long> underWay = new HashMap<>();
-    read(
-        (ends, queues) -> {
+  private Snapshot scan() throws IOException {
+    long startNanos = System.nanoTime();
+    Map<String, Long> unacked = new HashMap<>();
+    forEachConnection(
+        (endpoints, queues) -> {
           long bytes = Long.parseLong(queues, 0, queues.indexOf(':'), HEX);
           if (bytes > 0) {
-            underWay.put(ends, bytes);
+            unacked.put(endpoints, bytes);
           }
         });
     Map<String, Long> unread = new HashMap<>();
-    read(
-        (ends, queues) ->
+    forEachConnection(
+        (endpoints, queues) ->
             unread.put(
-                ends, Long.parseLong(queues, queues.indexOf(':') + 1, queues.length(), HEX)));
+                endpoints, Long.parseLong(queues, queues.indexOf(':') + 1, queues.length(), HEX)));
     long endNanos = System.nanoTime();
-    long pauseNanos = Math.min(LOOK_PAUSE_FACTOR * (endNanos - beganNanos), LONGEST_PAUSE_NANOS);
-    return new SocketTables(beganNanos, endNanos + pauseNanos, underWay, unread);
+    long backoffNanos = Math.min(SCAN_BACKOFF_FACTOR * (endNanos - startNanos), MAX_BACKOFF_NANOS);
+    return new Snapshot(startNanos, endNanos + backoffNanos, unacked, unread);
   }
 
-  private void read(BiConsumer<String, String> row) throws IOException {
+  private void forEachConnection(BiConsumer<String, String> action) throws IOException {
     for (String table : new String[] {"tcp", "tcp6"}) {
-      Path file = tables.resolve(table);
+      Path file = tableDirectory.resolve(table);
       if (!Files.exists(file)) {
         continue; // a system without IPv6
       }
       try (BufferedReader lines = Files.newBufferedReader(file, US_ASCII)) {
         lines.readLine();
         for (String line = lines.readLine(); line != null; line = lines.readLine()) {
-          String[] columns = line.trim().split(" +", QUEUES + 2);
-          if (columns[QUEUES - 1].equals("01")) { // established
-            row.accept(plain(columns[LOCAL]) + plain(columns[REMOTE]), columns[QUEUES]);
+          String[] columns = line.trim().split(" +", QUEUES_COLUMN + 2);
+          if (columns[QUEUES_COLUMN - 1].equals("01")) { // established
+            action.accept(
+                unmapIpv4(columns[LOCAL_COLUMN]) + unmapIpv4(columns[REMOTE_COLUMN]),
+                columns[QUEUES_COLUMN]);
           }
         }
       }
@@ -140,23 +144,26 @@ final class SocketQueues {
   }
 
   /**
-   * Returns an end with a plain IPv4 address. Such an address stands in the table of IPv6 if the
-   * socket can do both.
+   * Converts an IPv4-mapped endpoint, as listed for dual-stack sockets, to its plain IPv4 format.
    */
-  private static String plain(String end) {
-    return end.startsWith(MAPPED_V4) ? end.substring(MAPPED_V4.length()) : end;
+  private static String unmapIpv4(String endpoint) {
+    return endpoint.startsWith(IPV4_MAPPED_PREFIX)
+        ? endpoint.substring(IPV4_MAPPED_PREFIX.length())
+        : endpoint;
   }
 
-  /** Returns an end as the tables write it: words of four bytes, the lowest byte first. */
-  private static String name(InetSocketAddress end) {
-    InetAddress address = end.getAddress();
+  /**
+   * Formats an endpoint as in the socket tables, with the address in little-endian 32-bit words.
+   */
+  private static String formatEndpoint(InetSocketAddress endpoint) {
+    InetAddress address = endpoint.getAddress();
     byte[] bytes = address.getAddress();
-    StringBuilder name = new StringBuilder();
+    StringBuilder hex = new StringBuilder();
     for (int word = 0; word < bytes.length; word += Integer.BYTES) {
       for (int i = Integer.BYTES - 1; i >= 0; i--) {
-        name.append(String.format(Locale.ROOT, "%02X", bytes[word + i]));
+        hex.append(String.format(Locale.ROOT, "%02X", bytes[word + i]));
       }
     }
-    return name + String.format(Locale.ROOT, ":%04X", end.getPort());
+    return hex + String.format(Locale.ROOT, ":%04X", endpoint.getPort());
   }
 }

@@ -3,12 +3,12 @@ package io.ottla.http.wire.response;
 import java.io.IOException;
 
 /**
- * The body of an answer that is written as its parts come. The connection's thread writes and
- * closes it; any thread may {@link #end} it.
+ * A response body that is streamed as data becomes available. The connection's thread writes and
+ * closes it; any thread may call {@link #end}.
  */
 public interface StreamBody extends AutoCloseable {
   /**
-   * Writes until the body is ended or has nothing more to say.
+   * Writes the body, blocking until it is exhausted or {@link #end} is called.
    *
    * @throws IOException if the client has disconnected
    * @throws InterruptedException if the server is stopping
@@ -16,16 +16,15 @@ public interface StreamBody extends AutoCloseable {
   void writeTo(StreamOutput out) throws IOException, InterruptedException;
 
   /**
-   * Returns whether everything was written that the body has, once {@link #writeTo} has returned.
-   * An endless stream is never whole.
+   * Returns whether the entire body was written. Valid after {@link #writeTo} returns, and always
+   * false for an unbounded stream.
    */
-  default boolean isWhole() {
+  default boolean isComplete() {
     return false;
   }
 
   /**
-   * Ends the body, since the client has disconnected or the server is stopping. {@link #writeTo}
-   * then returns soon.
+   * Makes {@link #writeTo} return promptly. Called when the client disconnects or the server stops.
    */
   void end();
 

@@ -12,48 +12,50 @@ import java.util.Arrays;
 import java.util.OptionalLong;
 
 /**
- * Sends a streamed answer in chunks, or as plain bytes to an HTTP/1.0 client. Written bytes are
- * gathered until {@link #flush} sends them. While a client stalls, only those bytes are held for
- * it. One owner at a time.
+ * Sends a streamed response with chunked encoding, or unframed to an HTTP/1.0 client. Writes are
+ * buffered until {@link #flush}, and only that buffer is retained while a client stalls. Not
+ * thread-safe.
  *
- * <p>Helidon's own response does the same, but exists only on Helidon's own HTTP/1.1 connections.
- * See decisions 0011 and 0024.
+ * <p>Helidon's response class does the same, but is available only on Helidon's own HTTP/1.1
+ * connections. See decisions 0011 and 0024.
  */
 public final class StreamOutput implements StreamReader {
   /**
-   * A size above that of all buffers between this process and a client. Sent bytes have been read
-   * once this many bytes were sent behind them.
+   * Upper bound on the total size of the buffers between this process and a client. Data must have
+   * been read once this many further bytes have been sent.
    */
-  private static final int MOST_BUFFERED_BYTES = 8 << 20;
+  private static final int MAX_IN_TRANSIT_BYTES = 8 << 20;
 
-  private static final int FIRST_BYTES = 1024;
-  private static final int PIECE_BYTES = 64 * 1024;
-  private static final byte[] LINE_END = {'\r', '\n'};
+  private static final int INITIAL_BUFFER_BYTES = 1024;
+  private static final int MAX_CHUNK_BYTES = 64 * 1024;
+  private static final byte[] CRLF = {'\r', '\n'};
   private static final byte[] LAST_CHUNK = {'0', '\r', '\n', '\r', '\n'};
-  private static final byte[] NOTHING = new byte[0];
+  private static final byte[] EMPTY = new byte[0];
 
   private final DataWriter writer;
-  private final SlowClients slowClients;
-  private final SlowClients.WatchedClient client;
+  private final SlowClientMonitor slowClients;
+  private final SlowClientMonitor.MonitoredClient client;
   private final MemoryReservation memory;
   private final boolean chunked;
 
-  /** The gathered bytes. An empty array is not kept, as most streams mostly wait. */
-  private byte[] gathered = NOTHING;
+  /**
+   * Bytes waiting to be sent. Released on each flush, because streams are idle most of the time.
+   */
+  private byte[] buffer = EMPTY;
 
-  private int gatheredBytes;
+  private int bufferedBytes;
   private long sentBytes;
-  private long sentNanos;
+  private long lastSendNanos;
 
   /**
-   * Creates the output of an answer of which nothing is sent yet.
+   * Creates the output for a response that has not been started.
    *
-   * @param memory the memory of the answer's parts, given back when they are sent
-   * @param chunked whether the client understands chunks
+   * @param memory the reservation for buffered data, released after each flush
+   * @param chunked whether the client supports chunked transfer encoding
    */
   public StreamOutput(
-      SlowClients slowClients,
-      SlowClients.WatchedClient client,
+      SlowClientMonitor slowClients,
+      SlowClientMonitor.MonitoredClient client,
       MemoryReservation memory,
       boolean chunked) {
     this.writer = client.connection().dataWriter();
@@ -63,64 +65,67 @@ public final class StreamOutput implements StreamReader {
     this.chunked = chunked;
   }
 
-  /** Sends the head of the answer. */
-  void begin(Reply.Streamed reply) throws IOException {
-    JsonBuffer head = ReplyHead.of(reply, chunked);
-    send(BufferData.create(head.array(), 0, head.lengthBytes()));
+  /** Sends the status line and headers. */
+  void sendHeaders(Reply.Streamed reply) throws IOException {
+    JsonBuffer headers = ReplyHead.encode(reply, chunked);
+    send(BufferData.create(headers.array(), 0, headers.lengthBytes()));
   }
 
-  /** Gathers {@code bytes[from, to)}. */
+  /** Buffers {@code bytes[from, to)} until the next flush. */
   public void write(byte[] bytes, int from, int to) {
     int lengthBytes = to - from;
-    if (gathered.length - gatheredBytes < lengthBytes) {
-      int wanted = Math.max(2 * gathered.length, gatheredBytes + lengthBytes);
-      gathered = Arrays.copyOf(gathered, Math.max(wanted, FIRST_BYTES));
+    if (buffer.length - bufferedBytes < lengthBytes) {
+      int capacity = Math.max(2 * buffer.length, bufferedBytes + lengthBytes);
+      buffer = Arrays.copyOf(buffer, Math.max(capacity, INITIAL_BUFFER_BYTES));
     }
-    System.arraycopy(bytes, from, gathered, gatheredBytes, lengthBytes);
-    gatheredBytes += lengthBytes;
+    System.arraycopy(bytes, from, buffer, bufferedBytes, lengthBytes);
+    bufferedBytes += lengthBytes;
   }
 
   /**
-   * Sends the gathered bytes, and blocks while the client takes nothing. Then gives back the memory
-   * that was taken for them.
+   * Sends the buffered bytes and releases their memory. Blocks while the client is not reading or
+   * is throttled.
+   *
+   * @throws IOException if the client has disconnected, memory cannot be reserved, or the server is
+   *     stopping
    */
   public void flush() throws IOException {
-    int lengthBytes = gatheredBytes;
-    byte[] bytes = gathered;
-    gathered = NOTHING;
-    gatheredBytes = 0;
-    if (!memory.ensureReserved(lengthBytes, SlowClients.ROOM_PATIENCE)) {
-      throw new IOException("there is no memory for a part of a stream");
+    int lengthBytes = bufferedBytes;
+    byte[] bytes = buffer;
+    buffer = EMPTY;
+    bufferedBytes = 0;
+    if (!memory.ensureReserved(lengthBytes, SlowClientMonitor.RESPONSE_MEMORY_TIMEOUT)) {
+      throw new IOException("not enough memory to buffer the stream");
     }
     try {
-      for (int at = 0; at < lengthBytes; at += PIECE_BYTES) {
-        slowClients.writing(client);
-        int pieceBytes = Math.min(PIECE_BYTES, lengthBytes - at);
+      for (int position = 0; position < lengthBytes; position += MAX_CHUNK_BYTES) {
+        slowClients.beginWrite(client);
+        int chunkBytes = Math.min(MAX_CHUNK_BYTES, lengthBytes - position);
         if (chunked) {
-          sendChunk(bytes, at, pieceBytes);
+          sendChunk(bytes, position, chunkBytes);
         } else {
-          send(BufferData.create(bytes, at, pieceBytes));
+          send(BufferData.create(bytes, position, chunkBytes));
         }
       }
-      pause(client.meter().recordSent(lengthBytes));
+      throttle(client.quotaTracker().recordSent(lengthBytes));
     } finally {
-      slowClients.written(client);
+      slowClients.endWrite(client);
       memory.releaseAll();
     }
   }
 
-  /** Waits while the caller has used more than its limit. */
-  private static void pause(Duration time) throws IOException {
+  /** Sleeps for the delay imposed by the principal's quota. */
+  private static void throttle(Duration delay) throws IOException {
     try {
-      Thread.sleep(time);
+      Thread.sleep(delay);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IOException("the server is stopping", e);
     }
   }
 
-  /** Tells the client that the answer is whole. */
-  void end() throws IOException {
+  /** Flushes and, with chunked encoding, sends the terminating chunk. */
+  void finish() throws IOException {
     flush();
     if (chunked) {
       send(BufferData.create(LAST_CHUNK));
@@ -134,22 +139,22 @@ public final class StreamOutput implements StreamReader {
 
   @Override
   public boolean hasRead(long bytes) {
-    // A client that has read a chunk's bytes may not have read the line end behind them.
-    long wanted = bytes - LINE_END.length;
-    if (sentBytes - wanted >= MOST_BUFFERED_BYTES) {
+    // A client that has read a chunk's data may not have read the trailing CRLF.
+    long requiredBytes = bytes - CRLF.length;
+    if (sentBytes - requiredBytes >= MAX_IN_TRANSIT_BYTES) {
       return true;
     }
-    OptionalLong unread = slowClients.unreadBytes(client, sentNanos);
-    return unread.isPresent() && sentBytes - unread.getAsLong() >= wanted;
+    OptionalLong unread = slowClients.unreadBytes(client, lastSendNanos);
+    return unread.isPresent() && sentBytes - unread.getAsLong() >= requiredBytes;
   }
 
   private void sendChunk(byte[] bytes, int from, int lengthBytes) throws IOException {
     byte[] size = Integer.toHexString(lengthBytes).getBytes(StandardCharsets.US_ASCII);
-    BufferData chunk = BufferData.create(size.length + lengthBytes + 2 * LINE_END.length);
+    BufferData chunk = BufferData.create(size.length + lengthBytes + 2 * CRLF.length);
     chunk.write(size);
-    chunk.write(LINE_END);
+    chunk.write(CRLF);
     chunk.write(bytes, from, lengthBytes);
-    chunk.write(LINE_END);
+    chunk.write(CRLF);
     send(chunk);
   }
 
@@ -158,9 +163,9 @@ public final class StreamOutput implements StreamReader {
       int lengthBytes = data.available();
       writer.writeNow(data);
       sentBytes += lengthBytes;
-      sentNanos = System.nanoTime();
+      lastSendNanos = System.nanoTime();
     } catch (RuntimeException e) {
-      throw new IOException("the client is gone", e);
+      throw new IOException("the client has disconnected", e);
     }
   }
 }

@@ -1,7 +1,4 @@
-/**
- * The way of an answer to its client, in one piece or as a stream. This package also deals with
- * clients that are slow to send or to receive.
- */
+/** Writes buffered and streamed responses, and times out clients that send or read too slowly. */
 @NullMarked
 package io.ottla.http.wire.response;
 

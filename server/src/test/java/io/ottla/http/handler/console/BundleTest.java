@@ -7,7 +7,10 @@ import java.util.Map;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The modules that cannot be joined. A browser runs the real bundle in {@code ConsoleTest}. */
+/**
+ * Tests JavaScript modules that cannot be bundled. {@code ConsoleTest} runs the real bundle in a
+ * browser.
+ */
 class BundleTest {
   @ParameterizedTest
   @CsvSource({
@@ -16,7 +19,7 @@ class BundleTest {
     "import { a as b } from './app.js';, cannot bundle",
     "export let changing = 1;, cannot bundle"
   })
-  void aModuleThatWouldMeanSomethingElseIsRefused(String line, String reason) {
+  void rejectsModuleThatCannotBeBundledCorrectly(String line, String reason) {
     byte[] empty = {};
     var sources =
         Map.of(

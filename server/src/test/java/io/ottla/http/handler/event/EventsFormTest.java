@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.http.codec.Fields;
-import io.ottla.http.handler.event.EventsQuery.EventsForm;
+import io.ottla.http.handler.event.EventsQuery.ResponseFormat;
 import io.ottla.http.json.KnownFields;
 import io.ottla.http.problem.ProblemException;
 import java.util.Map;
@@ -13,11 +13,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the Accept header chooses (RFC 9110, 12.5.1). */
+/** Tests content negotiation by the Accept header (RFC 9110, section 12.5.1). */
 class EventsFormTest {
-  private static EventsForm chosen(String accept, String follow) throws Exception {
+  private static ResponseFormat negotiate(String accept, String follow) throws Exception {
     Map<String, String> query = follow == null ? Map.of() : Map.of("follow", follow);
-    return EventsForm.of(
+    return ResponseFormat.negotiate(
         accept, Fields.read(query, new byte[0], 0, KnownFields.of(Set.of("follow"))));
   }
 
@@ -46,13 +46,14 @@ class EventsFormTest {
         "text/*                                                    |      | SERVER_SENT_EVENTS",
         ", ,application/x-ndjson,                                  |      | LINES"
       })
-  void takesTheBestForm(String accept, String follow, EventsForm form) throws Exception {
-    assertThat(chosen(accept, follow)).isEqualTo(form);
+  void selectsPreferredFormat(String accept, String follow, ResponseFormat expected)
+      throws Exception {
+    assertThat(negotiate(accept, follow)).isEqualTo(expected);
   }
 
   @Test
-  void refusesWhatIsNotAnswered() {
-    assertThatThrownBy(() -> chosen("text/html, application/json;q=0", null))
+  void rejectsRequestWithoutAcceptableFormat() {
+    assertThatThrownBy(() -> negotiate("text/html, application/json;q=0", null))
         .isInstanceOf(ProblemException.class)
         .hasMessageContaining("application/x-ndjson");
   }

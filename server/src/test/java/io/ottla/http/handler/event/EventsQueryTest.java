@@ -13,28 +13,28 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 class EventsQueryTest {
-  private static final Map<String, String> STREAM = Map.of("Accept", "text/event-stream");
+  private static final Map<String, String> SSE_HEADERS = Map.of("Accept", "text/event-stream");
 
   private static EventsQuery read(Map<String, String> headers, String name, String value)
       throws Exception {
     Map<String, String> query = new HashMap<>(Map.of("topic", "t", "partition", "0"));
     query.put(name, value);
-    return EventsQuery.read(
+    return EventsQuery.parse(
         new Request(List.of(), query, RequestHeaders.of(headers), new byte[0], 0));
   }
 
   @Test
-  void noWaitIsAsLongAsAProxysPatience() throws Exception {
-    Duration asked = read(Map.of(), "wait_ms", "50000").fetchRequest().limits().maxWait();
-    Duration longest = read(Map.of(), "wait_ms", "60000").fetchRequest().limits().maxWait();
+  void capsWaitBelowTypicalProxyTimeout() throws Exception {
+    Duration uncapped = read(Map.of(), "wait_ms", "50000").fetchRequest().limits().maxWait();
+    Duration capped = read(Map.of(), "wait_ms", "60000").fetchRequest().limits().maxWait();
 
-    assertThat(asked).isEqualTo(Duration.ofSeconds(50));
-    assertThat(longest).isEqualTo(Duration.ofSeconds(55));
+    assertThat(uncapped).isEqualTo(Duration.ofSeconds(50));
+    assertThat(capped).isEqualTo(Duration.ofSeconds(55));
   }
 
   @Test
-  void theLastIdMayStandInTheQuery() throws Exception {
-    assertThat(read(STREAM, "lastEventId", "7").fetchRequest().offset()).contains(7L);
+  void acceptsLastEventIdAsQueryParameter() throws Exception {
+    assertThat(read(SSE_HEADERS, "lastEventId", "7").fetchRequest().offset()).contains(7L);
     assertThat(
             read(Map.of("Accept", "text/event-stream", "Last-Event-ID", "9"), "lastEventId", "7")
                 .fetchRequest()

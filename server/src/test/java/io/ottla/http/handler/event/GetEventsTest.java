@@ -19,28 +19,28 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What a refusal becomes, by the form that was asked for. */
+/** Tests how read errors are reported in each response format. */
 class GetEventsTest {
-  /** Every read is refused. */
-  private record Refusing(ErrorCode code) implements GetEvents.Reads {
+  /** Fails every read with the given error code. */
+  private record FailingReads(ErrorCode code) implements GetEvents.EventReader {
     @Override
     public ServiceResult<FetchResult> fetch(FetchRequest request) {
-      return ServiceResult.rejected(code, "by the test");
+      return ServiceResult.rejected(code, "injected error");
     }
 
     @Override
-    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient caller) {
-      return ServiceResult.rejected(code, "by the test");
+    public ServiceResult<PollResult> poll(PollRequest request, WaitingClient client) {
+      return ServiceResult.rejected(code, "injected error");
     }
 
     @Override
     public ServiceResult<EventStream> stream(FetchRequest request) {
-      return ServiceResult.rejected(code, "by the test");
+      return ServiceResult.rejected(code, "injected error");
     }
 
     @Override
     public ServiceResult<EventStream> stream(PollRequest request) {
-      return ServiceResult.rejected(code, "by the test");
+      return ServiceResult.rejected(code, "injected error");
     }
   }
 
@@ -54,25 +54,25 @@ class GetEventsTest {
   }
 
   @Test
-  void aBrowserIsNotSentAwayForGoodByWhatPasses() throws Exception {
+  void retriableErrorOpensSseStreamSoThatBrowserReconnects() throws Exception {
     Reply reply =
-        new GetEvents(new Refusing(ErrorCode.NO_LEADER)).handle(request("text/event-stream"));
+        new GetEvents(new FailingReads(ErrorCode.NO_LEADER)).handle(request("text/event-stream"));
 
     assertThat(reply).isInstanceOf(Reply.Streamed.class);
     assertThat(reply.status()).isEqualTo(200);
   }
 
   @Test
-  void othersAreToldByTheStatus() {
+  void otherFormatsAndPermanentErrorsUseHttpStatus() {
     for (String accept : List.of("application/json", "application/x-ndjson")) {
       assertThatThrownBy(
-              () -> new GetEvents(new Refusing(ErrorCode.NO_LEADER)).handle(request(accept)))
+              () -> new GetEvents(new FailingReads(ErrorCode.NO_LEADER)).handle(request(accept)))
           .isInstanceOfSatisfying(
               ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(503));
     }
     assertThatThrownBy(
             () ->
-                new GetEvents(new Refusing(ErrorCode.TOPIC_NOT_FOUND))
+                new GetEvents(new FailingReads(ErrorCode.TOPIC_NOT_FOUND))
                     .handle(request("text/event-stream")))
         .isInstanceOfSatisfying(
             ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(404));

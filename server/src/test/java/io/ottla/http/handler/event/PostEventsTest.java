@@ -31,33 +31,38 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What the outcomes of events become, and what is asked of the use case. */
+/**
+ * Tests the requests that the handlers pass to the produce service, and how its results map to
+ * responses.
+ */
 class PostEventsTest {
-  private static final ServiceError LOST =
-      ServiceError.of(ErrorCode.NOT_COMMITTED, "by the test").possiblyAppended();
+  private static final ServiceError NOT_COMMITTED =
+      ServiceError.of(ErrorCode.NOT_COMMITTED, "injected error").possiblyAppended();
 
-  private final List<ProduceRequest> asked = new ArrayList<>();
+  private final List<ProduceRequest> requests = new ArrayList<>();
 
-  private RequestHandler json(ServiceResult<ProduceResult> answer) {
+  private RequestHandler jsonHandler(ServiceResult<ProduceResult> result) {
     return new PostEvents(
         (_, request) -> {
-          asked.add(request);
-          return answer;
+          requests.add(request);
+          return result;
         });
   }
 
-  private RequestHandler bytes(ServiceResult<ProduceResult> answer) {
+  private RequestHandler bytesHandler(ServiceResult<ProduceResult> result) {
     return new PostEventBytes(
         (_, request) -> {
-          asked.add(request);
-          return answer;
+          requests.add(request);
+          return result;
         });
   }
 
-  private static ServiceResult<ProduceResult> partly() {
+  private static ServiceResult<ProduceResult> partiallyCommitted() {
     return ServiceResult.ok(
         new ProduceResult(
-            "t", List.of(new EventResult.Committed(1, 18, 5), new EventResult.Failed(0, LOST))));
+            "t",
+            List.of(
+                new EventResult.Committed(1, 18, 5), new EventResult.Failed(0, NOT_COMMITTED))));
   }
 
   private static ServiceResult<ProduceResult> committed() {
@@ -80,17 +85,18 @@ class PostEventsTest {
   }
 
   private static String text(Reply reply) {
-    return ((Reply.Whole) reply).body().toString().stripTrailing();
+    return ((Reply.Buffered) reply).body().toString().stripTrailing();
   }
 
   @Test
-  void aBatchThatFailedPartlyIsA207() throws Exception {
+  void partiallyFailedBatchReturns207() throws Exception {
     String batch = "{\"topic\":\"t\",\"events\":[{\"value\":1},{\"value\":2}]}";
     String error =
         "{\"error\":{\"code\":\"not_committed\",\"retriable\":true,\"appended\":\"unknown\"}}";
 
-    Reply byEvent = json(partly()).handle(request(Map.of(), batch));
-    Reply byPartition = json(partly()).handle(request(Map.of("results", "partitions"), batch));
+    Reply byEvent = jsonHandler(partiallyCommitted()).handle(request(Map.of(), batch));
+    Reply byPartition =
+        jsonHandler(partiallyCommitted()).handle(request(Map.of("results", "partitions"), batch));
 
     assertThat(byEvent.status()).isEqualTo(207);
     assertThat(text(byEvent))
@@ -103,15 +109,17 @@ class PostEventsTest {
   }
 
   @Test
-  void whatIsNotCommittedIsA503ThatMayBeAppended() {
+  void uncommittedWriteReturns503WithUnknownOutcome() {
     for (RequestHandler handler :
-        List.of(json(ServiceResult.rejected(LOST)), bytes(ServiceResult.rejected(LOST)))) {
+        List.of(
+            jsonHandler(ServiceResult.rejected(NOT_COMMITTED)),
+            bytesHandler(ServiceResult.rejected(NOT_COMMITTED)))) {
       Map<String, String> query = handler instanceof PostEvents ? Map.of() : Map.of("topic", "t");
       ProblemException problem =
           catchThrowableOfType(
               ProblemException.class,
               () -> handler.handle(request(query, "{\"topic\":\"t\",\"value\":1}")));
-      Reply.Whole reply = Reply.problem(problem.problem());
+      Reply.Buffered reply = Reply.problem(problem.problem());
 
       assertThat(reply.status()).isEqualTo(503);
       assertThat(reply.headers()).containsEntry("Retry-After", "1");
@@ -122,20 +130,22 @@ class PostEventsTest {
   }
 
   @Test
-  void manySmallEventsTakeTheirMemoryBeforeTheyAreHandled() throws Exception {
-    MemoryPool little = new MemoryPool(100_000);
-    byte[] many = batch(1_000).getBytes(UTF_8);
-    byte[] few = batch(10).getBytes(UTF_8);
+  void reservesMemoryForManySmallEventsBeforeProducing() throws Exception {
+    MemoryPool smallPool = new MemoryPool(100_000);
+    byte[] largeBatch = batch(1_000).getBytes(UTF_8);
+    byte[] smallBatch = batch(10).getBytes(UTF_8);
 
     ProblemException problem =
         catchThrowableOfType(
-            ProblemException.class, () -> json(committed()).handle(request(many, little)));
+            ProblemException.class,
+            () -> jsonHandler(committed()).handle(request(largeBatch, smallPool)));
 
-    assertThat(asked).isEmpty();
+    assertThat(requests).isEmpty();
     assertThat(text(Reply.problem(problem.problem())))
         .contains("\"code\":\"overloaded\"", "\"retriable\":true", "\"appended\":false");
-    assertThat(little.tryReserve(99_000)).as("others have taken nearly all").isTrue();
-    assertThat(json(committed()).handle(request(few, little)).status()).isEqualTo(201);
+    assertThat(smallPool.tryReserve(99_000)).as("reservation of nearly the entire pool").isTrue();
+    assertThat(jsonHandler(committed()).handle(request(smallBatch, smallPool)).status())
+        .isEqualTo(201);
   }
 
   private static String batch(int events) {
@@ -145,14 +155,15 @@ class PostEventsTest {
   }
 
   private static Request request(byte[] body, MemoryPool memory) {
-    var held = new RequestMemory(new MemoryReservation(memory), MemoryReservation.unbounded());
+    var requestMemory =
+        new RequestMemory(new MemoryReservation(memory), MemoryReservation.unbounded());
     return new Request(
         List.of(),
         Map.of(),
         RequestHeaders.of(Map.of()),
         body,
         body.length,
-        held,
+        requestMemory,
         Principal.ANONYMOUS,
         WaitingClient.ALWAYS_CONNECTED,
         StreamLimit.NONE,
@@ -160,30 +171,30 @@ class PostEventsTest {
   }
 
   @Test
-  void theUsualTimeoutIsTenSeconds() throws Exception {
-    json(committed()).handle(request(Map.of(), "{\"topic\":\"t\",\"value\":1}"));
-    bytes(committed()).handle(request(Map.of("topic", "t"), "1"));
+  void defaultTimeoutIsTenSeconds() throws Exception {
+    jsonHandler(committed()).handle(request(Map.of(), "{\"topic\":\"t\",\"value\":1}"));
+    bytesHandler(committed()).handle(request(Map.of("topic", "t"), "1"));
 
-    assertThat(asked).extracting(ProduceRequest::timeout).containsOnly(Duration.ofSeconds(10));
+    assertThat(requests).extracting(ProduceRequest::timeout).containsOnly(Duration.ofSeconds(10));
   }
 
   @ParameterizedTest
   @CsvSource({"1, true", "60000, true", "0, false", "60001, false", "-1, false", "1.5, false"})
-  void aTimeoutIsFromOneMillisecondToAMinute(String timeout, boolean taken) {
+  void acceptsTimeoutFromOneMillisecondToOneMinute(String timeout, boolean accepted) {
     Map<String, String> query = Map.of("topic", "t", "timeout_ms", timeout);
-    for (RequestHandler handler : List.of(json(committed()), bytes(committed()))) {
-      asked.clear();
+    for (RequestHandler handler : List.of(jsonHandler(committed()), bytesHandler(committed()))) {
+      requests.clear();
 
-      Throwable refused =
+      Throwable exception =
           catchThrowableOfType(
               Exception.class, () -> handler.handle(request(query, "{\"value\":1}")));
 
-      assertThat(refused == null).isEqualTo(taken);
-      if (taken) {
-        assertThat(asked.getFirst().timeout())
+      assertThat(exception == null).isEqualTo(accepted);
+      if (accepted) {
+        assertThat(requests.getFirst().timeout())
             .isEqualTo(Duration.ofMillis(Long.parseLong(timeout)));
       } else {
-        assertThat(asked).isEmpty();
+        assertThat(requests).isEmpty();
       }
     }
   }

@@ -2,7 +2,7 @@ package io.ottla.http.handler.event;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.http.server.StreamTaker;
+import io.ottla.http.server.StreamBodyCapture;
 import io.ottla.platform.result.ErrorCode;
 import io.ottla.platform.result.ServiceError;
 import io.ottla.platform.result.ServiceResult;
@@ -16,14 +16,14 @@ import java.util.OptionalLong;
 import org.junit.jupiter.api.Test;
 
 class StreamedEventsTest {
-  /** Nothing happens for some time, and then it fails. */
-  private static final class Idle implements EventStream {
-    private final String place;
-    private int silences;
+  /** A stream that returns no events for a given number of polls, and then fails. */
+  private static final class IdleStream implements EventStream {
+    private final String cursor;
+    private int emptyPolls;
 
-    Idle(String place, int silences) {
-      this.place = place;
-      this.silences = silences;
+    IdleStream(String cursor, int emptyPolls) {
+      this.cursor = cursor;
+      this.emptyPolls = emptyPolls;
     }
 
     @Override
@@ -40,7 +40,7 @@ class StreamedEventsTest {
           new EventIds() {
             @Override
             public byte[] start() {
-              return place.getBytes(java.nio.charset.StandardCharsets.US_ASCII);
+              return cursor.getBytes(java.nio.charset.StandardCharsets.US_ASCII);
             }
 
             @Override
@@ -48,7 +48,7 @@ class StreamedEventsTest {
               throw new IllegalStateException("there are no events");
             }
           };
-      return silences-- > 0
+      return emptyPolls-- > 0
           ? ServiceResult.ok(new Chunk(List.of(), ids, List.of()))
           : ServiceResult.rejected(ServiceError.of(ErrorCode.TOPIC_NOT_FOUND, "gone"));
     }
@@ -60,22 +60,25 @@ class StreamedEventsTest {
     public void close() {}
   }
 
-  private static String taken(EventStream events, StreamFormat form) throws Exception {
-    String all = StreamTaker.all(new StreamedEvents(events, form));
-    return all.substring(0, all.indexOf("topic_not_found")).replaceAll("[^\n]*$", "");
+  private static String outputBeforeError(EventStream events, StreamFormat format)
+      throws Exception {
+    String output = StreamBodyCapture.capture(new StreamedEvents(events, format));
+    return output.substring(0, output.indexOf("topic_not_found")).replaceAll("[^\n]*$", "");
   }
 
   @Test
-  void linesShowThatTheConnectionLivesWhileNothingHappens() throws Exception {
-    assertThat(taken(new Idle("", 3), new NdjsonFormat(false, false))).isEqualTo("\n\n");
-    assertThat(taken(new Idle("", 3), new NdjsonFormat(true, false))).isEqualTo("\n\n");
-    assertThat(taken(new Idle("c", 2), new NdjsonFormat(true, false)))
+  void idleNdjsonStreamSendsKeepAlives() throws Exception {
+    assertThat(outputBeforeError(new IdleStream("", 3), new NdjsonFormat(false, false)))
+        .isEqualTo("\n\n");
+    assertThat(outputBeforeError(new IdleStream("", 3), new NdjsonFormat(true, false)))
+        .isEqualTo("\n\n");
+    assertThat(outputBeforeError(new IdleStream("c", 2), new NdjsonFormat(true, false)))
         .isEqualTo("{\"cursor\":\"c\"}\n{\"cursor\":\"c\"}\n");
   }
 
   @Test
-  void serverSentEventsDoSoToo() throws Exception {
-    assertThat(taken(new Idle("", 3), new SseFormat(false)))
+  void idleSseStreamSendsKeepAlives() throws Exception {
+    assertThat(outputBeforeError(new IdleStream("", 3), new SseFormat(false)))
         .startsWith("retry: 1000\n")
         .contains(":\n\n:\n\n");
   }

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.cluster.append.Event;
-import io.ottla.http.handler.upload.UploadChunks.Piece;
+import io.ottla.http.handler.upload.UploadChunks.Chunk;
 import io.ottla.platform.memory.MemoryPool;
 import io.ottla.platform.memory.MemoryReservation;
 import io.ottla.service.produce.ProduceStream.NumberedEvent;
@@ -19,28 +19,30 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(20)
 class UploadChunksTest {
   private static final int MEBIBYTE = 1024 * 1024;
-  private static final Duration LONG = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final NumberedEvent EVENT =
       new NumberedEvent(
           0, new Event(null, null, ByteBuffer.allocate(1), List.of(), Event.NO_TIMESTAMP));
 
-  private final MemoryPool shared = new MemoryPool(MEBIBYTE);
-  private final MemoryReservation memory = new MemoryReservation(shared);
-  private final UploadChunks pieces = new UploadChunks(memory);
+  private final MemoryPool pool = new MemoryPool(MEBIBYTE);
+  private final MemoryReservation reservation = new MemoryReservation(pool);
+  private final UploadChunks chunks = new UploadChunks(reservation);
 
   private static List<NumberedEvent> events(int count) {
     return Collections.nCopies(count, EVENT);
   }
 
-  /** Puts the same again and again, on a thread of its own; how often it has done so. */
-  private AtomicInteger putting(List<NumberedEvent> events, int bytes) {
+  /**
+   * Starts a thread that puts the same events 100 times, and returns a counter of completed puts.
+   */
+  private AtomicInteger startPutting(List<NumberedEvent> events, int bytes) {
     AtomicInteger puts = new AtomicInteger();
     Thread.ofVirtual()
         .start(
             () -> {
               try {
                 for (int i = 0; i < 100; i++) {
-                  pieces.put(events, bytes, 0);
+                  chunks.put(events, bytes, 0);
                   puts.incrementAndGet();
                 }
               } catch (InterruptedException e) {
@@ -51,83 +53,83 @@ class UploadChunksTest {
   }
 
   @Test
-  void aPieceHoldsAMebibyteAtMost() throws InterruptedException {
-    AtomicInteger puts = putting(events(1), 300_000);
+  void chunkIsLimitedToOneMebibyte() throws InterruptedException {
+    AtomicInteger puts = startPutting(events(1), 300_000);
     await().until(() -> puts.get() == 3);
 
-    int taken = 0;
-    while (taken < 100) {
-      Piece piece = pieces.take(LONG);
-      assertThat(piece.events()).hasSizeLessThanOrEqualTo(3);
-      taken += piece.events().size();
-      pieces.committed(piece);
+    int eventCount = 0;
+    while (eventCount < 100) {
+      Chunk chunk = chunks.take(TIMEOUT);
+      assertThat(chunk.events()).hasSizeLessThanOrEqualTo(3);
+      eventCount += chunk.events().size();
+      chunks.markCommitted(chunk);
     }
 
-    assertThat(taken).isEqualTo(100);
+    assertThat(eventCount).isEqualTo(100);
   }
 
   @Test
-  void aPieceHoldsSixteenThousandEventsAtMost() throws InterruptedException {
-    AtomicInteger puts = putting(events(1_000), 1);
+  void chunkIsLimitedToSixteenThousandEvents() throws InterruptedException {
+    AtomicInteger puts = startPutting(events(1_000), 1);
     await().until(() -> puts.get() == 16);
 
-    assertThat(pieces.take(LONG).events()).hasSize(16_000);
+    assertThat(chunks.take(TIMEOUT).events()).hasSize(16_000);
   }
 
   @Test
-  void anEventThatIsLargerIsAPieceByItself() throws InterruptedException {
-    AtomicInteger puts = putting(events(1), 5 * MEBIBYTE);
+  void oversizedEventGetsItsOwnChunk() throws InterruptedException {
+    AtomicInteger puts = startPutting(events(1), 5 * MEBIBYTE);
     await().until(() -> puts.get() == 1);
 
-    assertThat(pieces.take(LONG).events()).hasSize(1);
+    assertThat(chunks.take(TIMEOUT).events()).hasSize(1);
   }
 
   @Test
-  void whatWasPutBeforeTheEndIsTakenBeforeIt() throws InterruptedException {
-    pieces.put(events(2), 1, 0);
-    pieces.end(null);
+  void pendingEventsAreDrainedAfterEnd() throws InterruptedException {
+    chunks.put(events(2), 1, 0);
+    chunks.endInput(null);
 
-    assertThat(pieces.areOver()).isFalse();
-    assertThat(pieces.take(LONG).events()).hasSize(2);
-    assertThat(pieces.take(LONG)).isNull();
-    assertThat(pieces.areOver()).isTrue();
+    assertThat(chunks.isDrained()).isFalse();
+    assertThat(chunks.take(TIMEOUT).events()).hasSize(2);
+    assertThat(chunks.take(TIMEOUT)).isNull();
+    assertThat(chunks.isDrained()).isTrue();
   }
 
   @Test
-  void memoryIsGivenBackWhenThePieceIsCommitted() throws InterruptedException {
-    assertThat(memory.tryReserve(700_000)).isTrue();
-    assertThat(memory.tryReserve(700_000)).isFalse();
-    pieces.put(events(1), 1, 500_000);
-    pieces.release(200_000);
+  void releasesMemoryWhenChunkIsCommitted() throws InterruptedException {
+    assertThat(reservation.tryReserve(700_000)).isTrue();
+    assertThat(reservation.tryReserve(700_000)).isFalse();
+    chunks.put(events(1), 1, 500_000);
+    chunks.releaseAfterCommit(200_000);
 
-    Piece piece = pieces.take(LONG);
-    assertThat(shared.reservedBytes()).isEqualTo(700_000);
-    assertThat(pieces.isIdle()).isFalse();
-    pieces.committed(piece);
+    Chunk chunk = chunks.take(TIMEOUT);
+    assertThat(pool.reservedBytes()).isEqualTo(700_000);
+    assertThat(chunks.isIdle()).isFalse();
+    chunks.markCommitted(chunk);
 
-    assertThat(shared.reservedBytes()).isZero();
-    assertThat(pieces.isIdle()).isTrue();
+    assertThat(pool.reservedBytes()).isZero();
+    assertThat(chunks.isIdle()).isTrue();
   }
 
   @Test
-  void nobodyWaitsForACommitterThatHasStopped() throws InterruptedException {
-    AtomicInteger puts = putting(events(1), MEBIBYTE);
+  void stopUnblocksAllWaiters() throws InterruptedException {
+    AtomicInteger puts = startPutting(events(1), MEBIBYTE);
     await().until(() -> puts.get() == 1);
 
-    pieces.stop();
-    pieces.awaitIdle();
+    chunks.stop();
+    chunks.awaitIdle();
 
     await().until(() -> puts.get() == 100);
   }
 
   @Test
-  void aPieceThatNobodyWillCommitMayStillBeOnItsWay() throws InterruptedException {
-    pieces.put(events(1), 1, 0);
-    pieces.take(LONG);
+  void isNotIdleAfterStopWhileChunkIsUncommitted() throws InterruptedException {
+    chunks.put(events(1), 1, 0);
+    chunks.take(TIMEOUT);
 
-    pieces.stop();
+    chunks.stop();
 
-    pieces.awaitIdle(); // does not wait for ever
-    assertThat(pieces.isIdle()).as("its bytes may be written again").isFalse();
+    chunks.awaitIdle(); // must not block forever
+    assertThat(chunks.isIdle()).as("chunk may still be in flight").isFalse();
   }
 }

@@ -17,29 +17,29 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Deflate and zstd; {@link GunzipTest} has gzip. */
+/** Tests deflate and zstd decoding. {@link GzipDecoderTest} covers gzip. */
 class BodyDecoderTest {
   private static final byte[] TEXT =
       "some text, some text, and some more".repeat(20).getBytes(UTF_8);
 
   private final MemoryPool memory = new MemoryPool(32 << 20);
 
-  /** What clients send as deflate and as zstd. */
+  /** The formats that clients send under the content encodings {@code deflate} and {@code zstd}. */
   enum Format {
     ZLIB,
-    BARE_DEFLATE,
+    RAW_DEFLATE,
     ZSTD;
 
     byte[] encode(byte[] plain) throws IOException {
       ByteArrayOutputStream out = new ByteArrayOutputStream();
       if (this == ZSTD) {
-        // Written as a stream, so that the frame does not say how long it is.
+        // Use the streaming API, so that the frame header has no content size.
         try (var zstd = new ZstdOutputStreamNoFinalizer(out, 3)) {
           zstd.write(plain);
         }
         return out.toByteArray();
       }
-      Deflater deflater = new Deflater(6, this == BARE_DEFLATE);
+      Deflater deflater = new Deflater(6, this == RAW_DEFLATE);
       deflater.setInput(plain);
       deflater.finish();
       byte[] buffer = new byte[8_192];
@@ -52,113 +52,112 @@ class BodyDecoderTest {
   }
 
   private BodyDecoder decoder(Format format, ByteSource encoded) {
-    return format == Format.ZSTD ? new Unzstd(encoded, memory) : new Inflate(encoded);
+    return format == Format.ZSTD ? new ZstdDecoder(encoded, memory) : new DeflateDecoder(encoded);
   }
 
-  private byte[] decoded(Format format, byte[] encoded, Random random) throws ProblemException {
+  private byte[] decode(Format format, byte[] encoded, Random random) throws ProblemException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    try (BodyDecoder decoder = decoder(format, GunzipTest.inPieces(encoded, random))) {
+    try (BodyDecoder decoder = decoder(format, GzipDecoderTest.randomChunks(encoded, random))) {
       byte[] buffer = new byte[1 + random.nextInt(10_000)];
-      int read = 0;
-      while (read >= 0) {
-        out.write(buffer, 0, read);
-        read = decoder.read(buffer, 0, buffer.length);
+      int bytesRead = 0;
+      while (bytesRead >= 0) {
+        out.write(buffer, 0, bytesRead);
+        bytesRead = decoder.read(buffer, 0, buffer.length);
       }
     }
     return out.toByteArray();
   }
 
-  private String problem(Format format, byte[] encoded) {
+  private String errorCode(Format format, byte[] encoded) {
     return catchThrowableOfType(
-            ProblemException.class, () -> decoded(format, encoded, new Random(1)))
+            ProblemException.class, () -> decode(format, encoded, new Random(1)))
         .problem()
         .code();
   }
 
   @ParameterizedTest
   @EnumSource
-  void decodesWhateverTheSizesOfThePieces(Format format) throws IOException, ProblemException {
+  void decodesRegardlessOfChunkSizes(Format format) throws IOException, ProblemException {
     for (long seed = 1; seed <= 8; seed++) {
       Random random = new Random(seed);
       byte[] plain = new byte[random.nextInt(seed == 8 ? 3_000_000 : 200_000)];
       random.nextBytes(plain);
       Arrays.fill(plain, 0, plain.length / 2, (byte) 'x');
 
-      assertThat(decoded(format, format.encode(plain), random))
-          .as("seed %d", seed)
-          .isEqualTo(plain);
+      assertThat(decode(format, format.encode(plain), random)).as("seed %d", seed).isEqualTo(plain);
     }
     assertThat(memory.reservedBytes()).isZero();
   }
 
   @ParameterizedTest
   @EnumSource
-  void anEmptyBodyIsEmpty(Format format) throws ProblemException {
-    assertThat(decoded(format, new byte[0], new Random(1))).isEmpty();
+  void emptyBodyDecodesToNoBytes(Format format) throws ProblemException {
+    assertThat(decode(format, new byte[0], new Random(1))).isEmpty();
   }
 
   @ParameterizedTest
   @EnumSource
-  void refusesWhatIsCutOrFollowedByMore(Format format) throws IOException {
+  void rejectsTruncatedInputAndTrailingBytes(Format format) throws IOException {
     byte[] encoded = format.encode(TEXT);
-    String invalid = format == Format.ZSTD ? "invalid_zstd" : "invalid_deflate";
+    String invalidCode = format == Format.ZSTD ? "invalid_zstd" : "invalid_deflate";
 
     for (int size = 1; size < encoded.length; size++) {
-      assertThat(problem(format, Arrays.copyOf(encoded, size))).isEqualTo("body_incomplete");
+      assertThat(errorCode(format, Arrays.copyOf(encoded, size))).isEqualTo("body_incomplete");
     }
-    byte[] longer = Arrays.copyOf(encoded, encoded.length + 4);
-    longer[encoded.length] = 7;
-    assertThat(problem(format, longer)).isEqualTo(invalid);
-    assertThat(problem(format, "plain text as it is".getBytes(UTF_8))).isEqualTo(invalid);
+    byte[] withTrailingBytes = Arrays.copyOf(encoded, encoded.length + 4);
+    withTrailingBytes[encoded.length] = 7;
+    assertThat(errorCode(format, withTrailingBytes)).isEqualTo(invalidCode);
+    assertThat(errorCode(format, "plain text as it is".getBytes(UTF_8))).isEqualTo(invalidCode);
   }
 
   @Test
-  void severalZstdFramesAreOneBody() throws ProblemException {
+  void decodesConcatenatedZstdFrames() throws ProblemException {
     byte[] frame = Zstd.compress(TEXT);
-    byte[] twice = Arrays.copyOf(frame, 2 * frame.length);
-    System.arraycopy(frame, 0, twice, frame.length, frame.length);
+    byte[] twoFrames = Arrays.copyOf(frame, 2 * frame.length);
+    System.arraycopy(frame, 0, twoFrames, frame.length, frame.length);
 
-    assertThat(decoded(Format.ZSTD, twice, new Random(1))).hasSize(2 * TEXT.length);
+    assertThat(decode(Format.ZSTD, twoFrames, new Random(1))).hasSize(2 * TEXT.length);
   }
 
   @Test
-  void refusesAZstdWindowThatIsTooLarge() throws IOException {
+  void rejectsOversizedZstdWindow() throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (var zstd = new ZstdOutputStreamNoFinalizer(out, 3)) {
       zstd.setLong(24);
       zstd.write(TEXT);
     }
 
-    assertThat(problem(Format.ZSTD, out.toByteArray())).isEqualTo("invalid_zstd");
+    assertThat(errorCode(Format.ZSTD, out.toByteArray())).isEqualTo("invalid_zstd");
   }
 
   @Test
-  void aZstdWindowIsTakenFromTheMemoryForBodies() {
+  void reservesZstdWindowFromBodyMemoryPool() {
     byte[] encoded = Zstd.compress(new byte[12 << 20]);
-    MemoryPool little = new MemoryPool(1 << 20);
+    MemoryPool smallPool = new MemoryPool(1 << 20);
 
-    ProblemException refused =
+    ProblemException exception =
         catchThrowableOfType(
             ProblemException.class,
             () -> {
-              try (Unzstd decoder =
-                  new Unzstd(GunzipTest.inPieces(encoded, new Random(1)), little)) {
+              try (ZstdDecoder decoder =
+                  new ZstdDecoder(
+                      GzipDecoderTest.randomChunks(encoded, new Random(1)), smallPool)) {
                 byte[] buffer = new byte[64 * 1024];
                 while (decoder.read(buffer, 0, buffer.length) >= 0) {
-                  assertThat(little.reservedBytes()).isPositive();
+                  assertThat(smallPool.reservedBytes()).isPositive();
                 }
               }
             });
 
-    assertThat(refused.problem().code()).isEqualTo("overloaded");
-    assertThat(little.reservedBytes()).isZero();
+    assertThat(exception.problem().code()).isEqualTo("overloaded");
+    assertThat(smallPool.reservedBytes()).isZero();
   }
 
   @ParameterizedTest
   @EnumSource(names = {"ZLIB", "ZSTD"})
-  void refusesWhatIsBlownUp(Format format) throws IOException {
+  void rejectsDecompressionBomb(Format format) throws IOException {
     byte[] bomb = format.encode(new byte[90 << 20]);
 
-    assertThat(problem(format, bomb)).isEqualTo("body_too_large");
+    assertThat(errorCode(format, bomb)).isEqualTo("body_too_large");
   }
 }

@@ -10,27 +10,27 @@ import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
 class ForwardedResponseTest {
-  private static ForwardedResponse of(String head) throws IOException {
-    return new ForwardedResponse(new ByteArrayInputStream(head.getBytes(ISO_8859_1)));
+  private static ForwardedResponse parse(String headers) throws IOException {
+    return new ForwardedResponse(new ByteArrayInputStream(headers.getBytes(ISO_8859_1)));
   }
 
   @Test
-  void aNodeThatDoesNotLeadSaysSo() throws IOException {
-    assertThat(of("HTTP/1.1 503 x\r\nottla-not-leading: true\r\n\r\n").isNotLeading()).isTrue();
-    assertThat(of("HTTP/1.1 503 x\r\nRetry-After: 1\r\n\r\n").isNotLeading()).isFalse();
+  void detectsNotLeadingHeader() throws IOException {
+    assertThat(parse("HTTP/1.1 503 x\r\nottla-not-leading: true\r\n\r\n").isNotLeader()).isTrue();
+    assertThat(parse("HTTP/1.1 503 x\r\nRetry-After: 1\r\n\r\n").isNotLeader()).isFalse();
   }
 
   @Test
-  void anAnswerWhoseHeadEndsTooEarlyIsNone() {
-    for (String half : new String[] {"", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\nA: b"}) {
-      assertThatThrownBy(() -> of(half)).isInstanceOf(EOFException.class);
+  void rejectsTruncatedHeaders() {
+    for (String truncated : new String[] {"", "HTTP/1.1 200 OK\r\n", "HTTP/1.1 200 OK\r\nA: b"}) {
+      assertThatThrownBy(() -> parse(truncated)).isInstanceOf(EOFException.class);
     }
   }
 
   @Test
-  void aHeadWithoutAnEndIsNotKept() {
-    String endless = "HTTP/1.1 200 OK\r\n" + "a".repeat(100_000);
+  void rejectsOversizedHeaders() {
+    String unterminated = "HTTP/1.1 200 OK\r\n" + "a".repeat(100_000);
 
-    assertThatThrownBy(() -> of(endless)).hasMessageContaining("does not end");
+    assertThatThrownBy(() -> parse(unterminated)).hasMessageContaining("does not end");
   }
 }

@@ -1,0 +1,106 @@
+package io.ottla.http.wire.head;
+
+import io.ottla.http.problem.Problem;
+import io.ottla.http.problem.ProblemException;
+import io.ottla.platform.result.ServiceError;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** The media types of request bodies. Each route accepts a subset. */
+public enum MediaType {
+  /** One JSON document. */
+  JSON("application/json"),
+  /** One JSON value per line. */
+  NDJSON("application/x-ndjson"),
+  /** Arbitrary binary data. */
+  BYTES("application/octet-stream");
+
+  /**
+   * Media types by name. Two client defaults are treated as JSON, so that no explicit header is
+   * needed: {@code application/x-www-form-urlencoded} from {@code curl -d}, and {@code text/plain}
+   * from JavaScript's {@code fetch}. This does not enable cross-site form posts, because {@link
+   * HostCheck} rejects their origin.
+   */
+  private static final Map<String, MediaType> BY_NAME =
+      Map.of(
+          "",
+          JSON,
+          "application/json",
+          JSON,
+          "application/x-www-form-urlencoded",
+          JSON,
+          "text/plain",
+          JSON,
+          "application/x-ndjson",
+          NDJSON,
+          "application/ndjson",
+          NDJSON,
+          "application/jsonl",
+          NDJSON,
+          "application/x-jsonlines",
+          NDJSON,
+          "application/octet-stream",
+          BYTES,
+          "application/x-tar",
+          BYTES);
+
+  private final String wireName;
+
+  MediaType(String wireName) {
+    this.wireName = wireName;
+  }
+
+  /**
+   * Parses the media type of a body.
+   *
+   * @param contentType the {@code Content-Type} header; empty if absent, which means JSON
+   * @param accepted the media types that the route accepts
+   * @throws ProblemException with status 415 if the type or charset is not accepted
+   */
+  public static MediaType of(String contentType, Set<MediaType> accepted) throws ProblemException {
+    int semicolon = contentType.indexOf(';');
+    String name = (semicolon < 0 ? contentType : contentType.substring(0, semicolon)).trim();
+    MediaType mediaType = BY_NAME.get(name.toLowerCase(Locale.ROOT));
+    if (mediaType == null && name.endsWith("+json")) {
+      mediaType = JSON; // structured syntax suffix (RFC 6839)
+    }
+    if (mediaType == null || !accepted.contains(mediaType)) {
+      throw unsupported(
+          "Content-Type must be %s, but was %s. Set the header to match the body."
+              .formatted(
+                  formatNames(accepted),
+                  name.isEmpty() ? "missing" : ServiceError.abbreviate(name)));
+    }
+    if (semicolon >= 0 && mediaType != BYTES) {
+      checkCharset(contentType.substring(semicolon).toLowerCase(Locale.ROOT));
+    }
+    return mediaType;
+  }
+
+  private static String formatNames(Set<MediaType> accepted) {
+    StringBuilder names = new StringBuilder();
+    for (MediaType mediaType : new TreeSet<>(accepted)) {
+      names.append(names.isEmpty() ? "" : " or ").append(mediaType.wireName);
+    }
+    return names.toString();
+  }
+
+  private static void checkCharset(String parameters) throws ProblemException {
+    int charset = parameters.indexOf("charset=");
+    if (charset >= 0) {
+      String name = parameters.substring(charset + "charset=".length()).replace("\"", "").trim();
+      if (!name.startsWith("utf-8") && !name.startsWith("utf8") && !name.startsWith("us-ascii")) {
+        throw unsupported(
+            "Unsupported charset "
+                + ServiceError.abbreviate(name)
+                + ". Convert the body to UTF-8 and omit the charset.");
+      }
+    }
+  }
+
+  private static ProblemException unsupported(String detail) {
+    return new ProblemException(Problem.of(415, "unsupported_media_type", detail));
+  }
+}

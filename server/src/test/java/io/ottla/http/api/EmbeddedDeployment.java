@@ -1,0 +1,163 @@
+package io.ottla.http.api;
+
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.KafkaPorts;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.http.handler.metrics.KafkaStats;
+import io.ottla.http.server.HttpServer;
+import io.ottla.http.wire.head.AllowedOrigins;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.Tokens;
+import io.ottla.service.Services;
+import io.ottla.service.webhook.EndpointPolicy;
+import io.ottla.service.webhook.WebhookClient;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+
+/** An in-process, single-node deployment with an HTTP server on an ephemeral port. */
+final class EmbeddedDeployment implements AutoCloseable {
+  private final Deployment deployment;
+  private final Services services;
+  private final HttpServer server;
+
+  private EmbeddedDeployment(Deployment deployment, HttpServer.Config config) {
+    this.deployment = deployment;
+    this.services =
+        Services.of(
+            deployment,
+            InstantSource.system(),
+            new WebhookClient(new EndpointPolicy(true, List.of())));
+    this.server = HttpServer.start(config);
+    server.serve(services);
+  }
+
+  static EmbeddedDeployment open(Path dataDirectory) throws IOException {
+    return open(dataDirectory, DiskReserve.automatic());
+  }
+
+  static EmbeddedDeployment open(Path dataDirectory, DiskReserve reserve) throws IOException {
+    // Any client may manage tokens, so that the token routes can be tested like all others.
+    TokenFile tokens = new TokenFile(new SystemDisk(), dataDirectory.resolve("tokens.json"));
+    return open(
+        dataDirectory,
+        reserve,
+        new HttpServer.Config("127.0.0.1", 0)
+            .withSecurity(
+                new HttpServer.Security(
+                    AuthenticatorChain.OPEN,
+                    Optional.of(new Tokens(tokens, InstantSource.system())),
+                    Optional.empty(),
+                    AllowedOrigins.of("127.0.0.1"))));
+  }
+
+  /** Opens a deployment with the given security configuration. */
+  static EmbeddedDeployment open(Path dataDirectory, HttpServer.Security security)
+      throws IOException {
+    return open(
+        dataDirectory,
+        DiskReserve.automatic(),
+        new HttpServer.Config("127.0.0.1", 0).withSecurity(security));
+  }
+
+  private static EmbeddedDeployment open(
+      Path dataDirectory, DiskReserve reserve, HttpServer.Config config) throws IOException {
+    return new EmbeddedDeployment(
+        Deployment.open(
+            new Deployment.Config(
+                List.of(dataDirectory),
+                new ServerAddress("127.0.0.1", 8080, KafkaAddress.withoutDefaultPort("127.0.0.1")),
+                new SystemDisk(),
+                InstantSource.system(),
+                new BrokerSettings(
+                    replicationSettings(), 100, 50, Duration.ofMillis(50), Duration.ofMillis(50)),
+                reserve)),
+        config);
+  }
+
+  /**
+   * Returns the small test limits combined with the production election timeouts. With the test
+   * timeouts, a short stall on a busy machine triggers elections, and consumers lose their
+   * positions.
+   */
+  private static ReplicationSettings replicationSettings() {
+    ReplicationSettings production = ReplicationSettings.production();
+    ReplicationSettings tests = ReplicationSettings.forTests();
+    return new ReplicationSettings(
+        production.electionTimeoutMin(),
+        production.electionTimeoutMax(),
+        tests.firstElectionTimeoutMin(),
+        tests.firstElectionTimeoutMax(),
+        tests.journalSegmentBytes(),
+        tests.journalPreallocateBytes(),
+        tests.checkpointIntervalBytes(),
+        tests.checkpointInterval(),
+        tests.lagRetentionBytes(),
+        tests.lagRetentionEntries(),
+        tests.stallTimeout(),
+        tests.leaderBalanceInterval());
+  }
+
+  int port() {
+    return server.port();
+  }
+
+  /**
+   * Configures all existing clusters without Kafka ports. This fixture starts no Kafka listeners,
+   * so a cluster that requires them never becomes ready.
+   */
+  void disableKafkaPorts() {
+    deployment
+        .onlineClusters()
+        .forEach(cluster -> cluster.locator().ports().reconfigure(KafkaPorts.NONE));
+  }
+
+  /** Sets the Kafka protocol statistics that the server exports as metrics. */
+  void setKafkaStats(KafkaStats stats) {
+    server.registerKafkaStats(() -> stats);
+  }
+
+  void setPeerCertificateExpiry(Instant expiry) {
+    server.registerPeerCertificate(() -> expiry);
+  }
+
+  /**
+   * Returns the timestamp that a journal entry would get now. It may lag the wall clock by a
+   * millisecond.
+   */
+  long clusterTimeMs() {
+    return deployment.onlineClusters().getFirst().clock().millis();
+  }
+
+  /** Returns the number of in-flight requests, including streams. */
+  int inFlightRequests() {
+    return server.requestsInFlight();
+  }
+
+  Api api() {
+    return new Api(server::port);
+  }
+
+  /** Ends long polls and stops the HTTP server, which are the first steps of a shutdown. */
+  void stopListening() {
+    deployment.endLongPolls();
+    server.stop();
+  }
+
+  @Override
+  public void close() throws IOException {
+    stopListening();
+    services.close();
+    deployment.close();
+  }
+}

@@ -1,0 +1,247 @@
+package io.ottla.http.api;
+
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cluster.directory.space.DiskReserve;
+import io.ottla.cluster.listener.KafkaAddress;
+import io.ottla.cluster.listener.ServerAddress;
+import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.cluster.runtime.BrokerSettings;
+import io.ottla.cluster.runtime.Deployment;
+import io.ottla.http.server.HttpServer;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.service.Services;
+import io.ottla.service.webhook.EndpointPolicy;
+import io.ottla.service.webhook.WebhookClient;
+import io.ottla.testkit.FreePorts;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+
+/** An in-process, multi-node deployment in which each node has its own HTTP server. */
+final class EmbeddedNodes implements AutoCloseable {
+  /** Timeout for awaited conditions, long enough for a heavily loaded machine. */
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
+
+  private final Map<Integer, Node> running = new ConcurrentSkipListMap<>();
+  private final List<String> joinAddresses;
+  private final Map<Integer, Callable<Node>> launchers = new TreeMap<>();
+
+  private EmbeddedNodes(List<String> joinAddresses) {
+    this.joinAddresses = joinAddresses;
+  }
+
+  /** A running node. */
+  private record Node(Deployment deployment, Services services, HttpServer server) {
+    static Node open(
+        Path directory, List<String> joinAddresses, String address, InstantSource clock)
+        throws IOException {
+      HttpServer server = HttpServer.start(new HttpServer.Config("127.0.0.1", 0));
+      Deployment deployment =
+          Deployment.open(
+              new Deployment.Config(
+                  List.of(directory),
+                  new ServerAddress(
+                      "127.0.0.1", server.port(), KafkaAddress.withoutDefaultPort("127.0.0.1")),
+                  new SystemDisk(),
+                  clock,
+                  new BrokerSettings(
+                      ReplicationSettings.production(),
+                      100,
+                      50,
+                      Duration.ofMillis(50),
+                      Duration.ofMillis(50)),
+                  DiskReserve.automatic()),
+              () -> join(directory, joinAddresses, address, clock, server));
+      Services services =
+          Services.of(deployment, clock, new WebhookClient(new EndpointPolicy(true, List.of())));
+      server.serve(services);
+      return new Node(deployment, services, server);
+    }
+
+    private static Optional<Nodes> join(
+        Path directory,
+        List<String> joinAddresses,
+        String address,
+        InstantSource clock,
+        HttpServer server)
+        throws IOException {
+      try {
+        return Optional.of(
+            Nodes.open(
+                new NodeConfig(
+                    address,
+                    joinAddresses,
+                    Optional.empty(),
+                    "http://127.0.0.1:" + server.port(),
+                    List.of(directory),
+                    () -> "",
+                    new SystemDisk(),
+                    clock,
+                    ReplicationSettings.production(),
+                    NodeConfig.NodePolicy.DEFAULT),
+                () -> false,
+                server::setStartupStatus));
+      } catch (InterruptedException e) {
+        throw new IOException(e);
+      }
+    }
+
+    void close() throws IOException {
+      deployment.nodes().ifPresent(local -> local.quorum().stepDown());
+      deployment.endLongPolls();
+      server.stop();
+      services.close();
+      deployment.close();
+    }
+  }
+
+  /**
+   * Bootstraps a new deployment and blocks until all nodes have started.
+   *
+   * @param clocks one clock per node, which also determines the number of nodes
+   */
+  static EmbeddedNodes bootstrap(Path directory, InstantSource... clocks)
+      throws IOException, InterruptedException {
+    List<String> joinAddresses = freeAddresses(clocks.length);
+    EmbeddedNodes nodes = new EmbeddedNodes(joinAddresses);
+    // Virtual threads can deadlock here: Helidon takes a lock during class initialization, which
+    // pins every carrier thread.
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
+      List<Future<Node>> futures = new ArrayList<>();
+      for (int i = 0; i < clocks.length; i++) {
+        Path nodeDirectory = directory.resolve("node-" + (i + 1));
+        String address = joinAddresses.get(i);
+        InstantSource clock = clocks[i];
+        nodes.launchers.put(i + 1, () -> Node.open(nodeDirectory, joinAddresses, address, clock));
+        futures.add(executor.submit(nodes.launchers.get(i + 1)));
+      }
+      for (int i = 0; i < clocks.length; i++) {
+        nodes.running.put(i + 1, futures.get(i).get());
+      }
+    } catch (ExecutionException e) {
+      throw new IOException(e.getCause());
+    }
+    return nodes;
+  }
+
+  /** Returns unused loopback addresses, sorted in the order in which node ids are assigned. */
+  private static List<String> freeAddresses(int count) throws IOException {
+    List<String> addresses = new ArrayList<>();
+    for (int port : FreePorts.find(count)) {
+      addresses.add("127.0.0.1:" + port);
+    }
+    addresses.sort(null);
+    return addresses;
+  }
+
+  /** Returns an HTTP client for the given node. */
+  Api api(int node) {
+    return new Api(running.get(node).server()::port);
+  }
+
+  /** Creates a cluster with a broker on each node, and waits until all nodes are ready. */
+  void createCluster(String name) {
+    await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              int status = api(1).post("/cluster", "{\"name\":\"" + name + "\"}").status();
+              return status == 201 || status == 409; // 409 if an earlier response was lost
+            });
+    for (int node : running.keySet()) {
+      await().atMost(TIMEOUT).until(() -> api(node).get("/health/ready").status() == 200);
+    }
+  }
+
+  /** Returns the given node's view of the membership. */
+  Nodes nodes(int node) {
+    return running.get(node).deployment().nodes().orElseThrow();
+  }
+
+  /** Returns the controller's node id, spinning until a controller is elected. */
+  int controllerId() {
+    while (true) {
+      for (Map.Entry<Integer, Node> entry : running.entrySet()) {
+        if (entry.getValue().deployment().nodes().orElseThrow().quorum().isLeading()) {
+          return entry.getKey();
+        }
+      }
+      Thread.onSpinWait();
+    }
+  }
+
+  /** Transfers controller leadership to another node and returns that node's id. */
+  int moveController() {
+    int next = controllerId() % Math.min(3, running.size()) + 1;
+    moveControllerTo(next);
+    return next;
+  }
+
+  /** Transfers controller leadership to the given node and waits for the transfer to complete. */
+  void moveControllerTo(int node) {
+    await()
+        .atMost(TIMEOUT)
+        .pollDelay(Duration.ZERO)
+        .until(
+            () -> {
+              nodes(controllerId()).quorum().transferLeadershipTo(node);
+              return controllerId() == node;
+            });
+  }
+
+  Deployment deployment(int node) {
+    return running.get(node).deployment();
+  }
+
+  int port(int node) {
+    return running.get(node).server().port();
+  }
+
+  /** Restarts a stopped node. */
+  void start(int node) throws Exception {
+    running.put(node, launchers.get(node).call());
+  }
+
+  /** Starts an additional node and returns its id once it has joined. */
+  int addNode(Path directory) throws Exception {
+    int node = launchers.size() + 1;
+    String address = freeAddresses(1).getFirst();
+    launchers.put(
+        node,
+        () ->
+            Node.open(
+                directory.resolve("node-" + node), joinAddresses, address, InstantSource.system()));
+    start(node);
+    return node;
+  }
+
+  List<Integer> ids() {
+    return List.copyOf(running.keySet());
+  }
+
+  void stop(int node) throws IOException {
+    running.remove(node).close();
+  }
+
+  @Override
+  public void close() throws IOException {
+    for (int node : List.copyOf(running.keySet())) {
+      stop(node);
+    }
+  }
+}

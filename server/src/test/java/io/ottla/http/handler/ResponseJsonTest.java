@@ -1,0 +1,565 @@
+package io.ottla.http.handler;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.cluster.directory.identity.QuarantinedDirectory;
+import io.ottla.cluster.runtime.BrokerState;
+import io.ottla.cluster.runtime.OfflineCluster;
+import io.ottla.http.routing.Request;
+import io.ottla.http.routing.RequestHandler;
+import io.ottla.http.wire.head.RequestHeaders;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.service.admin.ClusterDescription;
+import io.ottla.service.admin.ClusterDescription.BrokerDescription;
+import io.ottla.service.admin.TopicDescription;
+import io.ottla.service.admin.TopicDescription.PartitionDescription;
+import io.ottla.service.admin.TopicDescription.ReplicaDescription;
+import io.ottla.service.admin.verification.CheckCursor;
+import io.ottla.service.admin.verification.ClusterCheck;
+import io.ottla.service.admin.verification.ClusterCheck.Damage;
+import io.ottla.service.admin.verification.ClusterCheck.PartitionCheck;
+import io.ottla.service.consumer.ConsumerDescription;
+import io.ottla.service.consumer.ConsumerMembership;
+import io.ottla.service.consumer.ConsumerSettings;
+import io.ottla.service.consumer.ConsumerSummary;
+import io.ottla.service.consumer.GroupDescription;
+import io.ottla.service.consumer.GroupDescription.MemberDescription;
+import io.ottla.service.consumer.GroupDescription.OwnedPartition;
+import io.ottla.service.consumer.GroupDescription.Summary;
+import io.ottla.service.consumer.GroupState;
+import io.ottla.service.consumer.offset.CommitResult.Committed;
+import io.ottla.service.consumer.offset.OffsetsResult;
+import io.ottla.service.consumer.offset.OffsetsResult.PartitionProgress;
+import io.ottla.service.consumer.offset.SeekResult;
+import io.ottla.service.consumer.poll.PollEvents.PollResult.NamedPartition;
+import io.ottla.service.monitoring.SummarizeGroups.GroupSummary;
+import io.ottla.service.monitoring.TopicSummary;
+import io.ottla.service.produce.DescribeProducers.RegisteredProducer;
+import io.ottla.state.group.model.MemberClient;
+import io.ottla.state.group.model.StartFrom;
+import io.ottla.state.metadata.CleanupPolicy;
+import io.ottla.state.metadata.Producer;
+import io.ottla.state.metadata.Topic;
+import io.ottla.state.metadata.TopicConfig;
+import io.ottla.storage.record.Compression;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalDouble;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+import java.util.UUID;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Verifies JSON response bodies byte for byte: field names and order, number and time formats, and
+ * omitted fields.
+ */
+class ResponseJsonTest {
+  private static final UUID ID = new UUID(1, 2);
+  private static final long CREATED_MS = 1_760_000_000_000L;
+  private static final NamedPartition LIKED_0 = new NamedPartition("liked", 0);
+  private static final NamedPartition LIKED_1 = new NamedPartition("liked", 1);
+  private static final ConsumerMembership MEMBERSHIP =
+      new ConsumerMembership(7, "g \"ü\" \\ 😀", 3, List.of(LIKED_0, LIKED_1), List.of(LIKED_1));
+  private static final PartitionProgress PROGRESS =
+      new PartitionProgress(
+          "liked", 0, OptionalLong.of(5), OptionalLong.of(4), 9, 5, OptionalLong.of(70));
+  private static final PartitionProgress NO_PROGRESS =
+      new PartitionProgress(
+          "liked", 1, OptionalLong.empty(), OptionalLong.empty(), 0, 0, OptionalLong.of(0));
+
+  private static String responseBody(RequestHandler handler) throws Exception {
+    Request request = new Request(List.of(), Map.of(), RequestHeaders.of(Map.of()), new byte[0], 0);
+    return ((Reply.Buffered) handler.handle(request)).body().toString();
+  }
+
+  private static String json(Record document) throws Exception {
+    return responseBody(_ -> Reply.json(200, document));
+  }
+
+  private static TopicDescription topic(double retentionHours, OptionalInt leader) {
+    return new TopicDescription(
+        ID,
+        "liked",
+        "c1",
+        new TopicConfig(
+            retentionHours, -1, 1 << 20, Compression.ZSTD, CleanupPolicy.COMPACT_AND_DELETE, 1000),
+        false,
+        CREATED_MS,
+        List.of(
+            new PartitionDescription(
+                0,
+                leader,
+                List.of(1, 2),
+                3,
+                1L << 40,
+                List.of(new ReplicaDescription(1, "c1/broker-1/topics/liked-0", 3, 9, 1024)))));
+  }
+
+  private static ClusterDescription cluster(
+      Optional<List<QuarantinedDirectory>> quarantined, Optional<List<TopicDescription>> topics) {
+    return new ClusterDescription(
+        ID,
+        "c1",
+        2,
+        0,
+        "little",
+        "c1",
+        3,
+        1.5,
+        List.of(
+            new BrokerDescription(
+                1,
+                "127.0.0.1",
+                8080,
+                OptionalInt.of(9092),
+                BrokerState.RUNNING,
+                "c1/broker-1",
+                Optional.empty(),
+                Optional.empty()),
+            new BrokerDescription(
+                2,
+                "127.0.0.1",
+                8080,
+                OptionalInt.empty(),
+                BrokerState.FAILED,
+                "c1/broker-2",
+                Optional.of("disk\n\t</b>é"),
+                Optional.empty())),
+        Optional.of("127.0.0.1:9092"),
+        CREATED_MS,
+        quarantined,
+        topics);
+  }
+
+  @Test
+  void serializesClusterList() throws Exception {
+    var unlisted =
+        new OfflineCluster(
+            "old", Optional.empty(), OfflineCluster.OfflineState.UNLISTED, "it is not listed");
+    var damaged =
+        new OfflineCluster(
+            "c2", Optional.of("c2"), OfflineCluster.OfflineState.DAMAGED, "its file is torn");
+    ClusterDescription online = cluster(Optional.empty(), Optional.empty());
+
+    assertThat(
+            json(
+                new ClusterRoutes.ClusterListJson(
+                    List.of(ClusterJson.of(online)),
+                    List.of(
+                        ClusterRoutes.OfflineClusterJson.of(unlisted),
+                        ClusterRoutes.OfflineClusterJson.of(damaged)))))
+        .isEqualTo(
+            """
+            {"clusters":[{"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
+            "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
+            "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
+            "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
+            "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
+            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z"}],\
+            "offline":[{"log_directory":"old","state":"unlisted","reason":"it is not listed"},\
+            {"log_directory":"c2","name":"c2","state":"damaged","reason":"its file is torn"}]}
+            """);
+    assertThat(json(new ClusterRoutes.ClusterListJson(List.of(), List.of())))
+        .isEqualTo(
+            """
+            {"clusters":[]}
+            """);
+  }
+
+  @Test
+  void serializesClusterWithTopics() throws Exception {
+    var quarantined =
+        new QuarantinedDirectory(
+            Path.of("/data/c1/broker-1.set-aside-1"),
+            Instant.ofEpochMilli(CREATED_MS + 120),
+            17,
+            "older-copy");
+
+    assertThat(
+            json(
+                ClusterJson.of(
+                    cluster(
+                        Optional.of(List.of(quarantined)),
+                        Optional.of(List.of(topic(168, OptionalInt.of(2))))))))
+        .isEqualTo(
+            """
+            {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
+            "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
+            "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
+            "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
+            "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
+            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z",\
+            "quarantined":[{"path":"/data/c1/broker-1.set-aside-1","since":"2025-10-09T08:53:20.120Z",\
+            "size_bytes":17,"reason":"older-copy"}],"topics":[{"name":"liked","partitions":[{"partition":0,\
+            "leader":2,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776}]}]}
+            """);
+    assertThat(json(ClusterJson.of(cluster(Optional.of(List.of()), Optional.of(List.of())))))
+        .isEqualTo(
+            """
+            {"durability":"little","cluster_id":"00000000-0000-0001-0000-000000000002","name":"c1","num_brokers":2,\
+            "replication_factor":2,"tolerated_failures":0,"log_directory":"c1","partitions":3,\
+            "retention_policies":1.5,"retention_hours":1.5,"retention_ms":5400000,"brokers":[{"id":1,\
+            "host":"127.0.0.1","port":8080,"kafka_port":9092,"state":"running","directory":"c1/broker-1"},{"id":2,\
+            "host":"127.0.0.1","port":8080,"state":"failed","directory":"c1/broker-2",\
+            "reason":"disk\\n\\t</b>é"}],"kafka":"127.0.0.1:9092","created_at":"2025-10-09T08:53:20Z","quarantined":[],"topics":[]}
+            """);
+  }
+
+  @Test
+  void serializesBrokerState() throws Exception {
+    BrokerDescription broker = cluster(Optional.empty(), Optional.empty()).brokers().getFirst();
+
+    assertThat(responseBody(_ -> ClusterRoutes.brokerStateReply(broker)))
+        .isEqualTo(
+            """
+            {"id":1,"state":"running"}
+            """);
+  }
+
+  @Test
+  void serializesReplicaCheck() throws Exception {
+    var damage = new Damage(2, Path.of("topics", "liked-0", "0.log"), 100, 50, 7, 9);
+    var partition =
+        new PartitionCheck(
+            "liked", 0, List.of(1, 2), List.of(3), 0, 9, 8, 700, List.of(2), List.of(damage));
+    var consistent =
+        new PartitionCheck("liked", 1, List.of(1), List.of(), 0, 9, 8, 700, List.of(), List.of());
+    var check =
+        new ClusterCheck(
+            "c1", List.of(partition, consistent), Optional.of(new CheckCursor("liked", 1, 1000)));
+
+    assertThat(json(CheckJson.of(check)))
+        .isEqualTo(
+            """
+            {"cluster":"c1","equal":false,"complete":false,"cursor":"liked/1/1000",\
+            "partitions":[{"topic":"liked","partition":0,"brokers":[1,2],"missing":[3],"start_offset":0,\
+            "end_offset":9,"compared_offsets":8,"compared_bytes":700,"equal":false,"differing":[2],\
+            "damaged":[{"broker":2,"file":"topics/liked-0/0.log","position_bytes":100,"length_bytes":50,\
+            "start_offset":7,"next_offset":9}]},{"topic":"liked","partition":1,"brokers":[1],"missing":[],\
+            "start_offset":0,"end_offset":9,"compared_offsets":8,"compared_bytes":700,"equal":true,\
+            "differing":[],"damaged":[]}]}
+            """);
+    assertThat(json(CheckJson.of(new ClusterCheck("c1", List.of(), Optional.empty()))))
+        .isEqualTo(
+            """
+            {"cluster":"c1","equal":true,"complete":true,"partitions":[]}
+            """);
+  }
+
+  @Test
+  void serializesTopics() throws Exception {
+    List<TopicDescription> topics =
+        List.of(topic(-1, OptionalInt.empty()), topic(1.0 / 3_600_000, OptionalInt.of(1)));
+
+    assertThat(json(new TopicRoutes.TopicListJson(topics.stream().map(TopicJson::of).toList())))
+        .isEqualTo(
+            """
+            {"topics":[{"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
+            "internal":false,"num_partitions":1,"retention_policies":-1,"retention_hours":-1,\
+            "retention_ms":-1,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
+            "cleanup_policy":"compact,delete","max_record_bytes":1000,\
+            "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z",\
+            "partitions":[{"partition":0,"leader":null,"replicas":[1,2],"start_offset":3,\
+            "end_offset":1099511627776,"replica_details":[{"broker":1,\
+            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]},\
+            {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
+            "internal":false,"num_partitions":1,"retention_policies":2.7777777777777776E-7,\
+            "retention_hours":2.7777777777777776E-7,"retention_ms":1,"retention_bytes":-1,\
+            "segment_bytes":1048576,"compression":"zstd","cleanup_policy":"compact,delete",\
+            "max_record_bytes":1000,\
+            "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z","partitions":[{"partition":0,\
+            "leader":1,"replicas":[1,2],"start_offset":3,"end_offset":1099511627776,\
+            "replica_details":[{"broker":1,"directory":"c1/broker-1/topics/liked-0","start_offset":3,\
+            "end_offset":9,"size_bytes":1024}]}]}]}
+            """);
+    assertThat(json(TopicJson.of(topic(168, OptionalInt.of(1)))))
+        .isEqualTo(
+            """
+            {"topic_id":"00000000-0000-0001-0000-000000000002","name":"liked","cluster":"c1",\
+            "internal":false,"num_partitions":1,"retention_policies":168,"retention_hours":168,\
+            "retention_ms":604800000,"retention_bytes":-1,"segment_bytes":1048576,"compression":"zstd",\
+            "cleanup_policy":"compact,delete","max_record_bytes":1000,\
+            "timestamp_type":"create_time","created_at":"2025-10-09T08:53:20Z",\
+            "partitions":[{"partition":0,"leader":1,"replicas":[1,2],"start_offset":3,\
+            "end_offset":1099511627776,"replica_details":[{"broker":1,\
+            "directory":"c1/broker-1/topics/liked-0","start_offset":3,"end_offset":9,"size_bytes":1024}]}]}
+            """);
+  }
+
+  @Test
+  void serializesGroupList() throws Exception {
+    var summary = new Summary("g", "c1", GroupState.BALANCING, 3, 2);
+
+    assertThat(
+            json(
+                new GroupRoutes.GroupListJson(
+                    Collections.nCopies(2, GroupRoutes.GroupEntryJson.of(summary)))))
+        .isEqualTo(
+            """
+            {"groups":[{"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2},\
+            {"group":"g","cluster":"c1","state":"balancing","generation":3,"members":2}]}
+            """);
+  }
+
+  @Test
+  void serializesTopicAndGroupSummaries() throws Exception {
+    var config =
+        new TopicConfig(-1, -1, 1 << 20, Compression.ZSTD, CleanupPolicy.COMPACT_AND_DELETE, 1000);
+    var topic = new Topic(ID, "liked", List.of(1, 2), config, CREATED_MS);
+    var measured =
+        new TopicSummary(
+            "c1",
+            topic,
+            OptionalLong.of(1L << 40),
+            OptionalLong.of(7),
+            OptionalLong.of(9),
+            OptionalDouble.of(200 / 10.01),
+            OptionalDouble.of(1 / 10.01));
+    var unknown =
+        new TopicSummary(
+            "c1",
+            topic,
+            OptionalLong.empty(),
+            OptionalLong.empty(),
+            OptionalLong.empty(),
+            OptionalDouble.empty(),
+            OptionalDouble.empty());
+    var group =
+        new GroupSummary(
+            new Summary("g", "c1", GroupState.EMPTY, 3, 0),
+            List.of("liked", "seen"),
+            OptionalLong.of(5),
+            OptionalLong.of(70),
+            List.of(3L, 4L),
+            900);
+
+    assertThat(
+            json(
+                new TopicRoutes.TopicSummaryListJson(
+                    List.of(TopicSummaryJson.of(measured), TopicSummaryJson.of(unknown)))))
+        .isEqualTo(
+            """
+            {"topics":[{"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
+            "internal":false,"num_partitions":2,"events":1099511627776,"size_bytes":7,"lag":9,\
+            "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":20,\
+            "read_per_second":0.1},\
+            {"name":"liked","cluster":"c1","topic_id":"00000000-0000-0001-0000-000000000002",\
+            "internal":false,"num_partitions":2,"events":null,"size_bytes":null,"lag":null,\
+            "cleanup_policy":"compact,delete","retention_ms":-1,"published_per_second":null,\
+            "read_per_second":null}]}
+            """);
+    assertThat(
+            json(
+                new GroupRoutes.GroupSummaryListJson(
+                    List.of(GroupRoutes.GroupSummaryJson.of(group)))))
+        .isEqualTo(
+            """
+            {"groups":[{"group":"g","cluster":"c1","state":"empty","generation":3,"members":0,\
+            "topics":["liked","seen"],"lag":5,"lag_ms":70,"recent_lags":[3,4],"idle_ms":900}]}
+            """);
+  }
+
+  @Test
+  void serializesGroupWithMembers() throws Exception {
+    var settings =
+        new ConsumerSettings(List.of("liked", "seen"), new StartFrom.Earliest(), 10_000, true);
+    var group =
+        new GroupDescription(
+            new Summary("g", "c1", GroupState.STABLE, 3, 2),
+            "ottla",
+            List.of(
+                new MemberDescription(
+                    "m-7",
+                    OptionalLong.of(7),
+                    KAFKA_CONSUMER.client(),
+                    true,
+                    CREATED_MS,
+                    settings,
+                    List.of(LIKED_0),
+                    List.of()),
+                new MemberDescription(
+                    "m-8",
+                    OptionalLong.empty(),
+                    MemberClient.UNKNOWN,
+                    false,
+                    CREATED_MS,
+                    settings,
+                    List.of(),
+                    List.of(LIKED_1))),
+            List.of(
+                new OwnedPartition(PROGRESS, OptionalLong.of(7)),
+                new OwnedPartition(NO_PROGRESS, OptionalLong.empty())),
+            5,
+            12);
+
+    assertThat(json(GroupJson.of(group)))
+        .isEqualTo(
+            """
+            {"group":"g","cluster":"c1","state":"stable","generation":3,"protocol":"ottla",\
+            "members":[{"member_id":"m-7","consumer_id":7,"client_id":"shop","address":"10.0.0.7",\
+            "active":true,"last_seen_at":"2025-10-09T08:53:20Z","topics":["liked","seen"],\
+            "session_timeout_ms":10000,"auto_commit":true,"assignment":[{"topic":"liked","partition":0}],\
+            "revoking":[]},{"member_id":"m-8","consumer_id":null,"client_id":null,"address":null,\
+            "active":false,"last_seen_at":"2025-10-09T08:53:20Z","topics":["liked","seen"],\
+            "session_timeout_ms":10000,"auto_commit":true,"assignment":[],"revoking":[{"topic":"liked",\
+            "partition":1}]}],"partitions":[{"topic":"liked","partition":0,"owner":7,"position":5,\
+            "committed":4,"end_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"owner":null,\
+            "position":null,"committed":null,"end_offset":0,"lag":0,"lag_ms":0}],"lag":5,"lag_ms":70,\
+            "offsets_topic":"__consumer_offsets","offsets_partition":12}
+            """);
+  }
+
+  private static final ConsumerSummary HTTP_CONSUMER =
+      new ConsumerSummary(
+          "7",
+          OptionalLong.of(7),
+          "g",
+          "c1",
+          "ottla",
+          MemberClient.UNKNOWN,
+          true,
+          CREATED_MS,
+          List.of("liked"),
+          2);
+
+  private static final ConsumerSummary KAFKA_CONSUMER =
+      new ConsumerSummary(
+          "m-8",
+          OptionalLong.empty(),
+          "g",
+          "c1",
+          "classic",
+          new MemberClient(Optional.of("shop"), Optional.of("10.0.0.7")),
+          false,
+          CREATED_MS,
+          List.of(),
+          0);
+
+  private static String consumerFrom(StartFrom from) throws Exception {
+    var settings = new ConsumerSettings(List.of("liked", "seen"), from, 10_000, false);
+    var consumer =
+        new ConsumerDescription("c1", CREATED_MS, Optional.of(settings), true, MEMBERSHIP);
+    return json(ConsumerJson.of(consumer));
+  }
+
+  @Test
+  void serializesConsumers() throws Exception {
+    var inactive = new ConsumerDescription("c1", CREATED_MS, Optional.empty(), false, MEMBERSHIP);
+
+    assertThat(consumerFrom(new StartFrom.Earliest()))
+        .isEqualTo(
+            """
+            {"consumer_id":7,"group":"g \\"ü\\" \\\\ 😀","cluster":"c1","topics":["liked","seen"],\
+            "from":"earliest","session_timeout_ms":10000,"auto_commit":false,"active":true,"generation":3,\
+            "assignment":[{"topic":"liked","partition":0},{"topic":"liked","partition":1}],\
+            "revoking":[{"topic":"liked","partition":1}],"created_at":"2025-10-09T08:53:20Z"}
+            """);
+    assertThat(consumerFrom(new StartFrom.Latest())).contains(",\"from\":\"latest\",");
+    assertThat(consumerFrom(new StartFrom.At(CREATED_MS)))
+        .contains(",\"from\":" + CREATED_MS + ",");
+    assertThat(json(ConsumerJson.of(inactive)))
+        .isEqualTo(
+            """
+            {"consumer_id":7,"group":"g \\"ü\\" \\\\ 😀","cluster":"c1","topics":[],"from":null,\
+            "session_timeout_ms":null,"auto_commit":null,"active":false,"generation":3,\
+            "assignment":[{"topic":"liked","partition":0},{"topic":"liked","partition":1}],\
+            "revoking":[{"topic":"liked","partition":1}],"created_at":"2025-10-09T08:53:20Z"}
+            """);
+    assertThat(
+            json(
+                new ConsumerRoutes.ConsumerListJson(
+                    Stream.of(HTTP_CONSUMER, KAFKA_CONSUMER)
+                        .map(ConsumerRoutes.ConsumerSummaryJson::of)
+                        .toList())))
+        .isEqualTo(
+            """
+            {"consumers":[{"member_id":"7","consumer_id":7,"group":"g","cluster":"c1","protocol":"ottla",\
+            "client_id":null,"address":null,"active":true,"last_seen_at":"2025-10-09T08:53:20Z",\
+            "topics":["liked"],"num_partitions":2},{"member_id":"m-8","consumer_id":null,"group":"g",\
+            "cluster":"c1","protocol":"classic","client_id":"shop","address":"10.0.0.7","active":false,\
+            "last_seen_at":"2025-10-09T08:53:20Z","topics":[],"num_partitions":0}]}
+            """);
+    assertThat(json(MEMBERSHIP))
+        .isEqualTo(
+            """
+            {"consumer_id":7,"group":"g \\"ü\\" \\\\ 😀","generation":3,"assignment":[{"topic":"liked",\
+            "partition":0},{"topic":"liked","partition":1}],"revoking":[{"topic":"liked","partition":1}]}
+            """);
+  }
+
+  @Test
+  void serializesOffsets() throws Exception {
+    var positions =
+        List.of(
+            new SeekResult.PartitionPosition("liked", 0, 5),
+            new SeekResult.PartitionPosition("liked", 1, 6));
+    var committed = List.of(new Committed("liked", 0, 5), new Committed("liked", 1, 6));
+
+    assertThat(json(new SeekResult(7, "g", positions)))
+        .isEqualTo(
+            """
+            {"consumer_id":7,"group":"g","positions":[{"topic":"liked","partition":0,"offset":5},\
+            {"topic":"liked","partition":1,"offset":6}]}
+            """);
+    assertThat(json(new OffsetRoutes.CommitJson(OptionalLong.of(7), "g", committed)))
+        .isEqualTo(
+            """
+            {"consumer_id":7,"group":"g","committed":[{"topic":"liked","partition":0,"offset":5},\
+            {"topic":"liked","partition":1,"offset":6}]}
+            """);
+    assertThat(json(new OffsetRoutes.CommitJson(OptionalLong.empty(), "g", List.of())))
+        .isEqualTo(
+            """
+            {"group":"g","committed":[]}
+            """);
+    assertThat(json(new OffsetsResult("g", List.of(PROGRESS, NO_PROGRESS))))
+        .isEqualTo(
+            """
+            {"group":"g","partitions":[{"topic":"liked","partition":0,"position":5,"committed":4,\
+            "end_offset":9,"lag":5,"lag_ms":70},{"topic":"liked","partition":1,"position":null,"committed":null,\
+            "end_offset":0,"lag":0,"lag_ms":0}]}
+            """);
+  }
+
+  @Test
+  void serializesProducers() throws Exception {
+    var producer = new Producer(12, "web-1", CREATED_MS);
+
+    assertThat(
+            json(
+                new ProducerRoutes.ProducerListJson(
+                    List.of(
+                        ProducerRoutes.ProducerEntryJson.of(
+                            new RegisteredProducer("c1", producer))))))
+        .isEqualTo(
+            """
+            {"producers":[{"producer_id":12,"name":"web-1","cluster":"c1",\
+            "created_at":"2025-10-09T08:53:20Z"}]}
+            """);
+    assertThat(json(new ProducerRoutes.ProducerJson(12, "web-1")))
+        .isEqualTo(
+            """
+            {"producer_id":12,"name":"web-1"}
+            """);
+  }
+
+  @Test
+  void serializesHealthStatus() throws Exception {
+    assertThat(responseBody(new HealthRoutes(List::of, List::of, List::of)::live))
+        .isEqualTo(
+            """
+            {"status":"live"}
+            """);
+    assertThat(responseBody(new HealthRoutes(List::of, List::of, List::of)::ready))
+        .isEqualTo(
+            """
+            {"status":"ready"}
+            """);
+  }
+}

@@ -1,0 +1,320 @@
+package io.ottla.http.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.helidon.webserver.CloseConnectionException;
+import io.ottla.cluster.membership.NodeConfig;
+import io.ottla.cluster.membership.Nodes;
+import io.ottla.http.json.JsonBuffer;
+import io.ottla.http.proxy.RequestForwarder;
+import io.ottla.http.routing.Route;
+import io.ottla.http.routing.Route.BodyHandler;
+import io.ottla.http.security.AddressLimit;
+import io.ottla.http.wire.body.BodyReader;
+import io.ottla.http.wire.head.MediaType;
+import io.ottla.http.wire.response.ForwardedResponse;
+import io.ottla.http.wire.response.Reply;
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.replication.api.ReplicationSettings;
+import io.ottla.replication.rpc.PeerConnection;
+import io.ottla.testkit.Api;
+import io.ottla.testkit.FreePorts;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests request forwarding to the controller, with three in-process nodes and no clusters. */
+class RequestForwardingTest {
+  private static final int NODE_COUNT = 3;
+
+  /** Connection limit per client address on each node. */
+  private static final int CONNECTIONS_PER_ADDRESS = 6;
+
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+
+  @TempDir private Path directory;
+
+  private final List<Nodes> nodes = new ArrayList<>();
+  private final List<HttpServer> servers = new ArrayList<>();
+
+  /** Ids of the nodes that handled a request, in order. */
+  private final List<Integer> handledBy = new CopyOnWriteArrayList<>();
+
+  @BeforeEach
+  void start() throws Exception {
+    List<String> joinAddresses = new ArrayList<>();
+    for (int port : FreePorts.find(NODE_COUNT)) {
+      joinAddresses.add("127.0.0.1:" + port);
+    }
+    joinAddresses.sort(null); // node ids are assigned in this order
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<Nodes>> futures =
+          joinAddresses.stream()
+              .map(address -> executor.submit(() -> open(address, joinAddresses)))
+              .toList();
+      for (Future<Nodes> future : futures) {
+        nodes.add(future.get());
+      }
+    }
+    for (Nodes node : nodes) {
+      HttpServer server = HttpServer.start(config(), routes(node));
+      server.enableForwarding(node);
+      servers.add(server);
+    }
+    Awaitility.await()
+        .atMost(TIMEOUT)
+        .until(() -> nodes.stream().allMatch(node -> node.quorum().controllerId().isPresent()));
+  }
+
+  private static HttpServer.Config config() {
+    HttpServer.Config defaults = new HttpServer.Config("127.0.0.1", 0);
+    HttpServer.ClientLimits limits = defaults.limits();
+    return new HttpServer.Config(
+        defaults.host(),
+        defaults.port(),
+        defaults.maxConnections(),
+        defaults.memory(),
+        defaults.onListenerFailure(),
+        new HttpServer.ClientLimits(
+            limits.maxStreams(),
+            AddressLimit.of(CONNECTIONS_PER_ADDRESS, List.of()),
+            limits.streamsPerAddress(),
+            limits.maxBodyBytes(),
+            limits.requestTimeout(),
+            limits.writeTimeout(),
+            limits.idleTimeout()),
+        defaults.security());
+  }
+
+  private Nodes open(String address, List<String> joinAddresses)
+      throws IOException, InterruptedException {
+    Path nodeDirectory = Files.createDirectory(directory.resolve(address.replace(':', '-')));
+    return Nodes.open(
+        new NodeConfig(
+            address,
+            joinAddresses,
+            Optional.empty(),
+            "http://" + address,
+            List.of(nodeDirectory),
+            () -> "",
+            new SystemDisk(),
+            InstantSource.system(),
+            ReplicationSettings.production(),
+            NodeConfig.NodePolicy.DEFAULT),
+        () -> false,
+        _ -> {});
+  }
+
+  /**
+   * Returns the test routes. Requests to {@code /events} are handled, but the controller steps down
+   * and the response is lost.
+   */
+  private RouteTable routes(Nodes node) {
+    return new RouteTable(
+        List.of(
+            Route.of("GET", "/who", _ -> handle(node)),
+            Route.of("GET", "/events", _ -> dropResponse(node)).withSideEffects(),
+            Route.of("GET", "/slow", _ -> handleAfterLosingLeadership(node)),
+            Route.of(
+                "POST",
+                "/events",
+                Map.of(
+                    MediaType.JSON,
+                    new BodyHandler.Buffered(
+                        request -> dropResponse(node), BodyReader.MAX_BODY_BYTES)))));
+  }
+
+  private Reply handle(Nodes node) {
+    handledBy.add(node.members().id());
+    return Reply.json(200, new JsonBuffer(8).number(node.members().id()));
+  }
+
+  /**
+   * Responds only after another node has become the controller. Steps down repeatedly because this
+   * node may be re-elected.
+   */
+  private Reply handleAfterLosingLeadership(Nodes node) {
+    Awaitility.await()
+        .atMost(TIMEOUT)
+        .until(
+            () -> {
+              node.quorum().stepDown();
+              return node.quorum().controllerId().stream()
+                  .anyMatch(controller -> controller != node.members().id());
+            });
+    return handle(node);
+  }
+
+  private Reply dropResponse(Nodes node) {
+    handledBy.add(node.members().id());
+    node.quorum().stepDown();
+    throw new CloseConnectionException("Injected response loss.");
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    for (HttpServer server : servers) {
+      server.stop();
+    }
+    for (Nodes node : nodes) {
+      node.close();
+    }
+  }
+
+  private int controllerId() {
+    return nodes.getFirst().quorum().controllerId().orElseThrow();
+  }
+
+  private int followerId() {
+    return controllerId() % NODE_COUNT + 1;
+  }
+
+  private Api api(int node) {
+    return new Api(URI.create("http://127.0.0.1:" + servers.get(node - 1).port()));
+  }
+
+  @Test
+  void controllerHandlesRequestsSentToAnyNode() throws Exception {
+    for (int node = 1; node <= NODE_COUNT; node++) {
+      try (Api api = api(node)) {
+        Awaitility.await()
+            .atMost(TIMEOUT)
+            .until(
+                () -> {
+                  int controller = controllerId();
+                  Api.Reply reply = api.get("/who");
+                  return reply.status() == 200 && reply.body().asInt() == controller;
+                });
+      }
+    }
+  }
+
+  @Test
+  void addressConnectionLimitAppliesPerNode() throws Exception {
+    List<RawHttp> connections = new ArrayList<>();
+    try {
+      for (HttpServer server : servers) {
+        for (int i = 0; i < CONNECTIONS_PER_ADDRESS; i++) {
+          RawHttp http =
+              new RawHttp(
+                  new Socket(
+                      InetAddress.getLoopbackAddress(),
+                      server.port(),
+                      InetAddress.ofLiteral("127.0.0.3"),
+                      0));
+          connections.add(http);
+
+          RawHttp.Response response =
+              http.send("GET /who HTTP/1.1\r\nHost: localhost\r\n\r\n").readUntilIdle().only();
+
+          assertThat(response.status()).isEqualTo(200);
+        }
+      }
+    } finally {
+      for (RawHttp http : connections) {
+        http.close();
+      }
+    }
+  }
+
+  /**
+   * Otherwise, a request could loop forever between nodes that each consider another to be the
+   * controller.
+   */
+  @Test
+  void requestIsForwardedOnlyOnce() throws Exception {
+    int thirdNode = 6 - controllerId() - followerId();
+    try (PeerConnection connection =
+            nodes.get(thirdNode - 1).transport().open(followerId(), RequestForwarder.SERVICE);
+        RawHttp http = new RawHttp(connection.socket())) {
+      DataOutputStream clientInfo = new DataOutputStream(connection.socket().getOutputStream());
+      clientInfo.writeByte(4);
+      clientInfo.write(InetAddress.getLoopbackAddress().getAddress());
+      clientInfo.writeShort(80);
+      clientInfo.writeShort(0); // no TLS, no certificates
+
+      RawHttp.Response response =
+          http.send("GET /who HTTP/1.1\r\nHost: localhost\r\n\r\n").readUntilIdle().only();
+
+      assertThat(response.status()).isEqualTo(503);
+      assertThat(response.header(ForwardedResponse.NOT_LEADER_HEADER)).isEqualTo("true");
+      assertThat(handledBy).isEmpty();
+    }
+  }
+
+  /**
+   * The request is sent in one write, so the forwarding node still has all of it buffered when the
+   * response is lost.
+   */
+  @Test
+  void publishWithLostResponseReportsUnknownOutcomeAndIsNotRetried() throws Exception {
+    int controller = controllerId();
+
+    RawHttp.Response response =
+        RawHttp.exchange(
+                servers.get(followerId() - 1).port(),
+                "POST /events HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+                    + "Content-Length: 2\r\n\r\n{}")
+            .only();
+
+    assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body()).contains("\"appended\":\"unknown\"");
+    assertThat(handledBy).containsExactly(controller);
+  }
+
+  /**
+   * The first attempt may still supersede the consumer's next poll, so the failure must be reported
+   * to the client.
+   */
+  @ParameterizedTest
+  @CsvSource({"?topic=t&group=g,''", "?consumer_id=7&cursor=c,''", "'',{\"group\":\"g\"}"})
+  void pollWithLostResponseReportsUnknownOutcomeAndIsNotRetried(String query, String body)
+      throws Exception {
+    int controller = controllerId();
+
+    RawHttp.Response response =
+        RawHttp.exchange(
+                servers.get(followerId() - 1).port(),
+                "GET /events%s HTTP/1.1\r\nHost: localhost\r\nContent-Length: %d\r\n\r\n%s"
+                    .formatted(query, body.length(), body))
+            .only();
+
+    assertThat(response.status()).isEqualTo(503);
+    assertThat(response.body()).contains("\"code\":\"not_committed\"");
+    assertThat(handledBy).containsExactly(controller);
+  }
+
+  /** The new controller may have accepted events that are missing from this response. */
+  @Test
+  void formerControllerDiscardsItsResponse() throws Exception {
+    int controller = controllerId();
+    try (Api api = api(controller)) {
+      Api.Reply reply = api.get("/slow");
+
+      assertThat(reply.status()).isEqualTo(503);
+      assertThat(reply.body().path("code").asString()).isEqualTo("no_leader");
+      assertThat(handledBy).containsExactly(controller);
+    }
+  }
+}
