@@ -21,14 +21,14 @@ final class KafkaAuditBridge {
   private KafkaAuditBridge() {}
 
   /** Returns an entry of the audit log, with the status that HTTP would have. */
-  static AuditEntry entry(Audit.AuditNote noted) {
-    boolean isDenied = noted.outcome() == Audit.AuditOutcome.DENIED;
+  static AuditEntry entry(Audit.Entry noted) {
+    boolean isDenied = noted.outcome() == Audit.Outcome.DENIED;
     return new AuditEntry(
         Instant.now().truncatedTo(ChronoUnit.MILLIS),
         isDenied ? AuditEntry.AuditKind.DENIED : AuditEntry.AuditKind.CHANGED,
-        noted.caller().map(Principal::name).orElse(UNKNOWN),
-        noted.caller().map(Principal::credentialId).orElse(UNKNOWN),
-        noted.client().getHostAddress(),
+        noted.principal().map(Principal::name).orElse(UNKNOWN),
+        noted.principal().map(Principal::credentialId).orElse(UNKNOWN),
+        noted.clientAddress().getHostAddress(),
         PROTOCOL,
         noted.api(),
         noted.fields(),
@@ -43,13 +43,13 @@ final class KafkaAuditBridge {
   static KafkaStats numbers(KafkaServer server) {
     return new KafkaStats(
         server.openConnections(),
-        server.counts().refusedConnections(),
+        server.counts().rejectedConnections(),
         server.counts().apis().entrySet().stream()
             .map(
                 api ->
                     new KafkaStats.ApiStats(
                         api.getKey(),
-                        api.getValue().nanos(),
+                        api.getValue().latencyNanos(),
                         api.getValue().errors().entrySet().stream()
                             .collect(
                                 Collectors.toMap(

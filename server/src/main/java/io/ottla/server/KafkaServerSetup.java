@@ -85,7 +85,7 @@ final class KafkaServerSetup implements AutoCloseable {
         protection.security().tls(),
         connections,
         http.requestPool(),
-        KafkaServer.KafkaTimeouts.USUAL,
+        KafkaServer.Timeouts.DEFAULT,
         noted -> http.audit(KafkaAuditBridge.entry(noted)));
   }
 

@@ -5,53 +5,55 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * A row of the table of APIs. Immutable.
+ * The definition of a supported Kafka API: its versions, request size limit and handler. Immutable.
  *
- * @param <T> the generated class of the requests, which {@code key} has to belong to
- * @param lowest the lowest version that is answered
- * @param highest the highest version that is answered
- * @param maxFrameBytes the size of the largest request
+ * @param <T> the generated request class, which must match {@code key}
+ * @param minVersion the lowest supported version, inclusive
+ * @param maxVersion the highest supported version, inclusive
+ * @param maxFrameBytes the maximum request size
  */
 public record Api<T extends ApiMessage>(
-    ApiKeys key, short lowest, short highest, int maxFrameBytes, Handler<T> handler) {
-  /** The size of the largest request that has neither records nor data of groups. */
+    ApiKeys key, short minVersion, short maxVersion, int maxFrameBytes, Handler<T> handler) {
+  /** Size limit in bytes for requests without records or group metadata. */
   public static final int SMALL = 1 << 20;
 
-  /** The size of the largest request with data of groups or many topics. */
+  /** Size limit in bytes for requests with group metadata or many topics. */
   public static final int MEDIUM = 4 << 20;
 
-  /** The size of the largest request with records. */
+  /** Size limit in bytes for requests with records. */
   public static final int LARGE = 16 << 20;
 
-  /** Checks that the versions are ones that the generated classes know. */
+  /** Validates that the generated classes support the version range. */
   public Api {
-    if (lowest > highest || lowest < key.oldestVersion() || highest > key.latestVersion(true)) {
+    if (minVersion > maxVersion
+        || minVersion < key.oldestVersion()
+        || maxVersion > key.latestVersion(true)) {
       throw new IllegalArgumentException(
-          "%s has no versions %d to %d".formatted(key, lowest, highest));
+          "%s does not support versions %d to %d".formatted(key, minVersion, maxVersion));
     }
   }
 
-  /** Creates a row. */
+  /** Defines an API. */
   public static <T extends ApiMessage> Api<T> of(
-      ApiKeys key, int lowest, int highest, int maxFrameBytes, Handler<T> handler) {
-    return new Api<>(key, (short) lowest, (short) highest, maxFrameBytes, handler);
+      ApiKeys key, int minVersion, int maxVersion, int maxFrameBytes, Handler<T> handler) {
+    return new Api<>(key, (short) minVersion, (short) maxVersion, maxFrameBytes, handler);
   }
 
   /**
-   * Creates the row of a small request whose answer tells what is there, and commits nothing. A
-   * leader that was paused or cut off would answer from the past, so it has to prove its lead
-   * first.
+   * Defines a read-only API with the {@link #SMALL} size limit. A paused or partitioned leader
+   * could return stale data, so leadership is confirmed before the handler runs. If that fails, the
+   * connection is closed.
    */
   public static <T extends ApiMessage> Api<T> ofRead(
-      ApiKeys key, int lowest, int highest, Handler<T> handler) {
+      ApiKeys key, int minVersion, int maxVersion, Handler<T> handler) {
     return of(
         key,
-        lowest,
-        highest,
+        minVersion,
+        maxVersion,
         SMALL,
         call ->
-            call.seat().cluster().confirmLeaders(Duration.ZERO)
+            call.broker().cluster().confirmLeaders(Duration.ZERO)
                 ? handler.handle(call)
-                : new Response.Close("this node cannot prove that it still leads"));
+                : new Response.Close("this node cannot confirm its leadership"));
   }
 }

@@ -5,22 +5,22 @@ import io.ottla.service.Services;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * One request of Kafka's protocol. Used by the thread of its connection.
+ * A Kafka request with its context. Used by the connection's thread.
  *
- * @param <T> the generated class of the request
- * @param version the version of the request, which is also that of the answer
- * @param body the parsed request. Byte fields are parts of the received frame, which is not reused
- * @param seat the broker that the client has asked
+ * @param <T> the generated request class
+ * @param version the API version of both the request and the response
+ * @param body the parsed request. Byte fields are slices of the request frame, which is not reused
+ * @param broker the broker that received the request
  */
 public record Call<T extends ApiMessage>(
-    short version, T body, ListenerBroker seat, Client client) {
-  /** The use cases of the deployment. */
-  public Services useCases() {
-    return client.useCases();
+    short version, T body, ListenerBroker broker, Client client) {
+  /** Returns the deployment's services. */
+  public Services services() {
+    return client.services();
   }
 
-  /** The rights of the caller, which use cases take as an argument. */
-  public Permissions rights() {
+  /** Returns the principal's permissions, to be passed to services. */
+  public Permissions permissions() {
     return client.principal().permissions();
   }
 }

@@ -7,36 +7,39 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * The client that sends a request. Used by the thread of its connection.
+ * The sender of a request, and its per-connection state. Used by the connection's thread.
  *
- * @param id the name that the client gives itself; may be empty, and says nothing about who it is
- * @param principal who has authenticated on the connection
- * @param batches what the connection has shown of the order of its batches
- * @param refusals the connection's batches that are to be sent again; used when answers are written
- * @param session the connection's share session; empty while it has none
+ * @param id the client id from the request header; may be empty, and is not authenticated
+ * @param principal the principal authenticated on the connection
+ * @param oldestBatches tracks the order of the batches received on the connection
+ * @param rejectedBatches tracks the batches that the client must retry; used when responses are
+ *     written
+ * @param session the connection's share session, if any
  */
 public record Client(
     String id,
     InetAddress address,
     Principal principal,
-    Services useCases,
-    OldestBatches batches,
-    RefusedBatches refusals,
+    Services services,
+    OldestBatchTracker oldestBatches,
+    RejectedBatchTracker rejectedBatches,
     AtomicReference<Optional<ConnectionSession>> session) {
-  /** State that ends with its connection. */
+  /** A session that ends when its connection closes. */
   public interface ConnectionSession {
+
+    /** Ends the session and releases its resources. */
     void end();
   }
 
-  /** Creates a client that has sent no batch. */
-  public Client(String id, InetAddress address, Principal principal, Services useCases) {
+  /** Creates a client with no batch history and no share session. */
+  public Client(String id, InetAddress address, Principal principal, Services services) {
     this(
         id,
         address,
         principal,
-        useCases,
-        new OldestBatches(),
-        new RefusedBatches(),
+        services,
+        new OldestBatchTracker(),
+        new RejectedBatchTracker(),
         new AtomicReference<>(Optional.empty()));
   }
 }

@@ -4,15 +4,15 @@ import io.ottla.platform.result.ErrorCode;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Kafka's error codes for the refusals of use cases. A code that clients answer by a repetition is
- * used only where the same request may succeed later.
+ * Maps service error codes to Kafka errors. A retriable Kafka error is used only where the same
+ * request may succeed later.
  */
 public final class ErrorCodes {
   private ErrorCodes() {}
 
   /**
-   * Returns the error for a refusal. Requests to produce, to fetch and of groups have errors of
-   * their own for the cases in which clients look for another broker.
+   * Returns the default Kafka error for a code. The produce, fetch and group handlers use their own
+   * errors where the client must find another broker.
    */
   public static Errors of(ErrorCode code) {
     return switch (code) {

@@ -3,16 +3,16 @@ package io.ottla.kafka.request;
 import org.apache.kafka.common.protocol.ApiMessage;
 
 /**
- * Answers the requests of one API. Thread-safe.
+ * Handles the requests of one Kafka API. Implementations must be thread-safe.
  *
- * @param <T> the generated class of its requests
+ * @param <T> the generated request class
  */
 @FunctionalInterface
 public interface Handler<T extends ApiMessage> {
   /**
-   * Answers a request. May block: the connection reads its next request only afterwards.
+   * Handles a request. May block; the connection does not read its next request until this returns.
    *
-   * @throws InterruptedException if the server stops; the connection is closed
+   * @throws InterruptedException if the server is stopping, in which case the connection is closed
    */
   Response handle(Call<T> call) throws InterruptedException;
 }

@@ -6,35 +6,36 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The broker for which a port answers. Kafka's clients connect to each broker of a cluster, and
- * expect each to answer only for what it leads. Immutable.
+ * The broker that a listener represents. Kafka clients connect to each broker separately, and
+ * expect it to serve only the partitions and groups that it is the leader of. Immutable.
  *
- * @param brokerId the number by which clients know the broker, from 1
+ * @param brokerId the broker id advertised to clients, starting at 1
  */
 public record ListenerBroker(ServingCluster cluster, int brokerId) {
 
-  /** Returns the leader of a data group; empty while there is none that accepts entries. */
+  /** Returns the leader of a data group, or empty if no leader is ready to accept entries. */
   public Optional<Leadership> leaderOf(int dataGroup) {
     return cluster.advertisedLeader(dataGroup);
   }
 
   /**
-   * Returns whether another node leads the cluster. Then only the brokers there can change it, and
-   * clients have to go there.
+   * Returns whether the cluster's controller is on another node. If so, clients must send metadata
+   * changes to a broker on that node.
    */
-  public boolean isLedElsewhere() {
+  public boolean isControllerRemote() {
     return cluster
         .kafkaEndpoints()
         .filter(
-            all -> {
-              OptionalInt leader = all.controller();
-              return leader.isPresent() && !all.runningLocalBrokers().contains(leader.getAsInt());
+            endpoints -> {
+              OptionalInt controller = endpoints.controller();
+              return controller.isPresent()
+                  && !endpoints.runningLocalBrokers().contains(controller.getAsInt());
             })
         .isPresent();
   }
 
-  /** Returns whether this broker leads a data group now. */
-  public boolean leads(int dataGroup) {
+  /** Returns whether this broker is currently the leader of the data group. */
+  public boolean isLeaderOf(int dataGroup) {
     return leaderOf(dataGroup).filter(leader -> leader.brokerId() == brokerId).isPresent();
   }
 }

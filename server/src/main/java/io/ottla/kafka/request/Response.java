@@ -2,50 +2,52 @@ package io.ottla.kafka.request;
 
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** The response to a request. */
+/** A handler's result, which determines what the connection sends to the client, and when. */
 public sealed interface Response {
   /**
-   * The answer.
+   * A response that is ready to be written.
    *
-   * @param written called once, when the answer has been written or will never be. The bytes that
-   *     the answer refers to may be used again from then on
+   * @param onComplete called once, after the response has been written or discarded. The buffers
+   *     that it references may then be reused
    */
-  record Ready(AbstractResponse body, Runnable written) implements Response {
-    /** Creates an answer that refers to no bytes that are used again. */
+  record Ready(AbstractResponse body, Runnable onComplete) implements Response {
+    /** Creates a response that has no buffers to release. */
     public Ready(AbstractResponse body) {
       this(body, () -> {});
     }
   }
 
   /**
-   * An answer that is still being made, so that the connection may read its next request. Requests
-   * to produce are answered so, and fetches that wait. The answers leave in the order of the
-   * requests.
+   * A response that completes later, which lets the connection read its next request. Used for
+   * Produce requests and for fetches that wait. Responses are still sent in request order.
    *
-   * @param endWait ends a wait that the answer can do without. Any thread may call it, at any time
-   *     and more than once; it does not block
+   * @param endWait ends an optional wait, such as a fetch's long poll. Does not block, and may be
+   *     called from any thread, at any time and repeatedly
    */
-  record Pending(Later answer, Runnable endWait) implements Response {
-    /** Creates an answer that cannot come any sooner. */
-    public Pending(Later answer) {
-      this(answer, () -> {});
+  record Pending(Deferred response, Runnable endWait) implements Response {
+    /** Creates a pending response that cannot be completed early. */
+    public Pending(Deferred response) {
+      this(response, () -> {});
     }
   }
 
-  /** No answer, as the client has asked for none. */
-  record Nothing() implements Response {}
+  /** Nothing is sent, because the client expects no response ({@code acks=0}). */
+  record NoResponse() implements Response {}
 
   /**
-   * The connection is closed, since the client would misunderstand any answer.
+   * Closes the connection, because no response would make the client react correctly.
    *
-   * @param reason the reason, for the log
+   * @param reason the reason to log
    */
   record Close(String reason) implements Response {}
 
-  /** An answer that another thread waits for. */
+  /** A response that the connection's writer thread waits for. */
   @FunctionalInterface
-  interface Later {
-    /** Waits for the answer: {@link Ready}, {@link Nothing} or {@link Close}. Called once. */
+  interface Deferred {
+    /**
+     * Blocks until the result is available: {@link Ready}, {@link NoResponse} or {@link Close}.
+     * Called once.
+     */
     Response await() throws InterruptedException;
   }
 }

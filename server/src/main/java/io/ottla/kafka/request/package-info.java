@@ -1,4 +1,4 @@
-/** A request of Kafka's protocol as its handler sees it, and what the handler answers. */
+/** The handler interface for Kafka APIs, with its request context and response types. */
 @NullMarked
 package io.ottla.kafka.request;
 

@@ -1,8 +1,8 @@
 package io.ottla.kafka.sasl;
 
-/** One exchange of messages by which a client shows who it is. One owner. */
+/** The server side of one SASL exchange. Not thread-safe. */
 @FunctionalInterface
 interface Mechanism {
-  /** Takes the client's next message. */
-  SaslStep take(byte[] message);
+  /** Evaluates the client's next message. */
+  SaslStep evaluate(byte[] message);
 }

@@ -23,77 +23,85 @@ import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out who uses one connection. A client names a mechanism, and then sends its messages. It
- * may do so again later, with newer credentials. One owner, the thread of the connection.
+ * The SASL state of one connection. The client selects a mechanism and then exchanges its messages.
+ * It may re-authenticate later with new credentials. Not thread-safe; used by the connection's
+ * reader thread.
  */
 public final class SaslSession {
-  private final AuthenticatorChain entrance;
-  private final InetAddress client;
+  private final AuthenticatorChain authenticators;
+  private final InetAddress clientAddress;
   private @Nullable Mechanism mechanism;
-  private @Nullable Principal caller;
+  private @Nullable Principal principal;
 
-  /** Begins with a client of whom nothing is known. */
-  public SaslSession(AuthenticatorChain entrance, InetAddress client) {
-    this.entrance = entrance;
-    this.client = client;
+  /** Creates an unauthenticated session. */
+  public SaslSession(AuthenticatorChain authenticators, InetAddress clientAddress) {
+    this.authenticators = authenticators;
+    this.clientAddress = clientAddress;
   }
 
-  /** The mechanisms that clients may use here. */
+  /** Returns the names of the enabled mechanisms. */
   private List<String> mechanisms() {
-    Stream<String> tokens = Stream.of(TokenMechanisms.PLAIN, TokenMechanisms.BEARER);
-    return entrance.isOpen()
-        ? tokens.toList()
+    Stream<String> tokenMechanisms = Stream.of(TokenMechanisms.PLAIN, TokenMechanisms.BEARER);
+    return authenticators.isOpen()
+        ? tokenMechanisms.toList()
         : Stream.concat(
-                tokens, Arrays.stream(ScramMechanism.values()).map(ScramMechanism::mechanismName))
+                tokenMechanisms,
+                Arrays.stream(ScramMechanism.values()).map(ScramMechanism::mechanismName))
             .toList();
   }
 
-  /** Answers which mechanism is used. */
-  public SaslHandshakeResponseData handshake(SaslHandshakeRequestData asked) {
-    var answer = new SaslHandshakeResponseData().setMechanisms(mechanisms());
-    if (!mechanisms().contains(asked.mechanism())) {
-      return answer.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
+  /**
+   * Handles SaslHandshake by starting an exchange with the requested mechanism, if it is enabled.
+   */
+  public SaslHandshakeResponseData handshake(SaslHandshakeRequestData request) {
+    var response = new SaslHandshakeResponseData().setMechanisms(mechanisms());
+    if (!mechanisms().contains(request.mechanism())) {
+      return response.setErrorCode(Errors.UNSUPPORTED_SASL_MECHANISM.code());
     }
     mechanism =
-        switch (asked.mechanism()) {
-          case TokenMechanisms.PLAIN -> TokenMechanisms.plain(entrance);
-          case TokenMechanisms.BEARER -> TokenMechanisms.bearer(entrance);
-          default -> new ScramToken(entrance, ScramMechanism.find(asked.mechanism()).orElseThrow());
+        switch (request.mechanism()) {
+          case TokenMechanisms.PLAIN -> TokenMechanisms.plain(authenticators);
+          case TokenMechanisms.BEARER -> TokenMechanisms.bearer(authenticators);
+          default ->
+              new ScramTokenMechanism(
+                  authenticators, ScramMechanism.find(request.mechanism()).orElseThrow());
         };
-    return answer;
+    return response;
   }
 
-  /** Returns whether the client is in the middle of showing who it is. */
-  public boolean isUnderWay() {
+  /** Returns whether a SASL exchange has started but not yet finished. */
+  public boolean isInProgress() {
     return mechanism != null;
   }
 
-  /** The caller who has been known last; empty if there is none. */
-  public Optional<Principal> caller() {
-    return Optional.ofNullable(caller);
+  /** Returns the most recently authenticated principal, if any. */
+  public Optional<Principal> principal() {
+    return Optional.ofNullable(principal);
   }
 
   /**
-   * Answers a message of the mechanism. The answer to wrong credentials is delayed if the address
-   * has sent many of them. The connection is closed behind an answer with an error.
+   * Handles SaslAuthenticate. If the credentials are invalid and the client's address has many
+   * failed attempts, blocks to delay the response. The connection must be closed after an error
+   * response.
    */
-  public SaslAuthenticateResponseData authenticate(SaslAuthenticateRequestData message)
+  public SaslAuthenticateResponseData authenticate(SaslAuthenticateRequestData request)
       throws InterruptedException {
     if (mechanism == null) {
       return new SaslAuthenticateResponseData()
           .setErrorCode(Errors.ILLEGAL_SASL_STATE.code())
-          .setErrorMessage("The client has not said how it will show who it is.");
+          .setErrorMessage("SaslHandshake must be sent before SaslAuthenticate.");
     }
-    return switch (mechanism.take(message.authBytes())) {
-      case SaslStep.Next(byte[] answer) -> new SaslAuthenticateResponseData().setAuthBytes(answer);
-      case SaslStep.Known(Principal known, byte[] answer) -> {
+    return switch (mechanism.evaluate(request.authBytes())) {
+      case SaslStep.Challenge(byte[] response) ->
+          new SaslAuthenticateResponseData().setAuthBytes(response);
+      case SaslStep.Authenticated(Principal authenticated, byte[] response) -> {
         mechanism = null;
-        caller = known;
-        yield new SaslAuthenticateResponseData().setAuthBytes(answer);
+        principal = authenticated;
+        yield new SaslAuthenticateResponseData().setAuthBytes(response);
       }
-      case SaslStep.Refused(String reason) -> {
+      case SaslStep.Failed(String reason) -> {
         mechanism = null;
-        Thread.sleep(entrance.failedAttempts().recordFailure(client));
+        Thread.sleep(authenticators.failedAttempts().recordFailure(clientAddress));
         yield new SaslAuthenticateResponseData()
             .setErrorCode(Errors.SASL_AUTHENTICATION_FAILED.code())
             .setErrorMessage(reason);
@@ -101,93 +109,101 @@ public final class SaslSession {
     };
   }
 
-  /** The mechanisms by which clients send a token: one of this server, or of its provider. */
+  /**
+   * The mechanisms in which the client sends a token, issued by this server or its identity
+   * provider.
+   */
   private static final class TokenMechanisms {
     static final String PLAIN = "PLAIN";
     static final String BEARER = "OAUTHBEARER";
 
-    private static final byte[] NOTHING = {};
+    private static final byte[] EMPTY_RESPONSE = {};
 
-    /** The name for whom to act, which does not count; the user's name; and the password. */
-    private static final Pattern PLAIN_FORM = Pattern.compile("[^\0]*\0([^\0]*)\0([^\0]+)");
+    /** The authorization identity (ignored), user name and password, separated by NUL. */
+    private static final Pattern PLAIN_FORMAT = Pattern.compile("[^\0]*\0([^\0]*)\0([^\0]+)");
 
-    /** The beginning of the field with the token, among fields that end with a byte of value 1. */
-    private static final String BEARER_FIELD = "auth=bearer ";
+    /** Prefix of the field that holds the token. Fields are terminated by 0x01. */
+    private static final String BEARER_PREFIX = "auth=bearer ";
 
     private TokenMechanisms() {}
 
-    /** Returns the mechanism with a password, which is the token (RFC 4616). */
-    static Mechanism plain(AuthenticatorChain entrance) {
+    /** Returns the PLAIN mechanism (RFC 4616), with the token as the password. */
+    static Mechanism plain(AuthenticatorChain authenticators) {
       return message -> {
-        Matcher parts = PLAIN_FORM.matcher(new String(message, UTF_8));
-        return parts.matches()
-            ? known(entrance, parts.group(2))
-            : new SaslStep.Refused("The client has sent no password: it has to be a token.");
+        Matcher matcher = PLAIN_FORMAT.matcher(new String(message, UTF_8));
+        return matcher.matches()
+            ? authenticateToken(authenticators, matcher.group(2))
+            : new SaslStep.Failed("No password was provided. Use a token as the password.");
       };
     }
 
-    /** Returns the mechanism with a bearer token (RFC 7628). */
-    static Mechanism bearer(AuthenticatorChain entrance) {
+    /** Returns the OAUTHBEARER mechanism (RFC 7628). */
+    static Mechanism bearer(AuthenticatorChain authenticators) {
       return message -> {
         for (String field : new String(message, UTF_8).split("\1", -1)) {
-          if (field.regionMatches(true, 0, BEARER_FIELD, 0, BEARER_FIELD.length())) {
-            return known(entrance, field.substring(BEARER_FIELD.length()).strip());
+          if (field.regionMatches(true, 0, BEARER_PREFIX, 0, BEARER_PREFIX.length())) {
+            return authenticateToken(
+                authenticators, field.substring(BEARER_PREFIX.length()).strip());
           }
         }
-        return new SaslStep.Refused("The client has sent no bearer token.");
+        return new SaslStep.Failed("No bearer token was provided.");
       };
     }
 
-    private static SaslStep known(AuthenticatorChain entrance, String token) {
-      return entrance
+    private static SaslStep authenticateToken(AuthenticatorChain authenticators, String token) {
+      return authenticators
           .authenticate(token)
-          .<SaslStep>map(caller -> new SaslStep.Known(caller, NOTHING))
-          .orElseGet(() -> new SaslStep.Refused("The token is unknown, revoked or expired."));
+          .<SaslStep>map(principal -> new SaslStep.Authenticated(principal, EMPTY_RESPONSE))
+          .orElseGet(() -> new SaslStep.Failed("The token is unknown, revoked or expired."));
     }
   }
 
   /**
-   * The mechanism by which a client proves that it knows a token, and does not send it. The user's
-   * name is the name of the token. A wrong name gets the same answers as a wrong password, so that
-   * names cannot be tried out.
+   * SCRAM (RFC 5802), in which the client proves possession of a token without sending it. The user
+   * name is the token's name. An unknown name gets the same responses as a wrong password, which
+   * prevents name enumeration.
    */
-  private static final class ScramToken implements Mechanism {
-    private final AuthenticatorChain entrance;
+  private static final class ScramTokenMechanism implements Mechanism {
+    private final AuthenticatorChain authenticators;
     private final ScramMechanism mechanism;
-    private @Nullable OpenExchange begun;
+    private @Nullable PendingExchange pending;
 
-    private record OpenExchange(ScramExchange exchange, Optional<Principal> caller) {}
+    private record PendingExchange(ScramExchange exchange, Optional<Principal> principal) {}
 
-    ScramToken(AuthenticatorChain entrance, ScramMechanism mechanism) {
-      this.entrance = entrance;
+    ScramTokenMechanism(AuthenticatorChain authenticators, ScramMechanism mechanism) {
+      this.authenticators = authenticators;
       this.mechanism = mechanism;
     }
 
     @Override
-    public SaslStep take(byte[] message) {
+    public SaslStep evaluate(byte[] message) {
       String text = new String(message, UTF_8);
-      return begun == null ? begin(text) : finish(begun, text);
+      return pending == null ? handleClientFirst(text) : handleClientFinal(pending, text);
     }
 
-    private SaslStep begin(String message) {
-      Optional<String> name = ScramExchange.parseUsername(message);
-      if (name.isEmpty()) {
-        return new SaslStep.Refused("The client's first message is not one of SCRAM.");
+    private SaslStep handleClientFirst(String message) {
+      Optional<String> username = ScramExchange.parseUsername(message);
+      if (username.isEmpty()) {
+        return new SaslStep.Failed("The SCRAM client-first message is malformed.");
       }
-      Optional<ScramUser> claimed = entrance.findScramUser(name.get(), mechanism);
+      Optional<ScramUser> identity = authenticators.findScramUser(username.get(), mechanism);
       ScramVerifier verifier =
-          claimed.flatMap(ScramUser::verifier).orElse(ScramVerifier.decoy(mechanism, name.get()));
-      begun =
-          new OpenExchange(
-              ScramExchange.begin(message, verifier), claimed.map(ScramUser::principal));
-      return new SaslStep.Next(begun.exchange().serverFirstMessage().getBytes(UTF_8));
+          identity
+              .flatMap(ScramUser::verifier)
+              .orElse(ScramVerifier.decoy(mechanism, username.get()));
+      pending =
+          new PendingExchange(
+              ScramExchange.begin(message, verifier), identity.map(ScramUser::principal));
+      return new SaslStep.Challenge(pending.exchange().serverFirstMessage().getBytes(UTF_8));
     }
 
-    private static SaslStep finish(OpenExchange begun, String message) {
-      Optional<String> answer = begun.exchange().finish(message);
-      return answer.isPresent() && begun.caller().isPresent()
-          ? new SaslStep.Known(begun.caller().get(), answer.get().getBytes(UTF_8))
-          : new SaslStep.Refused("The password is not a valid token with this user name.");
+    private static SaslStep handleClientFinal(PendingExchange pending, String message) {
+      Optional<String> response = pending.exchange().finish(message);
+      return response.isPresent() && pending.principal().isPresent()
+          ? new SaslStep.Authenticated(pending.principal().get(), response.get().getBytes(UTF_8))
+          : new SaslStep.Failed(
+              "Invalid user name or password. Use a token's name as the user name and the"
+                  + " token as the password.");
     }
   }
 }

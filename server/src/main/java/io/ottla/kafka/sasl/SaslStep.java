@@ -2,20 +2,20 @@ package io.ottla.kafka.sasl;
 
 import io.ottla.security.authentication.Principal;
 
-/** The consequence of a client's message. */
+/** The result of evaluating one SASL message from a client. */
 sealed interface SaslStep {
-  /** The client has to send another message. */
+  /** The exchange continues, and the client must send another message. */
   @SuppressWarnings("ArrayRecordComponent")
-  record Next(byte[] answer) implements SaslStep {}
+  record Challenge(byte[] response) implements SaslStep {}
 
-  /** The client is known. */
+  /** Authentication succeeded. */
   @SuppressWarnings("ArrayRecordComponent")
-  record Known(Principal caller, byte[] answer) implements SaslStep {}
+  record Authenticated(Principal principal, byte[] response) implements SaslStep {}
 
   /**
-   * The client is not known, and its connection ends.
+   * Authentication failed, and the connection will be closed.
    *
-   * @param reason a sentence for the person who runs the client
+   * @param reason a human-readable sentence that is sent to the client
    */
-  record Refused(String reason) implements SaslStep {}
+  record Failed(String reason) implements SaslStep {}
 }

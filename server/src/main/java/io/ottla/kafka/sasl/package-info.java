@@ -1,4 +1,7 @@
-/** SASL: Kafka's clients show who they are by a token, or by a proof that they know it. */
+/**
+ * SASL authentication for Kafka clients, which either send a token (PLAIN, OAUTHBEARER) or prove
+ * possession of one (SCRAM).
+ */
 @NullMarked
 package io.ottla.kafka.sasl;
 

@@ -7,20 +7,20 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The right that a caller needs to use an API at all. The route of HTTP that does the same needs
- * the same right. The handler checks the names in the request. Immutable.
+ * The permission required to call an API, which is the same as for the equivalent HTTP route. The
+ * handler additionally authorizes the individual resources in the request. Immutable.
  *
- * @param action the action that the caller must be allowed to do on anything; empty if anybody may
- *     use the API
- * @param refusal the error for callers without this right
+ * @param action the action that the principal must be allowed on at least one resource; empty if no
+ *     permission is required
+ * @param error the error returned to principals without the permission
  */
-record ApiPermission(Optional<Action> action, Errors refusal) {
-  /** Returns what an API needs. An API that is not listed here cannot be served. */
+record ApiPermission(Optional<Action> action, Errors error) {
+  /** Returns the permission for an API. An API that is not listed here cannot be served. */
   static ApiPermission of(ApiKeys key) {
     return switch (key) {
       case API_VERSIONS, SASL_HANDSHAKE, SASL_AUTHENTICATE ->
           new ApiPermission(Optional.empty(), Errors.NONE);
-      // Their answers are always the same, and tell nothing about the cluster.
+      // These responses are constant and reveal nothing about the cluster.
       case DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, LIST_PARTITION_REASSIGNMENTS ->
           new ApiPermission(Optional.empty(), Errors.NONE);
       case METADATA,
@@ -28,9 +28,9 @@ record ApiPermission(Optional<Action> action, Errors refusal) {
           DESCRIBE_PRODUCERS,
           LIST_OFFSETS,
           OFFSET_FOR_LEADER_EPOCH ->
-          needs(Action.DESCRIBE, Errors.TOPIC_AUTHORIZATION_FAILED);
+          requires(Action.DESCRIBE, Errors.TOPIC_AUTHORIZATION_FAILED);
       case DESCRIBE_CLUSTER, DESCRIBE_CONFIGS, DESCRIBE_LOG_DIRS ->
-          needs(Action.DESCRIBE, Errors.CLUSTER_AUTHORIZATION_FAILED);
+          requires(Action.DESCRIBE, Errors.CLUSTER_AUTHORIZATION_FAILED);
       case FIND_COORDINATOR,
           DESCRIBE_GROUPS,
           LIST_GROUPS,
@@ -38,8 +38,8 @@ record ApiPermission(Optional<Action> action, Errors refusal) {
           SHARE_GROUP_DESCRIBE,
           DESCRIBE_SHARE_GROUP_OFFSETS,
           OFFSET_FETCH ->
-          needs(Action.DESCRIBE, Errors.GROUP_AUTHORIZATION_FAILED);
-      case FETCH -> needs(Action.CONSUME, Errors.TOPIC_AUTHORIZATION_FAILED);
+          requires(Action.DESCRIBE, Errors.GROUP_AUTHORIZATION_FAILED);
+      case FETCH -> requires(Action.CONSUME, Errors.TOPIC_AUTHORIZATION_FAILED);
       case JOIN_GROUP,
           SYNC_GROUP,
           HEARTBEAT,
@@ -51,32 +51,32 @@ record ApiPermission(Optional<Action> action, Errors refusal) {
           OFFSET_COMMIT,
           TXN_OFFSET_COMMIT,
           OFFSET_DELETE ->
-          needs(Action.CONSUME, Errors.GROUP_AUTHORIZATION_FAILED);
+          requires(Action.CONSUME, Errors.GROUP_AUTHORIZATION_FAILED);
       case ADD_PARTITIONS_TO_TXN, ADD_OFFSETS_TO_TXN, END_TXN ->
-          needs(Action.PRODUCE, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+          requires(Action.PRODUCE, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
       case LIST_TRANSACTIONS, DESCRIBE_TRANSACTIONS ->
-          needs(Action.DESCRIBE, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
-      case PRODUCE -> needs(Action.PRODUCE, Errors.TOPIC_AUTHORIZATION_FAILED);
-      case INIT_PRODUCER_ID -> needs(Action.PRODUCE, Errors.CLUSTER_AUTHORIZATION_FAILED);
+          requires(Action.DESCRIBE, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED);
+      case PRODUCE -> requires(Action.PRODUCE, Errors.TOPIC_AUTHORIZATION_FAILED);
+      case INIT_PRODUCER_ID -> requires(Action.PRODUCE, Errors.CLUSTER_AUTHORIZATION_FAILED);
       case DELETE_GROUPS, ALTER_SHARE_GROUP_OFFSETS, DELETE_SHARE_GROUP_OFFSETS ->
-          needs(Action.OPERATE, Errors.GROUP_AUTHORIZATION_FAILED);
+          requires(Action.OPERATE, Errors.GROUP_AUTHORIZATION_FAILED);
       case CREATE_TOPICS,
           DELETE_TOPICS,
           CREATE_PARTITIONS,
           DELETE_RECORDS,
           ALTER_CONFIGS,
           INCREMENTAL_ALTER_CONFIGS ->
-          needs(Action.OPERATE, Errors.TOPIC_AUTHORIZATION_FAILED);
-      default -> throw new IllegalArgumentException("nobody has said who may use " + key);
+          requires(Action.OPERATE, Errors.TOPIC_AUTHORIZATION_FAILED);
+      default -> throw new IllegalArgumentException("no permission is defined for " + key);
     };
   }
 
-  private static ApiPermission needs(Action action, Errors refusal) {
-    return new ApiPermission(Optional.of(action), refusal);
+  private static ApiPermission requires(Action action, Errors error) {
+    return new ApiPermission(Optional.of(action), error);
   }
 
-  /** Returns whether these rights are enough. */
-  boolean isIn(Permissions rights) {
-    return action.map(rights::allows).orElse(true);
+  /** Returns whether the given permissions allow calling the API. */
+  boolean isGrantedBy(Permissions permissions) {
+    return action.map(permissions::allows).orElse(true);
   }
 }

@@ -22,7 +22,7 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.jspecify.annotations.Nullable;
 
-/** All APIs of this server, by their keys. Immutable. */
+/** The supported APIs, indexed by API key. Immutable. */
 public final class ApiTable {
   private final Map<Short, Api<?>> byKey;
 
@@ -30,50 +30,51 @@ public final class ApiTable {
     this.byKey = byKey;
   }
 
-  /** Returns a table of these APIs, and of the one that tells clients which there are. */
+  /** Returns a table of the given APIs, plus ApiVersions and the SASL APIs. */
   public static ApiTable of(Collection<Api<?>> apis) {
-    List<Api<?>> all = new ArrayList<>(apis);
-    all.add(Api.of(ApiKeys.SASL_HANDSHAKE, 0, 1, Api.SMALL, ApiTable::answeredByConnection));
-    all.add(Api.of(ApiKeys.SASL_AUTHENTICATE, 0, 2, Api.SMALL, ApiTable::answeredByConnection));
-    ApiVersions versions = new ApiVersions(List.copyOf(all));
-    all.add(Api.of(ApiKeys.API_VERSIONS, 0, ApiVersions.HIGHEST, Api.SMALL, versions));
-    all.forEach(api -> ApiPermission.of(api.key())); // each has one, or this server does not start
+    List<Api<?>> allApis = new ArrayList<>(apis);
+    allApis.add(Api.of(ApiKeys.SASL_HANDSHAKE, 0, 1, Api.SMALL, ApiTable::handledByConnection));
+    allApis.add(Api.of(ApiKeys.SASL_AUTHENTICATE, 0, 2, Api.SMALL, ApiTable::handledByConnection));
+    ApiVersions versions = new ApiVersions(List.copyOf(allApis));
+    allApis.add(Api.of(ApiKeys.API_VERSIONS, 0, ApiVersions.MAX_VERSION, Api.SMALL, versions));
+    allApis.forEach(api -> ApiPermission.of(api.key())); // fail at startup if one is undefined
     return new ApiTable(
-        all.stream()
+        allApis.stream()
             .collect(Collectors.toUnmodifiableMap(api -> api.key().id, Function.identity())));
   }
 
-  private static Response answeredByConnection(Call<? extends ApiMessage> call) {
-    throw new IllegalStateException("the caller's connection has to answer " + call.body());
+  private static Response handledByConnection(Call<? extends ApiMessage> call) {
+    throw new IllegalStateException(
+        "SASL request must be handled by the connection: " + call.body());
   }
 
-  /** Returns the table of all APIs that this server has. */
-  static ApiTable ofThisServer(AutoTopicCreation firstUse) {
+  /** Returns the table of all APIs that the server implements. */
+  static ApiTable standard(AutoTopicCreation autoCreation) {
     return of(
         Stream.of(
-                ClusterApis.all(firstUse),
+                ClusterApis.all(autoCreation),
                 ProduceApis.all(),
                 FetchApis.all(),
                 TransactionApis.all(),
                 GroupApis.all(),
                 ShareGroups.apis(),
-                TopicApis.all(firstUse.createsTopics()))
+                TopicApis.all(autoCreation.isEnabled()))
             .<Api<?>>flatMap(List::stream)
             .toList());
   }
 
-  /** Returns the API with this key; null if there is none. */
+  /** Returns the API with the given key, or null if it is not supported. */
   @Nullable Api<?> find(short key) {
     return byKey.get(key);
   }
 
-  /** Returns the size of the largest request with this key; 0 if there is no such API. */
-  int mostBytes(short key) {
+  /** Returns the maximum request size for an API key, or 0 if the API is not supported. */
+  int maxFrameBytes(short key) {
     Api<?> api = byKey.get(key);
     return api == null ? 0 : api.maxFrameBytes();
   }
 
-  /** All APIs, in no order. */
+  /** Returns all APIs, in no particular order. */
   Collection<Api<?>> all() {
     return byKey.values();
   }

@@ -17,28 +17,29 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
 
 /**
- * Tells clients which APIs there are, in which versions. Clients ask this first. Immutable.
+ * Handles ApiVersions, which clients send first to discover the supported APIs and versions.
+ * Immutable.
  *
- * <p>The only feature is {@code transaction.version} 2 (KIP-890), so that a late request cannot hit
- * the next transaction.
+ * <p>The only advertised feature is {@code transaction.version} 2 (KIP-890), which prevents a
+ * delayed request from affecting the next transaction.
  */
 final class ApiVersions implements Handler<ApiVersionsRequestData> {
-  /** From version 5 on, clients name the cluster that they want (KIP-1242). */
-  static final short HIGHEST = 4;
+  /** Version 5, in which clients specify the expected cluster (KIP-1242), is not supported. */
+  static final short MAX_VERSION = 4;
 
-  /** The first version in which clients say which software they are. */
-  private static final short NAMES_SOFTWARE = 3;
+  /** The first version that includes the client's software name and version. */
+  private static final short SOFTWARE_NAME_VERSION = 3;
 
-  private static final Pattern SOFTWARE =
+  private static final Pattern SOFTWARE_PATTERN =
       Pattern.compile("[a-zA-Z0-9](?:[a-zA-Z0-9\\-.]*[a-zA-Z0-9])?");
 
   /**
-   * Clients of versions before 4.0 take a server without the oldest versions for one without
-   * compression (KAFKA-18659). Requests of these versions are refused all the same.
+   * Produce is advertised from version 0, because some clients that predate Kafka 4.0 otherwise
+   * disable compression (KAFKA-18659). Requests with these old versions are still rejected.
    */
-  private static final short OLDEST_PRODUCE = 0;
+  private static final short MIN_ADVERTISED_PRODUCE_VERSION = 0;
 
-  private static final String TRANSACTIONS = "transaction.version";
+  private static final String TRANSACTION_FEATURE = "transaction.version";
   private static final short TRANSACTION_VERSION = 2;
 
   private final Collection<Api<?>> apis;
@@ -49,62 +50,63 @@ final class ApiVersions implements Handler<ApiVersionsRequestData> {
 
   @Override
   public Response handle(Call<ApiVersionsRequestData> call) {
-    ApiVersionsRequestData asked = call.body();
-    if (call.version() >= NAMES_SOFTWARE
-        && !(SOFTWARE.matcher(asked.clientSoftwareName()).matches()
-            && SOFTWARE.matcher(asked.clientSoftwareVersion()).matches())) {
+    ApiVersionsRequestData request = call.body();
+    if (call.version() >= SOFTWARE_NAME_VERSION
+        && !(SOFTWARE_PATTERN.matcher(request.clientSoftwareName()).matches()
+            && SOFTWARE_PATTERN.matcher(request.clientSoftwareVersion()).matches())) {
       return new Response.Ready(
           new ApiVersionsResponse(
               new ApiVersionsResponseData().setErrorCode(Errors.INVALID_REQUEST.code())));
     }
     ApiVersionCollection versions = new ApiVersionCollection();
-    Stream.concat(Stream.of(own()), apis.stream().map(ApiVersions::versions))
+    Stream.concat(Stream.of(apiVersionsRange()), apis.stream().map(ApiVersions::versionRange))
         .sorted(Comparator.comparingInt(ApiVersion::apiKey))
         .forEach(versions::mustAdd);
-    var answer = new ApiVersionsResponseData().setApiKeys(versions);
-    if (call.version() >= NAMES_SOFTWARE) {
-      answer.setFinalizedFeaturesEpoch(0);
-      answer
+    var response = new ApiVersionsResponseData().setApiKeys(versions);
+    if (call.version() >= SOFTWARE_NAME_VERSION) {
+      response.setFinalizedFeaturesEpoch(0);
+      response
           .supportedFeatures()
           .add(
               new ApiVersionsResponseData.SupportedFeatureKey()
-                  .setName(TRANSACTIONS)
+                  .setName(TRANSACTION_FEATURE)
                   .setMinVersion(TRANSACTION_VERSION)
                   .setMaxVersion(TRANSACTION_VERSION));
-      answer
+      response
           .finalizedFeatures()
           .add(
               new ApiVersionsResponseData.FinalizedFeatureKey()
-                  .setName(TRANSACTIONS)
+                  .setName(TRANSACTION_FEATURE)
                   .setMinVersionLevel(TRANSACTION_VERSION)
                   .setMaxVersionLevel(TRANSACTION_VERSION));
     }
-    return new Response.Ready(new ApiVersionsResponse(answer));
+    return new Response.Ready(new ApiVersionsResponse(response));
   }
 
   /**
-   * Returns the answer to a request of an unknown version. It has the form of version 0, which each
-   * client understands, and tells in which version to ask again (KIP-511).
+   * Returns the response to an unsupported ApiVersions version. It is sent as version 0, which
+   * every client can parse, and lists the versions to retry with (KIP-511).
    */
-  static ApiVersionsResponseData unknownVersion() {
+  static ApiVersionsResponseData unsupportedVersionResponse() {
     ApiVersionCollection versions = new ApiVersionCollection();
-    versions.add(own());
+    versions.add(apiVersionsRange());
     return new ApiVersionsResponseData()
         .setErrorCode(Errors.UNSUPPORTED_VERSION.code())
         .setApiKeys(versions);
   }
 
-  private static ApiVersion own() {
+  private static ApiVersion apiVersionsRange() {
     return new ApiVersion()
         .setApiKey(ApiKeys.API_VERSIONS.id)
         .setMinVersion((short) 0)
-        .setMaxVersion(HIGHEST);
+        .setMaxVersion(MAX_VERSION);
   }
 
-  private static ApiVersion versions(Api<?> api) {
+  private static ApiVersion versionRange(Api<?> api) {
     return new ApiVersion()
         .setApiKey(api.key().id)
-        .setMinVersion(api.key() == ApiKeys.PRODUCE ? OLDEST_PRODUCE : api.lowest())
-        .setMaxVersion(api.highest());
+        .setMinVersion(
+            api.key() == ApiKeys.PRODUCE ? MIN_ADVERTISED_PRODUCE_VERSION : api.minVersion())
+        .setMaxVersion(api.maxVersion());
   }
 }

@@ -8,14 +8,14 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 
-/** Gets to know who changes what, and who is refused. Thread-safe. */
+/** Receives audit entries for administrative changes and denied requests. Thread-safe. */
 @FunctionalInterface
 public interface Audit {
-  /** Takes no notes. */
+  /** Discards all entries. */
   Audit NONE = _ -> {};
 
-  /** The APIs that need an operator and change something. */
-  Set<ApiKeys> CHANGES =
+  /** The administrative APIs that modify state, and are therefore always audited. */
+  Set<ApiKeys> MUTATING_APIS =
       Set.of(
           ApiKeys.CREATE_TOPICS,
           ApiKeys.DELETE_TOPICS,
@@ -28,8 +28,8 @@ public interface Audit {
           ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
           ApiKeys.OFFSET_DELETE);
 
-  /** The errors of requests that were refused because of their caller. */
-  Set<Errors> DENIED =
+  /** The errors that indicate an authentication or authorization failure. */
+  Set<Errors> ACCESS_ERRORS =
       Set.of(
           Errors.TOPIC_AUTHORIZATION_FAILED,
           Errors.GROUP_AUTHORIZATION_FAILED,
@@ -38,44 +38,43 @@ public interface Audit {
           Errors.SASL_AUTHENTICATION_FAILED);
 
   /**
-   * A change, or a refusal. Immutable.
+   * An administrative change or a denied request. Immutable.
    *
-   * @param caller the caller; empty if it is not known
-   * @param api the name of the API, such as {@code CreateTopics}
-   * @param fields the fields of a change, as a text; empty for other requests
-   * @param outcome what became of the request
+   * @param principal the principal; empty if the client is not authenticated
+   * @param api the API name, such as {@code CreateTopics}
+   * @param fields the request fields of a change, as text; empty for other requests
    */
-  record AuditNote(
-      Optional<Principal> caller,
-      InetAddress client,
+  record Entry(
+      Optional<Principal> principal,
+      InetAddress clientAddress,
       String api,
       String fields,
-      AuditOutcome outcome) {}
+      Outcome outcome) {}
 
   /** The outcome of a request. */
-  enum AuditOutcome {
-    /** The change was made. */
+  enum Outcome {
+    /** The change was applied. */
     DONE,
     /** The change failed, at least in part. */
     FAILED,
-    /** The caller has no right to it, or is not known. */
+    /** The client is not authenticated or not authorized. */
     DENIED
   }
 
-  /** Takes note of an entry. Must not block. */
-  void add(AuditNote entry);
+  /** Records an entry. Must not block. */
+  void add(Entry entry);
 
   /**
-   * Returns the error that stands for an answer; {@link Errors#NONE} if it has none. A denial comes
-   * first, so that no other error hides it.
+   * Returns one representative error of a response, or {@link Errors#NONE} if it has none. Access
+   * errors take precedence, so that other errors cannot hide them.
    */
-  static Errors errorOf(AbstractResponse answer) {
-    Errors chosen = Errors.NONE;
-    for (Errors error : answer.errorCounts().keySet()) {
-      if (chosen == Errors.NONE || DENIED.contains(error)) {
-        chosen = error;
+  static Errors primaryError(AbstractResponse response) {
+    Errors selected = Errors.NONE;
+    for (Errors error : response.errorCounts().keySet()) {
+      if (selected == Errors.NONE || ACCESS_ERRORS.contains(error)) {
+        selected = error;
       }
     }
-    return chosen;
+    return selected;
   }
 }

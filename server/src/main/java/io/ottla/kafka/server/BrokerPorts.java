@@ -19,34 +19,34 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens a port for each running broker of this process, and closes the ports of the others. A loop
- * compares the open ports with the wanted ones ten times a second, unless the deployment is idle. A
- * port that another program has is tried again every few seconds. Thread-safe.
+ * Keeps a Kafka listener open for each running broker in this process, and closes all others. The
+ * listeners are reconciled ten times per second, or less often while the deployment is idle. A port
+ * that is in use by another process is retried periodically. Thread-safe.
  */
 public final class BrokerPorts implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(BrokerPorts.class);
-  private static final Duration PAUSE = Duration.ofMillis(100);
-  private static final long RETRY_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final Duration RECONCILE_INTERVAL = Duration.ofMillis(100);
+  private static final long RETRY_BACKOFF_NANOS = Duration.ofSeconds(1).toNanos();
 
   private final TopicDirectory directory;
   private final PortOpener opener;
   private final RecurringTask task;
 
-  /** The open ports. Guarded by this object, as is everything below. */
-  private final Map<BrokerKey, OpenPort> open = new HashMap<>();
+  /** The open ports. This and the following field are guarded by {@code this}. */
+  private final Map<BrokerKey, OpenPort> openPorts = new HashMap<>();
 
-  /** The times at which clusters without all their ports are tried again. */
-  private final Map<UUID, Long> nextTryNanos = new HashMap<>();
+  /** The time of the next attempt for each cluster that failed to bind a port. */
+  private final Map<UUID, Long> nextRetryNanos = new HashMap<>();
 
-  /** Opens a port. */
+  /** A factory for listeners. */
   @FunctionalInterface
   public interface PortOpener {
     /**
-     * Opens a port for a broker; 0 stands for any free one.
+     * Opens a listener for a broker. Port 0 selects an ephemeral port.
      *
-     * @throws IOException if the port is taken
+     * @throws IOException if the port is in use
      */
-    KafkaListener open(ListenerBroker seat, int port) throws IOException;
+    KafkaListener open(ListenerBroker broker, int port) throws IOException;
   }
 
   private record BrokerKey(UUID clusterId, int broker) {}
@@ -54,100 +54,107 @@ public final class BrokerPorts implements AutoCloseable {
   /**
    * An open port.
    *
-   * @param asked the number that was asked for, which may be 0
+   * @param requestedPort the requested port number, or 0 for an ephemeral port
    */
-  private record OpenPort(KafkaPorts ports, int asked, KafkaListener listener) {
-    boolean is(int wanted) {
-      return wanted == asked || wanted == listener.port();
+  private record OpenPort(KafkaPorts ports, int requestedPort, KafkaListener listener) {
+    boolean matches(int desiredPort) {
+      return desiredPort == requestedPort || desiredPort == listener.port();
     }
   }
 
   private BrokerPorts(TopicDirectory directory, PortOpener opener) {
     this.directory = directory;
     this.opener = opener;
-    this.task = new RecurringTask("kafka-ports", PAUSE, directory.idleTracker(), this::look);
+    this.task =
+        new RecurringTask(
+            "kafka-ports", RECONCILE_INTERVAL, directory.idleTracker(), this::reconcile);
   }
 
-  /** Opens the ports of all clusters, and keeps them as they should be until it is closed. */
+  /** Opens the ports of all clusters, and keeps reconciling them in the background until closed. */
   public static BrokerPorts start(TopicDirectory directory, PortOpener opener) {
     BrokerPorts ports = new BrokerPorts(directory, opener);
-    ports.look();
+    ports.reconcile();
     ports.task.start(Thread.ofVirtual());
     return ports;
   }
 
-  private synchronized void look() {
+  private synchronized void reconcile() {
     if (task.isClosed()) {
       return;
     }
-    Set<BrokerKey> wanted = new HashSet<>();
+    Set<BrokerKey> desired = new HashSet<>();
     for (ServingCluster cluster : directory.clusters()) {
-      cluster.kafkaEndpoints().ifPresent(entrances -> look(cluster, entrances, wanted));
+      cluster.kafkaEndpoints().ifPresent(endpoints -> reconcile(cluster, endpoints, desired));
     }
-    for (BrokerKey place : List.copyOf(open.keySet())) {
-      if (!wanted.contains(place)) {
-        close(place);
+    for (BrokerKey key : List.copyOf(openPorts.keySet())) {
+      if (!desired.contains(key)) {
+        close(key);
       }
     }
   }
 
-  /** Opens and moves the ports of a cluster, and adds its brokers that should have one. */
-  private void look(ServingCluster cluster, KafkaEndpoints entrances, Set<BrokerKey> wanted) {
-    KafkaPorts ports = entrances.ports();
+  /**
+   * Opens or rebinds a cluster's listeners, and adds the brokers that need one to {@code desired}.
+   */
+  private void reconcile(ServingCluster cluster, KafkaEndpoints endpoints, Set<BrokerKey> desired) {
+    KafkaPorts ports = endpoints.ports();
     List<Integer> missing = new ArrayList<>();
-    for (int broker : entrances.runningLocalBrokers()) {
-      BrokerKey place = new BrokerKey(cluster.id(), broker);
+    for (int broker : endpoints.runningLocalBrokers()) {
+      BrokerKey key = new BrokerKey(cluster.id(), broker);
       ports
           .desiredPort(broker)
           .ifPresent(
               port -> {
-                wanted.add(place);
-                OpenPort now = open.get(place);
-                if (now != null && now.is(port)) {
-                  noteOpen(place, now);
+                desired.add(key);
+                OpenPort current = openPorts.get(key);
+                if (current != null && current.matches(port)) {
+                  registerIfAbsent(key, current);
                 } else {
-                  close(place);
+                  close(key);
                   missing.add(broker);
                 }
               });
     }
     if (missing.isEmpty()) {
       ports.clearBindErrors();
-      nextTryNanos.remove(cluster.id());
+      nextRetryNanos.remove(cluster.id());
       return;
     }
-    Long nextTry = nextTryNanos.get(cluster.id());
-    if (nextTry == null || nextTry - System.nanoTime() <= 0 || ports.bindError().isEmpty()) {
+    Long nextRetry = nextRetryNanos.get(cluster.id());
+    if (nextRetry == null || nextRetry - System.nanoTime() <= 0 || ports.bindError().isEmpty()) {
       open(cluster, ports, missing);
     }
   }
 
-  /** Notes an open port again if its cluster has made another choice, and then the former one. */
-  private static void noteOpen(BrokerKey place, OpenPort now) {
-    if (now.ports().portOf(place.broker()).isEmpty()) {
-      now.ports().onBound(place.broker(), now.listener().port());
+  /**
+   * Registers an open port with its cluster. This must be repeated if the cluster's port setting is
+   * changed and then changed back, which clears the registration.
+   */
+  private static void registerIfAbsent(BrokerKey key, OpenPort current) {
+    if (current.ports().portOf(key.broker()).isEmpty()) {
+      current.ports().onBound(key.broker(), current.listener().port());
     }
   }
 
   /**
-   * Opens the ports of these brokers in order. If one is taken, the ones before it are let go, so
-   * that of two servers that want the same ports one gets them all.
+   * Opens the brokers' ports in order. If one is in use, closes those opened so far, so that one of
+   * two servers competing for the same ports gets all of them.
    */
   private void open(ServingCluster cluster, KafkaPorts ports, List<Integer> brokers) {
-    List<BrokerKey> made = new ArrayList<>();
+    List<BrokerKey> opened = new ArrayList<>();
     for (int broker : brokers) {
       int port = ports.desiredPort(broker).orElse(KafkaPorts.ANY);
-      BrokerKey place = new BrokerKey(cluster.id(), broker);
+      BrokerKey key = new BrokerKey(cluster.id(), broker);
       try {
         KafkaListener listener = opener.open(new ListenerBroker(cluster, broker), port);
-        open.put(place, new OpenPort(ports, port, listener));
-        made.add(place);
+        openPorts.put(key, new OpenPort(ports, port, listener));
+        opened.add(key);
       } catch (IOException e) {
-        made.forEach(this::close);
-        nextTryNanos.put(cluster.id(), System.nanoTime() + RETRY_NANOS);
+        opened.forEach(this::close);
+        nextRetryNanos.put(cluster.id(), System.nanoTime() + RETRY_BACKOFF_NANOS);
         if (ports.onBindFailed(broker, "port " + port + " is in use")) {
           LOG.warn(
-              "Kafka's clients cannot connect, trying again: cluster={} port={} reason={}",
+              "cannot open Kafka listener, retrying: cluster={} port={} reason={}",
               cluster.name(),
               port,
               e.getMessage());
@@ -155,21 +162,21 @@ public final class BrokerPorts implements AutoCloseable {
         return;
       }
     }
-    for (BrokerKey place : made) {
-      noteOpen(place, open.get(place));
+    for (BrokerKey key : opened) {
+      registerIfAbsent(key, openPorts.get(key));
     }
     LOG.info(
-        "Kafka's clients can connect: cluster={} ports={}",
+        "listening for Kafka clients: cluster={} ports={}",
         cluster.name(),
-        made.stream().map(place -> open.get(place).listener().port()).toList());
+        opened.stream().map(key -> openPorts.get(key).listener().port()).toList());
   }
 
-  private void close(BrokerKey place) {
-    OpenPort gone = open.remove(place);
-    if (gone != null) {
-      gone.ports().onClosed(place.broker());
-      gone.listener().end();
-      Thread.ofVirtual().name("close-kafka-port").start(gone.listener()::close);
+  private void close(BrokerKey key) {
+    OpenPort removed = openPorts.remove(key);
+    if (removed != null) {
+      removed.ports().onClosed(key.broker());
+      removed.listener().initiateShutdown();
+      Thread.ofVirtual().name("close-kafka-port").start(removed.listener()::close);
     }
   }
 
@@ -177,6 +184,6 @@ public final class BrokerPorts implements AutoCloseable {
   @Override
   public synchronized void close() {
     task.close();
-    List.copyOf(open.keySet()).forEach(this::close);
+    List.copyOf(openPorts.keySet()).forEach(this::close);
   }
 }

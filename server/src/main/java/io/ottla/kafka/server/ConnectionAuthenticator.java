@@ -1,11 +1,11 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.request.Client;
-import io.ottla.kafka.request.OldestBatches;
-import io.ottla.kafka.request.RefusedBatches;
+import io.ottla.kafka.request.OldestBatchTracker;
+import io.ottla.kafka.request.RejectedBatchTracker;
 import io.ottla.kafka.request.Response;
 import io.ottla.kafka.sasl.SaslSession;
-import io.ottla.kafka.wire.Wire;
+import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.AuthenticatorChain;
 import io.ottla.security.authentication.Principal;
@@ -30,159 +30,170 @@ import org.apache.kafka.common.requests.SaslHandshakeResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The caller who uses a connection, with its rights. Until the caller is known, nothing is allowed
- * but asking for versions and showing credentials. Written by the thread that reads the connection;
- * any thread may ask whether the caller may stay.
+ * Authenticates a connection and holds its principal. Before authentication, only ApiVersions and
+ * SASL requests are allowed. Updated by the connection's reader thread; any thread may check
+ * whether the credentials are still valid.
  */
 final class ConnectionAuthenticator {
-  /** The size of the largest request before the caller is known. */
-  private static final int MOST_BYTES_BEFORE = 64 * 1024;
+  /** Maximum request size before authentication. */
+  private static final int MAX_UNAUTHENTICATED_BYTES = 64 * 1024;
 
-  private static final Set<ApiKeys> FOR_ANYBODY =
+  private static final Set<ApiKeys> UNAUTHENTICATED_APIS =
       Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
 
-  private static final Principal NOBODY =
+  private static final Principal UNAUTHENTICATED =
       new Principal("nobody", Permissions.NONE, RateLimits.NONE, "", Authentication.NONE);
 
-  private final AuthenticatorChain entrance;
-  private final Wire wire;
-  private final Services useCases;
+  private final AuthenticatorChain authenticators;
+  private final TransportLayer transport;
+  private final Services services;
   private final SaslSession sasl;
-  private final OldestBatches batches = new OldestBatches();
-  private final RefusedBatches refusals = new RefusedBatches();
+  private final OldestBatchTracker oldestBatches = new OldestBatchTracker();
+  private final RejectedBatchTracker rejectedBatches = new RejectedBatchTracker();
   private final AtomicReference<Optional<Client.ConnectionSession>> session =
       new AtomicReference<>(Optional.empty());
-  private volatile @Nullable Known known;
-  private boolean refused;
+  private volatile @Nullable Identity identity;
+  private boolean failed;
 
   /**
-   * A caller that is known.
+   * An authenticated principal.
    *
-   * @param mayStay tells whether the caller's credentials still count
+   * @param isStillValid checks whether its credentials are still valid
    */
-  private record Known(Principal caller, QuotaTracker meter, BooleanSupplier mayStay) {}
+  private record Identity(
+      Principal principal, QuotaTracker quotaTracker, BooleanSupplier isStillValid) {}
 
-  ConnectionAuthenticator(AuthenticatorChain entrance, Wire wire, Services useCases) {
-    this.entrance = entrance;
-    this.wire = wire;
-    this.useCases = useCases;
-    this.sasl = new SaslSession(entrance, wire.client().getAddress());
-    if (entrance.isOpen()) {
-      know(Principal.ANONYMOUS, () -> true);
+  ConnectionAuthenticator(
+      AuthenticatorChain authenticators, TransportLayer transport, Services services) {
+    this.authenticators = authenticators;
+    this.transport = transport;
+    this.services = services;
+    this.sasl = new SaslSession(authenticators, transport.remoteAddress().getAddress());
+    if (authenticators.isOpen()) {
+      setIdentity(Principal.ANONYMOUS, () -> true);
     }
   }
 
-  private void know(Principal caller, BooleanSupplier mayStay) {
-    known = new Known(caller, entrance.quotaTrackerFor(caller), mayStay);
+  private void setIdentity(Principal principal, BooleanSupplier isStillValid) {
+    identity = new Identity(principal, authenticators.quotaTrackerFor(principal), isStillValid);
   }
 
-  /** Knows a caller by its certificate, if it has connected with one that counts. */
-  void lookAtCertificates() {
-    List<X509Certificate> chain = wire.certificates();
-    if (known == null && !chain.isEmpty()) {
-      Optional<Principal> caller = entrance.authenticate(chain);
-      caller.ifPresent(found -> know(found, () -> entrance.authenticate(chain).equals(caller)));
+  /** Authenticates the client by its TLS certificate, if it presented an acceptable one. */
+  void authenticateByCertificate() {
+    List<X509Certificate> chain = transport.peerCertificates();
+    if (identity == null && !chain.isEmpty()) {
+      Optional<Principal> principal = authenticators.authenticate(chain);
+      principal.ifPresent(
+          authenticated ->
+              setIdentity(
+                  authenticated, () -> authenticators.authenticate(chain).equals(principal)));
     }
   }
 
-  /** The caller; empty while it is not known. */
+  /** Returns the principal, or empty before authentication. */
   Optional<Principal> principal() {
-    return Optional.ofNullable(known).map(Known::caller);
+    return Optional.ofNullable(identity).map(Identity::principal);
   }
 
-  /** The rights of the caller; none while it is not known. */
-  Permissions rights() {
+  /** Returns the principal's permissions. An unauthenticated client has none. */
+  Permissions permissions() {
     return principal().map(Principal::permissions).orElse(Permissions.NONE);
   }
 
-  /** Returns whether the caller is known. */
-  boolean isKnown() {
-    return known != null;
+  boolean isAuthenticated() {
+    return identity != null;
   }
 
-  /** Returns whether the caller's credentials still count, if it has shown any. */
-  boolean mayStay() {
-    Known now = known;
-    return now == null || now.mayStay().getAsBoolean();
+  /** Returns false if the client authenticated with credentials that are no longer valid. */
+  boolean isStillValid() {
+    Identity current = identity;
+    return current == null || current.isStillValid().getAsBoolean();
   }
 
-  /** Returns the size of the largest request that the caller may send. */
-  int limited(int mostBytes) {
-    return isKnown() ? mostBytes : Math.min(mostBytes, MOST_BYTES_BEFORE);
+  /** Returns the API's request size limit, capped if the client is not yet authenticated. */
+  int maxRequestBytes(int apiLimitBytes) {
+    return isAuthenticated() ? apiLimitBytes : Math.min(apiLimitBytes, MAX_UNAUTHENTICATED_BYTES);
   }
 
-  /** Returns whether the caller may use an API at all. */
+  /** Returns whether the API may be called in the current authentication state. */
   boolean allows(ApiKeys key) {
-    return isKnown() || FOR_ANYBODY.contains(key);
+    return isAuthenticated() || UNAUTHENTICATED_APIS.contains(key);
   }
 
   /**
-   * Returns the caller for a handler.
+   * Returns the client context to pass to a handler.
    *
-   * @param id the name that the client gives itself
+   * @param clientId the client id from the request header
    */
-  Client client(String id) {
-    Known now = known;
-    return now == null
-        ? new Client(id, wire.client().getAddress(), NOBODY, useCases)
+  Client client(String clientId) {
+    Identity current = identity;
+    return current == null
+        ? new Client(clientId, transport.remoteAddress().getAddress(), UNAUTHENTICATED, services)
         : new Client(
-            id, wire.client().getAddress(), now.caller(), useCases, batches, refusals, session);
+            clientId,
+            transport.remoteAddress().getAddress(),
+            current.principal(),
+            services,
+            oldestBatches,
+            rejectedBatches,
+            session);
   }
 
-  /** Ends the share session, as the connection has ended. */
+  /** Ends the share session, if any. Called when the connection closes. */
   void endSession() {
     session.getAndSet(Optional.empty()).ifPresent(Client.ConnectionSession::end);
   }
 
-  /** Measures what the caller uses. */
-  QuotaTracker meter() {
-    Known now = known;
-    return now == null ? QuotaTracker.UNLIMITED : now.meter();
+  /** Returns the principal's quota tracker, or an unlimited one before authentication. */
+  QuotaTracker quotaTracker() {
+    Identity current = identity;
+    return current == null ? QuotaTracker.UNLIMITED : current.quotaTracker();
   }
 
-  /** Answers a request by which the client shows who it is; null for any other request. */
-  @Nullable Response answer(ApiMessage request) throws InterruptedException {
+  /** Handles a SaslHandshake or SaslAuthenticate request. Returns null for any other request. */
+  @Nullable Response handleSasl(ApiMessage request) throws InterruptedException {
     return switch (request) {
-      case SaslHandshakeRequestData asked ->
-          new Response.Ready(new SaslHandshakeResponse(sasl.handshake(asked)));
+      case SaslHandshakeRequestData handshake ->
+          new Response.Ready(new SaslHandshakeResponse(sasl.handshake(handshake)));
       case SaslAuthenticateRequestData message -> {
-        var answer = sasl.authenticate(message);
-        refused = answer.errorCode() != Errors.NONE.code();
-        knowBySasl();
-        yield new Response.Ready(new SaslAuthenticateResponse(answer));
+        var response = sasl.authenticate(message);
+        failed = response.errorCode() != Errors.NONE.code();
+        updateIdentityFromSasl();
+        yield new Response.Ready(new SaslAuthenticateResponse(response));
       }
       default -> null;
     };
   }
 
   /**
-   * Answers a message of a client from before Kafka 1.0, which sends it without a head.
+   * Handles a SASL token without a request header, as sent by clients older than Kafka 1.0.
    *
-   * @throws IOException if the credentials are wrong. Such clients only understand the end of the
-   *     connection
+   * @throws IOException if authentication fails; closing the connection is the only way to report
+   *     this to such clients
    */
-  byte[] answerBare(byte[] message) throws IOException, InterruptedException {
-    var answer = sasl.authenticate(new SaslAuthenticateRequestData().setAuthBytes(message));
-    if (answer.errorCode() != Errors.NONE.code()) {
-      throw new IOException(answer.errorMessage());
+  byte[] handleRawSaslToken(byte[] message) throws IOException, InterruptedException {
+    var response = sasl.authenticate(new SaslAuthenticateRequestData().setAuthBytes(message));
+    if (response.errorCode() != Errors.NONE.code()) {
+      throw new IOException(response.errorMessage());
     }
-    knowBySasl();
-    return answer.authBytes();
+    updateIdentityFromSasl();
+    return response.authBytes();
   }
 
-  /** Returns whether the client has sent wrong credentials, so that its connection ends. */
-  boolean isRefused() {
-    return refused;
+  /** Returns whether authentication has failed, in which case the connection must be closed. */
+  boolean hasFailed() {
+    return failed;
   }
 
-  /** Returns whether the client is in the middle of showing who it is. */
-  boolean isUnderWay() {
-    return sasl.isUnderWay();
+  /** Returns whether a SASL exchange has started but not yet finished. */
+  boolean isSaslInProgress() {
+    return sasl.isInProgress();
   }
 
-  private void knowBySasl() {
-    sasl.caller()
-        .filter(_ -> !refused && !sasl.isUnderWay())
-        .ifPresent(caller -> know(caller, () -> entrance.isStillValid(caller)));
+  private void updateIdentityFromSasl() {
+    sasl.principal()
+        .filter(_ -> !failed && !sasl.isInProgress())
+        .ifPresent(
+            principal -> setIdentity(principal, () -> authenticators.isStillValid(principal)));
   }
 }

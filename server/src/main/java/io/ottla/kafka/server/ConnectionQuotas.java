@@ -1,6 +1,6 @@
 package io.ottla.kafka.server;
 
-import io.ottla.kafka.wire.ClientTimes;
+import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.platform.concurrent.IdleTracker;
 import io.ottla.platform.concurrent.RecurringTask;
 import io.ottla.security.authentication.ClientSubnet;
@@ -17,136 +17,146 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the connections of a server within their limits. It closes those whose clients are silent,
- * send half a request, or do not take their answer. Thread-safe. A thread of its own looks four
- * times a second while there are connections, and never waits for a client.
+ * Enforces connection limits and timeouts. Closes connections whose clients are idle, stall in the
+ * middle of a request, stop reading responses, or lack valid credentials.
+ *
+ * <p>Thread-safe. While connections exist, a dedicated thread checks them four times per second. It
+ * never blocks on a client.
  */
 final class ConnectionQuotas implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConnectionQuotas.class);
-  private static final Duration LOOK_EVERY = Duration.ofMillis(250);
-  private static final long COMPLAIN_EVERY_NANOS = Duration.ofMinutes(1).toNanos();
-  private static final int MOST_COMPLAINTS = 1_000;
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(250);
+  private static final long WARNING_INTERVAL_NANOS = Duration.ofMinutes(1).toNanos();
+  private static final int MAX_WARNED_SUBNETS = 1_000;
 
-  /** The time in which a client has to show who it is. */
-  private static final Duration UNKNOWN_FOR = Duration.ofSeconds(10);
+  /** Time allowed for a new connection to authenticate. */
+  private static final Duration AUTHENTICATION_TIMEOUT = Duration.ofSeconds(10);
 
   private final ConnectionLimits limits;
-  private final Set<KafkaConnection> watched = ConcurrentHashMap.newKeySet();
-  private final AtomicInteger open = new AtomicInteger();
-  private final PerOwnerLimiter<ClientSubnet> ofAddresses = new PerOwnerLimiter<>();
+  private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
+  private final AtomicInteger openCount = new AtomicInteger();
+  private final PerOwnerLimiter<ClientSubnet> countsBySubnet = new PerOwnerLimiter<>();
 
-  /** The times of the last warnings about each network; the oldest go first. Guarded by itself. */
-  private final Map<ClientSubnet, Long> complaints =
+  /** Time of the last warning per subnet, evicted in insertion order. Guarded by itself. */
+  private final Map<ClientSubnet, Long> lastWarningNanos =
       new LinkedHashMap<>() {
         private static final long serialVersionUID = 1;
 
         @Override
         protected boolean removeEldestEntry(Map.Entry<ClientSubnet, Long> eldest) {
-          return size() > MOST_COMPLAINTS;
+          return size() > MAX_WARNED_SUBNETS;
         }
       };
 
-  private final IdleTracker connected = new IdleTracker();
-  private final RecurringTask thread =
-      new RecurringTask("kafka-clients", LOOK_EVERY, connected, this::look);
+  private final IdleTracker idleTracker = new IdleTracker();
+  private final RecurringTask checkTask =
+      new RecurringTask("kafka-clients", CHECK_INTERVAL, idleTracker, this::checkConnections);
 
   /**
-   * The limits of all connections.
+   * Connection limits and timeouts.
    *
-   * @param connections the number of connections at once
-   * @param ofAddress the number of connections of one address, other than this machine's own
-   * @param idle the time for which a client may send nothing
-   * @param request the time in which a request has to arrive
-   * @param piece the time in which a client has to take a piece of an answer
+   * @param maxConnections maximum number of concurrent connections
+   * @param maxPerAddress maximum number of connections per client address; loopback is exempt
+   * @param idleTimeout maximum time without a request
+   * @param readTimeout maximum time to receive a request
+   * @param writeTimeout maximum time to write one chunk of a response
    */
   record ConnectionLimits(
-      int connections, int ofAddress, Duration idle, Duration request, Duration piece) {}
+      int maxConnections,
+      int maxPerAddress,
+      Duration idleTimeout,
+      Duration readTimeout,
+      Duration writeTimeout) {}
 
   private ConnectionQuotas(ConnectionLimits limits) {
     this.limits = limits;
   }
 
   static ConnectionQuotas start(ConnectionLimits limits) {
-    ConnectionQuotas watch = new ConnectionQuotas(limits);
-    watch.thread.start(Thread.ofPlatform().daemon());
-    return watch;
+    ConnectionQuotas quotas = new ConnectionQuotas(limits);
+    quotas.checkTask.start(Thread.ofPlatform().daemon());
+    return quotas;
   }
 
-  /** Counts a connection. Returns false if there are enough, or enough of its address. */
-  boolean enter(KafkaConnection connection) {
-    InetAddress address = connection.wire().client().getAddress();
-    if (open.incrementAndGet() > limits.connections()) {
-      open.decrementAndGet();
-      complain(connection.wire().client(), "there are too many connections");
+  /** Registers a connection. Returns false if the total or per-address limit has been reached. */
+  boolean tryRegister(KafkaConnection connection) {
+    InetAddress address = connection.transport().remoteAddress().getAddress();
+    if (openCount.incrementAndGet() > limits.maxConnections()) {
+      openCount.decrementAndGet();
+      warnClosed(connection.transport().remoteAddress(), "too many connections");
       return false;
     }
     if (!address.isLoopbackAddress()
-        && !ofAddresses.tryAcquire(ClientSubnet.of(address), limits.ofAddress())) {
-      open.decrementAndGet();
-      complain(connection.wire().client(), "the address has too many connections");
+        && !countsBySubnet.tryAcquire(ClientSubnet.of(address), limits.maxPerAddress())) {
+      openCount.decrementAndGet();
+      warnClosed(connection.transport().remoteAddress(), "too many connections from this address");
       return false;
     }
-    watched.add(connection);
-    connected.markActive();
+    connections.add(connection);
+    idleTracker.markActive();
     return true;
   }
 
-  /** Notes that a connection has ended, which {@link #enter} has counted. */
-  void leave(KafkaConnection connection) {
-    watched.remove(connection);
-    InetAddress address = connection.wire().client().getAddress();
+  /** Unregisters a connection for which {@link #tryRegister} succeeded. */
+  void unregister(KafkaConnection connection) {
+    connections.remove(connection);
+    InetAddress address = connection.transport().remoteAddress().getAddress();
     if (!address.isLoopbackAddress()) {
-      ofAddresses.release(ClientSubnet.of(address));
+      countsBySubnet.release(ClientSubnet.of(address));
     }
-    open.decrementAndGet();
+    openCount.decrementAndGet();
   }
 
   /** The number of open connections. */
-  int open() {
-    return open.get();
+  int openCount() {
+    return openCount.get();
   }
 
-  /** Warns about a client whose connection is closed, once a minute for each address. */
-  void complain(InetSocketAddress client, String reason) {
+  /** Logs why a connection is being closed, at most once per minute for each client subnet. */
+  void warnClosed(InetSocketAddress client, String reason) {
     long now = System.nanoTime();
-    synchronized (complaints) {
-      Long last = complaints.get(ClientSubnet.of(client.getAddress()));
-      if (last != null && now - last < COMPLAIN_EVERY_NANOS) {
+    synchronized (lastWarningNanos) {
+      Long last = lastWarningNanos.get(ClientSubnet.of(client.getAddress()));
+      if (last != null && now - last < WARNING_INTERVAL_NANOS) {
         return;
       }
-      complaints.put(ClientSubnet.of(client.getAddress()), now);
+      lastWarningNanos.put(ClientSubnet.of(client.getAddress()), now);
     }
     LOG.warn(
-        "connection of a Kafka client closed: client={} reason={}",
+        "closed Kafka connection: client={} reason={}",
         client.getAddress().getHostAddress(),
         reason);
   }
 
-  private void look() {
-    if (!watched.isEmpty()) {
-      connected.markActive();
+  private void checkConnections() {
+    if (!connections.isEmpty()) {
+      idleTracker.markActive();
     }
-    for (KafkaConnection connection : watched) {
-      if (isLate(connection)) {
-        LOG.debug("connection closed, its client is late: {}", connection.wire().client());
+    for (KafkaConnection connection : connections) {
+      if (hasTimedOut(connection)) {
+        LOG.debug(
+            "closed connection after timeout: client={}", connection.transport().remoteAddress());
         connection.close();
-      } else if (!connection.caller().mayStay()) {
-        LOG.info("connection closed, its caller may not stay: {}", connection.wire().client());
+      } else if (!connection.authenticator().isStillValid()) {
+        LOG.info(
+            "closed connection, credentials are no longer valid: client={}",
+            connection.transport().remoteAddress());
         connection.close();
       }
     }
   }
 
-  private boolean isLate(KafkaConnection connection) {
-    ClientTimes times = connection.times();
-    return (!connection.caller().isKnown() && connection.age().compareTo(UNKNOWN_FOR) > 0)
-        || connection.idle().compareTo(limits.idle()) > 0
-        || times.requestArrives().compareTo(limits.request()) > 0
-        || times.pieceWaits().compareTo(limits.piece()) > 0;
+  private boolean hasTimedOut(KafkaConnection connection) {
+    ConnectionTimers timers = connection.timers();
+    return (!connection.authenticator().isAuthenticated()
+            && connection.age().compareTo(AUTHENTICATION_TIMEOUT) > 0)
+        || connection.idleTime().compareTo(limits.idleTimeout()) > 0
+        || timers.requestReadTime().compareTo(limits.readTimeout()) > 0
+        || timers.chunkWriteTime().compareTo(limits.writeTimeout()) > 0;
   }
 
   @Override
   public void close() {
-    thread.close();
+    checkTask.close();
   }
 }

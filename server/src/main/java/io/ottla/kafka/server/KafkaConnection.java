@@ -4,16 +4,16 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.wire.ClientTimes;
+import io.ottla.kafka.wire.ConnectionTimers;
 import io.ottla.kafka.wire.ErrorResponses;
-import io.ottla.kafka.wire.FrameHead;
+import io.ottla.kafka.wire.FrameHeader;
 import io.ottla.kafka.wire.FrameReader;
-import io.ottla.kafka.wire.HttpRefusal;
 import io.ottla.kafka.wire.InvalidFrameException;
-import io.ottla.kafka.wire.ReplyBuffer;
 import io.ottla.kafka.wire.RequestFrame;
 import io.ottla.kafka.wire.RequestInput;
-import io.ottla.kafka.wire.Wire;
+import io.ottla.kafka.wire.ResponseBuffer;
+import io.ottla.kafka.wire.TransportLayer;
+import io.ottla.kafka.wire.WrongPortResponse;
 import java.io.EOFException;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -30,298 +30,310 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One client's connection. It reads requests and answers them in their order. Any thread may close
- * it.
+ * A client connection, which reads requests and responds to them in order. Any thread may close it.
  *
- * <p>Each request is handled before the next one is read. Requests to produce, and fetches that
- * wait for records, may be answered later: then {@link PendingResponses} writes their answers. Only
- * a request to produce is begun before these are written. So a client that commits an offset after
- * a publish can rely on the order.
+ * <p>Each request is dispatched before the next is read. Produce requests and fetches that wait for
+ * records may complete later, in which case {@link PendingResponses} writes their responses. Only a
+ * Produce request is dispatched while earlier responses are pending, so a client that commits an
+ * offset after producing can rely on that order.
  *
- * <p>A fetch stops waiting for records when a request of another kind arrives behind it, or when
- * the client leaves. Another fetch does not end the wait, or two of them would drive each other.
+ * <p>A fetch stops waiting for records when a different type of request arrives, or when the client
+ * disconnects. Another fetch does not end the wait, because two pipelined fetches would keep waking
+ * each other in a busy loop.
  */
 final class KafkaConnection {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);
 
-  /** The number of requests under way when there will be no more. */
-  private static final int ENDED = -1;
+  /** Sentinel for the in-flight count: the connection has drained and accepts no more requests. */
+  private static final int SHUT_DOWN = -1;
 
-  /** The longest sleep of a throttled connection, after which it looks whether it was closed. */
-  private static final Duration LONGEST_PAUSE = Duration.ofSeconds(1);
+  /** Maximum time that a throttled connection sleeps before checking whether it has been closed. */
+  private static final Duration MAX_THROTTLE_SLEEP = Duration.ofSeconds(1);
 
-  private final Wire wire;
-  private final ListenerBroker seat;
-  private final Service service;
-  private final ClientTimes times = new ClientTimes();
-  private final FrameReader frames;
+  private final TransportLayer transport;
+  private final ListenerBroker broker;
+  private final KafkaServerContext context;
+  private final ConnectionTimers timers = new ConnectionTimers();
+  private final FrameReader frameReader;
   private final PendingResponses pending = new PendingResponses();
-  private final AtomicInteger underWay = new AtomicInteger();
-  private final ConnectionAuthenticator caller;
+  private final AtomicInteger inFlight = new AtomicInteger();
+  private final ConnectionAuthenticator authenticator;
   private final long openedNanos = System.nanoTime();
   private volatile boolean closed;
-  private volatile boolean ending;
+  private volatile boolean shuttingDown;
 
-  /** The time for which nothing is read after the current request. Used by the reader only. */
+  /** How long to stop reading after the current request. Reader thread only. */
   private Duration throttle = Duration.ZERO;
 
-  /** Whether the next request may come after one pause. Used by the reader only. */
-  private boolean pausesOnce;
+  /** Whether to resume after one sleep, without rechecking the quota. Reader thread only. */
+  private boolean throttleOnce;
 
-  KafkaConnection(Wire wire, ListenerBroker seat, Service service) {
-    this.wire = wire;
-    this.seat = seat;
-    this.service = service;
-    this.frames = new FrameReader(wire, times, service.config().requests());
-    this.caller =
-        new ConnectionAuthenticator(service.config().entrance(), wire, service.useCases());
+  KafkaConnection(TransportLayer transport, ListenerBroker broker, KafkaServerContext context) {
+    this.transport = transport;
+    this.broker = broker;
+    this.context = context;
+    this.frameReader = new FrameReader(transport, timers, context.config().requestMemory());
+    this.authenticator =
+        new ConnectionAuthenticator(
+            context.config().authenticators(), transport, context.services());
   }
 
-  /** The times for which the connection has been waiting for its client. */
-  ClientTimes times() {
-    return times;
+  /** Returns the timers that track how long the connection has been waiting for its client. */
+  ConnectionTimers timers() {
+    return timers;
   }
 
-  /** The time for which the connection has had neither a request nor an answer to give. */
-  Duration idle() {
-    return underWay.get() > 0 ? Duration.ZERO : times.idle();
+  /** Returns how long the connection has been idle; zero while a request is in flight. */
+  Duration idleTime() {
+    return inFlight.get() > 0 ? Duration.ZERO : timers.idleTime();
   }
 
-  Wire wire() {
-    return wire;
+  TransportLayer transport() {
+    return transport;
   }
 
-  /** The caller who uses the connection. */
-  ConnectionAuthenticator caller() {
-    return caller;
+  ConnectionAuthenticator authenticator() {
+    return authenticator;
   }
 
-  /** The time for which the connection has been open. */
+  /** Returns the time since the connection was opened. */
   Duration age() {
     return Duration.ofNanos(System.nanoTime() - openedNanos);
   }
 
-  /** Answers all requests, until the client or the server ends the connection. */
+  /** Serves requests on the calling thread until either side closes the connection. */
   void run() {
     try {
-      frames.begin();
-      caller.lookAtCertificates();
+      frameReader.handshake();
+      authenticator.authenticateByCertificate();
       serve();
     } catch (InvalidFrameException e) {
-      service.counts().refused();
-      refuse(e);
+      context.counts().recordRejectedConnection();
+      reject(e);
     } catch (IOException e) {
-      LOG.debug("connection ended: client={} reason={}", wire.client(), e.toString());
+      LOG.debug("connection closed: client={} reason={}", transport.remoteAddress(), e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (RuntimeException e) {
-      LOG.error("connection closed, as a request failed: client={}", wire.client(), e);
+      LOG.error("closed connection after request failure: client={}", transport.remoteAddress(), e);
     } finally {
       pending.endWait();
-      pending.end();
+      pending.close();
       close();
-      caller.endSession();
+      authenticator.endSession();
     }
   }
 
   private void serve() throws IOException, InterruptedException {
-    RequestFrame frame = next();
-    while (frame != null && begin()) {
-      boolean isBare = answer(frame);
-      if (caller.isRefused()) {
+    RequestFrame frame = readFrame();
+    while (frame != null && tryBeginRequest()) {
+      boolean expectsRawSasl = process(frame);
+      if (authenticator.hasFailed()) {
         return;
       }
-      if (isBare) {
-        identifyBare();
+      if (expectsRawSasl) {
+        authenticateRawSasl();
       }
-      pause();
-      frame = next();
+      awaitThrottle();
+      frame = readFrame();
     }
     if (frame == null) {
       pending.endWait();
-      pending.awaitNone(); // the client may only have ended its own half
+      pending.awaitEmpty(); // the client may have only half-closed the connection
     } else {
       frame.close();
     }
   }
 
-  private @Nullable RequestFrame next() throws IOException {
-    return frames.next(key -> caller.limited(service.apis().mostBytes(key)));
+  private @Nullable RequestFrame readFrame() throws IOException {
+    return frameReader.next(
+        key -> authenticator.maxRequestBytes(context.apis().maxFrameBytes(key)));
   }
 
-  /** Lets a client of Kafka 0.10 show who it is. Its messages for this have no head. */
-  private void identifyBare() throws IOException, InterruptedException {
-    while (caller.isUnderWay()) {
-      try (RequestFrame message = frames.nextToken(caller.limited(Short.MAX_VALUE))) {
+  /** Runs the SASL exchange of a Kafka 0.10 client, whose tokens have no request header. */
+  private void authenticateRawSasl() throws IOException, InterruptedException {
+    while (authenticator.isSaslInProgress()) {
+      try (RequestFrame message =
+          frameReader.nextSaslToken(authenticator.maxRequestBytes(Short.MAX_VALUE))) {
         if (message == null) {
-          throw new EOFException("the client has left before it was known");
+          throw new EOFException("client disconnected during authentication");
         }
         byte[] bytes = new byte[message.bytes().remaining()];
         message.bytes().get(bytes);
-        ReplyBuffer.ofToken(caller.answerBare(bytes)).writeTo(wire, times);
+        ResponseBuffer.ofSaslToken(authenticator.handleRawSaslToken(bytes))
+            .writeTo(transport, timers);
       }
     }
   }
 
-  /** Reads nothing while the caller has used up its limits. Then the last request is counted. */
-  private void pause() throws InterruptedException {
+  /** Sleeps while the principal is over its quota, then charges the last request to the quota. */
+  private void awaitThrottle() throws InterruptedException {
     while (!throttle.isZero() && !closed) {
-      Thread.sleep(throttle.compareTo(LONGEST_PAUSE) < 0 ? throttle : LONGEST_PAUSE);
-      throttle = pausesOnce ? Duration.ZERO : caller.meter().tryAcquireRequest();
+      Thread.sleep(throttle.compareTo(MAX_THROTTLE_SLEEP) < 0 ? throttle : MAX_THROTTLE_SLEEP);
+      throttle = throttleOnce ? Duration.ZERO : authenticator.quotaTracker().tryAcquireRequest();
     }
   }
 
-  /** Counts a request that has arrived. Returns false if it comes too late to be handled. */
-  private boolean begin() {
-    return !ending && underWay.getAndUpdate(count -> count == ENDED ? ENDED : count + 1) != ENDED;
+  /** Counts a request as in flight. Returns false if the connection is shutting down. */
+  private boolean tryBeginRequest() {
+    return !shuttingDown
+        && inFlight.getAndUpdate(count -> count == SHUT_DOWN ? SHUT_DOWN : count + 1) != SHUT_DOWN;
   }
 
   /**
-   * Takes no further request, and closes the connection if none is under way.
+   * Stops accepting requests, and closes the connection if none is in flight.
    *
    * @return whether the connection is closed
    */
-  boolean end() {
-    ending = true;
-    boolean isIdle = underWay.compareAndSet(0, ENDED) || underWay.get() == ENDED;
+  boolean initiateShutdown() {
+    shuttingDown = true;
+    boolean isIdle = inFlight.compareAndSet(0, SHUT_DOWN) || inFlight.get() == SHUT_DOWN;
     if (isIdle) {
       close();
     }
     return isIdle;
   }
 
-  /** Closes the connection, whatever happens on it. */
+  /** Closes the connection immediately, even if requests are in flight. */
   void close() {
     closed = true;
     try {
-      wire.close();
+      transport.close();
     } catch (IOException e) {
-      LOG.debug("connection not closed cleanly: client={}", wire.client(), e);
+      LOG.debug("failed to close connection: client={}", transport.remoteAddress(), e);
     }
   }
 
-  /** Answers a request. Returns whether the next message will have no head. */
-  private boolean answer(RequestFrame frame) throws IOException, InterruptedException {
-    FrameHead head = FrameHead.of(frame.bytes());
-    Api<?> api = service.apis().find(head.apiKey());
+  /**
+   * Handles a request, and writes or enqueues its response. Returns whether raw SASL tokens follow.
+   */
+  private boolean process(RequestFrame frame) throws IOException, InterruptedException {
+    FrameHeader header = FrameHeader.of(frame.bytes());
+    Api<?> api = context.apis().find(header.apiKey());
     if (api == null) {
-      throw new IllegalStateException("no request of an unknown api is read: " + head.apiKey());
+      throw new IllegalStateException(
+          "frame reader accepted an unsupported API key: " + header.apiKey());
     }
-    var _ = caller.meter().recordReceived(frame.sizeBytes());
-    Duration owed = caller.meter().tryAcquireRequest(); // knows of the bytes, too
-    throttle = Throttling.pauseAfter(api.key(), owed);
-    pausesOnce = Throttling.OF_MEMBERS.contains(api.key());
-    ArrivedRequest request = new ArrivedRequest(head, api, frame, System.nanoTime());
+    var _ = authenticator.quotaTracker().recordReceived(frame.sizeBytes());
+    Duration quotaDelay =
+        authenticator.quotaTracker().tryAcquireRequest(); // also covers the byte quota
+    throttle = Throttling.throttleTime(api.key(), quotaDelay);
+    throttleOnce = Throttling.MEMBERSHIP_APIS.contains(api.key());
+    ReceivedRequest request = new ReceivedRequest(header, api, frame, System.nanoTime());
     try {
       if (api.key() != ApiKeys.FETCH) {
         pending.endWait();
       }
       if (api.key() == ApiKeys.PRODUCE) {
-        pending.awaitRoom(frame.sizeBytes());
+        pending.awaitCapacity(frame.sizeBytes());
       } else {
-        pending.awaitNone();
+        pending.awaitEmpty();
       }
-      Response reply = handle(api, request);
-      if (reply instanceof Response.Pending later) {
-        request.later = later;
+      Response response = handle(api, request);
+      if (response instanceof Response.Pending deferred) {
+        request.deferred = deferred;
       } else if (pending.isEmpty()) {
-        request.write(reply);
+        request.write(response);
       } else {
-        request.later = new Response.Pending(() -> reply);
+        request.deferred = new Response.Pending(() -> response);
       }
     } catch (IOException | RuntimeException e) {
-      service.counts().of(api.key()).failures().increment();
+      context.counts().of(api.key()).failures().increment();
       throw e;
     } finally {
-      if (request.later == null) {
+      if (request.deferred == null) {
         request.close();
       }
     }
-    if (request.later != null) {
+    if (request.deferred != null) {
       pending.add(request);
     }
-    return api.key() == ApiKeys.SASL_HANDSHAKE && head.version() == 0;
+    return api.key() == ApiKeys.SASL_HANDSHAKE && header.version() == 0;
   }
 
-  private <T extends ApiMessage> Response handle(Api<T> api, ArrivedRequest request)
+  private <T extends ApiMessage> Response handle(Api<T> api, ReceivedRequest request)
       throws IOException, InterruptedException {
-    FrameHead head = request.head;
-    if (head.version() < api.lowest() || head.version() > api.highest()) {
+    FrameHeader header = request.header;
+    if (header.version() < api.minVersion() || header.version() > api.maxVersion()) {
       if (api.key() == ApiKeys.API_VERSIONS) {
-        return new Response.Ready(new ApiVersionsResponse(ApiVersions.unknownVersion()));
+        return new Response.Ready(
+            new ApiVersionsResponse(ApiVersions.unsupportedVersionResponse()));
       }
       throw new InvalidFrameException(
-          "%s has no version %d".formatted(api.key().name, head.version()));
+          "%s version %d is not supported".formatted(api.key().name, header.version()));
     }
-    if (!caller.allows(api.key())) {
-      throw new InvalidFrameException(
-          "the client has not shown who it is, which it needs for " + api.key().name);
+    if (!authenticator.allows(api.key())) {
+      throw new InvalidFrameException("authentication is required for " + api.key().name);
     }
     String clientId;
     T body = newRequest(api);
     try {
       RequestInput input = new RequestInput(request.frame);
-      clientId = head.readClientId(api.key(), input);
-      // Bytes behind the last field are ignored, as by Kafka. librdkafka sends such bytes.
-      body.read(input, head.version());
+      clientId = header.readClientId(api.key(), input);
+      // Like Kafka, ignore trailing bytes after the last field. librdkafka sends them.
+      body.read(input, header.version());
     } catch (UncheckedIOException e) {
       throw e.getCause();
-    } catch (RuntimeException e) { // each parser has its own exceptions
+    } catch (RuntimeException e) { // the parsers throw various exception types
       throw new InvalidFrameException(
-          "%s version %d cannot be read: %s".formatted(api.key().name, head.version(), e));
+          "cannot parse %s version %d: %s".formatted(api.key().name, header.version(), e));
     }
-    ApiPermission right = ApiPermission.of(api.key());
-    if (!right.isIn(caller.rights())) {
-      return ErrorResponses.answer(
-              api.key(), head.version(), request.frame.bytes(), right.refusal())
+    ApiPermission permission = ApiPermission.of(api.key());
+    if (!permission.isGrantedBy(authenticator.permissions())) {
+      return ErrorResponses.forRequest(
+              api.key(), header.version(), request.frame.bytes(), permission.error())
           .<Response>map(Response.Ready::new)
-          .orElseGet(() -> new Response.Close("the caller has no right to " + api.key().name));
+          .orElseGet(() -> new Response.Close("principal is not authorized for " + api.key().name));
     }
-    if (Audit.CHANGES.contains(api.key())) {
-      request.change = body.toString();
+    if (Audit.MUTATING_APIS.contains(api.key())) {
+      request.auditFields = body.toString();
     }
-    Response known = caller.answer(body);
-    return known == null
-        ? api.handler().handle(new Call<>(head.version(), body, seat, caller.client(clientId)))
-        : known;
+    Response saslResponse = authenticator.handleSasl(body);
+    return saslResponse == null
+        ? api.handler()
+            .handle(new Call<>(header.version(), body, broker, authenticator.client(clientId)))
+        : saslResponse;
   }
 
-  @SuppressWarnings("unchecked") // a row of the table has the class that belongs to its key
+  @SuppressWarnings("unchecked") // T is the request class of the API's key
   private static <T extends ApiMessage> T newRequest(Api<T> api) {
     return (T) api.key().messageType.newRequest();
   }
 
-  /** Tells the client what is wrong, if it understands anything that can be said. */
-  private void refuse(InvalidFrameException reason) {
-    service.watch().complain(wire.client(), reason.getMessage());
-    if (reason.speaks() == InvalidFrameException.Speaks.HTTP) {
+  /** Logs an invalid frame and, if the client sent HTTP, responds with an HTTP error. */
+  private void reject(InvalidFrameException failure) {
+    context.connectionQuotas().warnClosed(transport.remoteAddress(), failure.getMessage());
+    if (failure.protocol() == InvalidFrameException.DetectedProtocol.HTTP) {
       try {
-        HttpRefusal.write(service.config().httpUrl(), wire, times);
+        WrongPortResponse.write(context.config().httpUrl(), transport, timers);
       } catch (IOException e) {
-        LOG.debug("a client that speaks HTTP was not told so: client={}", wire.client(), e);
+        LOG.debug(
+            "failed to send wrong-port response to HTTP client: client={}",
+            transport.remoteAddress(),
+            e);
       }
     }
   }
 
-  /** A request that has arrived. Used by one thread at a time. */
-  private final class ArrivedRequest implements PendingResponses.OwedAnswer {
-    private final FrameHead head;
+  /** A request, from its receipt until its response is written. Used by one thread at a time. */
+  private final class ReceivedRequest implements PendingResponses.InFlightRequest {
+    private final FrameHeader header;
     private final Api<?> api;
     private final RequestFrame frame;
-    private final long beganNanos;
-    private final Duration pause = throttle;
+    private final long startNanos;
+    private final Duration throttleTime = throttle;
 
-    /** The fields of a change for the audit log; empty if the request changes nothing. */
-    private String change = "";
+    /** The request fields for the audit log; empty unless this is an administrative change. */
+    private String auditFields = "";
 
-    /** The answer that is still being made; null if there is one already, or none. */
-    private Response.@Nullable Pending later;
+    /** The deferred response; null if the reader thread completes the request itself. */
+    private Response.@Nullable Pending deferred;
 
-    ArrivedRequest(FrameHead head, Api<?> api, RequestFrame frame, long beganNanos) {
-      this.head = head;
+    ReceivedRequest(FrameHeader header, Api<?> api, RequestFrame frame, long startNanos) {
+      this.header = header;
       this.api = api;
       this.frame = frame;
-      this.beganNanos = beganNanos;
+      this.startNanos = startNanos;
     }
 
     @Override
@@ -331,87 +343,92 @@ final class KafkaConnection {
 
     @Override
     public Response await() throws InterruptedException {
-      return Objects.requireNonNull(later).answer().await();
+      return Objects.requireNonNull(deferred).response().await();
     }
 
     @Override
     public void endWait() {
-      Objects.requireNonNull(later).endWait().run();
+      Objects.requireNonNull(deferred).endWait().run();
     }
 
     @Override
-    public void write(Response reply) throws IOException {
-      switch (reply) {
-        case Response.Ready(AbstractResponse body, Runnable written) -> {
+    public void write(Response response) throws IOException {
+      switch (response) {
+        case Response.Ready(AbstractResponse body, Runnable onComplete) -> {
           try {
             write(body);
           } finally {
-            written.run();
+            onComplete.run();
           }
         }
 
-        case Response.Nothing() -> {
-          // The client waits for no answer.
+        case Response.NoResponse() -> {
+          // The client expects no response.
         }
         case Response.Close(String reason) -> throw new IOException(reason);
-        case Response.Pending _ -> throw new IllegalStateException("an answer is still not there");
+        case Response.Pending _ ->
+            throw new IllegalStateException("cannot write a response that is still pending");
       }
     }
 
     private void write(AbstractResponse body) throws IOException {
-      if (!pause.isZero()) {
+      if (!throttleTime.isZero()) {
         body.maybeSetThrottleTimeMs(
-            Math.clamp(pause.plusMillis(1).toMillis(), 1, Integer.MAX_VALUE));
+            Math.clamp(throttleTime.plusMillis(1).toMillis(), 1, Integer.MAX_VALUE));
       }
-      Errors error = Audit.errorOf(body);
-      note(error);
-      // Clients that ask in a version that is too new understand the oldest one (KIP-511).
-      short version = head.version() <= api.highest() ? head.version() : 0;
-      ReplyBuffer answer = ReplyBuffer.of(head.correlationId(), api.key(), version, body.data());
-      answer.writeTo(wire, times);
-      counts().answered(error, answer.sizeBytes());
-      var _ = caller.meter().recordSent(answer.sizeBytes()); // the next request waits for it
+      Errors error = Audit.primaryError(body);
+      audit(error);
+      // An ApiVersions request with an unsupported version gets a version 0 response (KIP-511).
+      short version = header.version() <= api.maxVersion() ? header.version() : 0;
+      ResponseBuffer response =
+          ResponseBuffer.of(header.correlationId(), api.key(), version, body.data());
+      response.writeTo(transport, timers);
+      counts().recordResponse(error, response.sizeBytes());
+      var _ =
+          authenticator
+              .quotaTracker()
+              .recordSent(response.sizeBytes()); // throttles the next request
     }
 
-    /** Leaves a note in the audit log, if the answer belongs there. */
-    private void note(Errors error) {
-      boolean isDenied = Audit.DENIED.contains(error);
-      if (isDenied || !change.isEmpty()) {
-        service
+    /** Records an audit entry if the request was denied or is an administrative change. */
+    private void audit(Errors error) {
+      boolean isDenied = Audit.ACCESS_ERRORS.contains(error);
+      if (isDenied || !auditFields.isEmpty()) {
+        context
             .config()
             .audit()
             .add(
-                new Audit.AuditNote(
-                    caller.principal(),
-                    wire.client().getAddress(),
+                new Audit.Entry(
+                    authenticator.principal(),
+                    transport.remoteAddress().getAddress(),
                     api.key().name,
-                    change,
+                    auditFields,
                     isDenied
-                        ? Audit.AuditOutcome.DENIED
-                        : error == Errors.NONE
-                            ? Audit.AuditOutcome.DONE
-                            : Audit.AuditOutcome.FAILED));
+                        ? Audit.Outcome.DENIED
+                        : error == Errors.NONE ? Audit.Outcome.DONE : Audit.Outcome.FAILED));
       }
     }
 
     @Override
-    public void fail(Throwable reason) {
+    public void fail(Throwable cause) {
       LOG.debug(
-          "a request cannot be answered: client={} reason={}", wire.client(), reason.toString());
+          "failed to send response: client={} reason={}",
+          transport.remoteAddress(),
+          cause.toString());
       counts().failures().increment();
       KafkaConnection.this.close();
     }
 
     private KafkaCounts.ApiCounts counts() {
-      return service.counts().of(api.key());
+      return context.counts().of(api.key());
     }
 
     @Override
     public void close() {
-      counts().nanos().addSince(beganNanos);
+      counts().latencyNanos().addSince(startNanos);
       counts().receivedBytes().add(frame.sizeBytes());
       frame.close();
-      underWay.updateAndGet(count -> count == ENDED ? ENDED : count - 1);
+      inFlight.updateAndGet(count -> count == SHUT_DOWN ? SHUT_DOWN : count - 1);
     }
   }
 }

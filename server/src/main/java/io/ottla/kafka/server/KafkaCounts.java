@@ -7,21 +7,21 @@ import java.util.concurrent.atomic.LongAdder;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Counts the requests and connections of Kafka's clients. Thread-safe. */
+/** Request and connection metrics of the Kafka server. Thread-safe. */
 public final class KafkaCounts {
   private final Map<String, ApiCounts> apis = new ConcurrentHashMap<>();
-  private final LongAdder refused = new LongAdder();
+  private final LongAdder rejectedConnections = new LongAdder();
 
   /**
-   * The counts of one API.
+   * The metrics of one API.
    *
-   * @param nanos the time until each answer was written; its number of values is the number of
-   *     requests
-   * @param failures the requests that ended their connection
-   * @param errors the answers by the name of their error; see {@link Audit#errorOf}
+   * @param latencyNanos time from receiving a request to writing its response; the sample count is
+   *     the number of requests
+   * @param failures number of requests that caused their connection to close
+   * @param errors number of responses by error name; see {@link Audit#primaryError}
    */
   public record ApiCounts(
-      Histogram nanos,
+      Histogram latencyNanos,
       LongAdder failures,
       Map<String, LongAdder> errors,
       LongAdder receivedBytes,
@@ -35,7 +35,7 @@ public final class KafkaCounts {
           new LongAdder());
     }
 
-    void answered(Errors error, long bytes) {
+    void recordResponse(Errors error, long bytes) {
       sentBytes.add(bytes);
       if (error != Errors.NONE) {
         errors.computeIfAbsent(error.name(), _ -> new LongAdder()).increment();
@@ -44,21 +44,21 @@ public final class KafkaCounts {
   }
 
   ApiCounts of(ApiKeys key) {
-    ApiCounts known = apis.get(key.name);
-    return known == null ? apis.computeIfAbsent(key.name, _ -> new ApiCounts()) : known;
+    ApiCounts counts = apis.get(key.name);
+    return counts == null ? apis.computeIfAbsent(key.name, _ -> new ApiCounts()) : counts;
   }
 
-  void refused() {
-    refused.increment();
+  void recordRejectedConnection() {
+    rejectedConnections.increment();
   }
 
-  /** The counts of each API that was called, by its name, such as {@code Produce}. */
+  /** Returns the metrics of each API that has been called, by API name, such as {@code Produce}. */
   public Map<String, ApiCounts> apis() {
     return apis;
   }
 
-  /** The number of connections that were closed because of what their clients sent, or did not. */
-  public long refusedConnections() {
-    return refused.sum();
+  /** Returns the number of connections closed because of an invalid or unauthenticated request. */
+  public long rejectedConnections() {
+    return rejectedConnections.sum();
   }
 }

@@ -1,9 +1,9 @@
 package io.ottla.kafka.server;
 
 import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.kafka.wire.PlainWire;
-import io.ottla.kafka.wire.TlsWire;
-import io.ottla.kafka.wire.Wire;
+import io.ottla.kafka.wire.PlaintextTransportLayer;
+import io.ottla.kafka.wire.TlsTransportLayer;
+import io.ottla.kafka.wire.TransportLayer;
 import io.ottla.security.tls.TlsIdentity;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -20,46 +20,47 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A port at which Kafka's clients reach one broker of one cluster. Closing it closes their
- * connections, as if the broker's machine were off. Thread-safe.
+ * Accepts Kafka connections for one broker of one cluster. Closing the listener also closes its
+ * connections, so that clients see the broker as down. Thread-safe.
  */
 public final class KafkaListener implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaListener.class);
   private static final int BACKLOG = 1_024;
 
-  /** The size of a socket's send buffer; without a bound it grows to megabytes. */
+  /** Socket send buffer size. Without an explicit size, the kernel grows it to megabytes. */
   private static final int SEND_BUFFER_BYTES = 128 * 1024;
 
-  /** The time for requests that are under way when the port is closed. */
-  private static final Duration GRACE = Duration.ofSeconds(1);
+  /** Time that in-flight requests get to complete when the listener is closed. */
+  private static final Duration SHUTDOWN_GRACE = Duration.ofSeconds(1);
 
-  private static final long PAUSE_NANOS = Duration.ofMillis(5).toNanos();
-  private static final long AFTER_FAILURE_NANOS = Duration.ofMillis(100).toNanos();
+  private static final long DRAIN_POLL_NANOS = Duration.ofMillis(5).toNanos();
+  private static final long ACCEPT_BACKOFF_NANOS = Duration.ofMillis(100).toNanos();
 
   private final ServerSocketChannel channel;
   private final int port;
-  private final ListenerBroker seat;
-  private final Service service;
+  private final ListenerBroker broker;
+  private final KafkaServerContext context;
   private final Set<KafkaConnection> connections = ConcurrentHashMap.newKeySet();
   private volatile boolean closed;
-  private volatile long endedNanos;
+  private volatile long shutdownNanos;
 
   private KafkaListener(
-      ServerSocketChannel channel, int port, ListenerBroker seat, Service service) {
+      ServerSocketChannel channel, int port, ListenerBroker broker, KafkaServerContext context) {
     this.channel = channel;
     this.port = port;
-    this.seat = seat;
-    this.service = service;
+    this.broker = broker;
+    this.context = context;
   }
 
-  static KafkaListener open(ListenerBroker seat, InetSocketAddress address, Service service)
+  static KafkaListener open(
+      ListenerBroker broker, InetSocketAddress address, KafkaServerContext context)
       throws IOException {
     ServerSocketChannel channel = ServerSocketChannel.open();
     try {
       channel.bind(address, BACKLOG);
       int port = ((InetSocketAddress) channel.getLocalAddress()).getPort();
-      KafkaListener listener = new KafkaListener(channel, port, seat, service);
-      Thread.ofVirtual().name("kafka-port-" + port).start(listener::accept);
+      KafkaListener listener = new KafkaListener(channel, port, broker, context);
+      Thread.ofVirtual().name("kafka-port-" + port).start(listener::acceptLoop);
       return listener;
     } catch (IOException | RuntimeException e) {
       channel.close();
@@ -67,37 +68,37 @@ public final class KafkaListener implements AutoCloseable {
     }
   }
 
-  /** The port on which this listener listens. */
+  /** Returns the bound port. */
   public int port() {
     return port;
   }
 
-  /** Returns whether the port takes no more connections. */
+  /** Returns whether the listener has stopped accepting connections. */
   boolean isClosed() {
     return closed;
   }
 
-  private void accept() {
+  private void acceptLoop() {
     while (!closed) {
       try {
-        SocketChannel accepted = channel.accept();
-        Thread.ofVirtual().name("kafka-client").start(() -> serve(accepted));
+        SocketChannel socket = channel.accept();
+        Thread.ofVirtual().name("kafka-client").start(() -> serve(socket));
       } catch (ClosedChannelException e) {
         return;
       } catch (IOException e) {
-        LOG.warn("a connection was not accepted, trying again: port={} reason={}", port, e);
-        LockSupport.parkNanos(AFTER_FAILURE_NANOS);
+        LOG.warn("failed to accept connection, retrying: port={} reason={}", port, e);
+        LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
       }
     }
   }
 
-  private void serve(SocketChannel accepted) {
-    try (accepted) {
-      accepted.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      accepted.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
-      accepted.setOption(StandardSocketOptions.SO_SNDBUF, SEND_BUFFER_BYTES);
-      KafkaConnection connection = new KafkaConnection(wire(accepted), seat, service);
-      if (service.watch().enter(connection)) {
+  private void serve(SocketChannel socket) {
+    try (socket) {
+      socket.setOption(StandardSocketOptions.TCP_NODELAY, true);
+      socket.setOption(StandardSocketOptions.SO_KEEPALIVE, true);
+      socket.setOption(StandardSocketOptions.SO_SNDBUF, SEND_BUFFER_BYTES);
+      KafkaConnection connection = new KafkaConnection(createTransport(socket), broker, context);
+      if (context.connectionQuotas().tryRegister(connection)) {
         try {
           connections.add(connection);
           if (!closed) {
@@ -105,45 +106,45 @@ public final class KafkaListener implements AutoCloseable {
           }
         } finally {
           connections.remove(connection);
-          service.watch().leave(connection);
+          context.connectionQuotas().unregister(connection);
         }
       }
     } catch (IOException e) {
-      LOG.debug("a client was gone before it was served: port={}", port, e);
+      LOG.debug("client disconnected during connection setup: port={}", port, e);
     }
   }
 
-  private Wire wire(SocketChannel accepted) throws IOException {
-    Optional<TlsIdentity> tls = service.config().tls();
+  private TransportLayer createTransport(SocketChannel socket) throws IOException {
+    Optional<TlsIdentity> tls = context.config().tls();
     return tls.isEmpty()
-        ? new PlainWire(accepted)
-        : new TlsWire(accepted, tls.get().context(), tls.get().parameters());
+        ? new PlaintextTransportLayer(socket)
+        : new TlsTransportLayer(socket, tls.get().context(), tls.get().parameters());
   }
 
-  /** Takes no more connections and requests. */
-  void end() {
+  /** Stops accepting connections and requests, without waiting for in-flight requests. */
+  void initiateShutdown() {
     if (!closed) {
-      endedNanos = System.nanoTime();
+      shutdownNanos = System.nanoTime();
       closed = true;
     }
     try {
       channel.close();
     } catch (IOException e) {
-      LOG.warn("port not closed cleanly: port={}", port, e);
+      LOG.warn("failed to close listener: port={}", port, e);
     }
-    connections.forEach(KafkaConnection::end);
+    connections.forEach(KafkaConnection::initiateShutdown);
   }
 
   /**
-   * Closes the port and all connections. Requests that are under way are answered, if this takes no
-   * longer than a second. No thread is interrupted, as it may be reading a file.
+   * Closes the listener and all its connections, waiting up to one second for in-flight requests.
+   * No thread is interrupted, because it might be reading a file.
    */
   @Override
   public void close() {
-    end();
-    while (!connections.isEmpty() && System.nanoTime() - endedNanos < GRACE.toNanos()) {
-      connections.forEach(KafkaConnection::end);
-      LockSupport.parkNanos(PAUSE_NANOS);
+    initiateShutdown();
+    while (!connections.isEmpty() && System.nanoTime() - shutdownNanos < SHUTDOWN_GRACE.toNanos()) {
+      connections.forEach(KafkaConnection::initiateShutdown);
+      LockSupport.parkNanos(DRAIN_POLL_NANOS);
     }
     connections.forEach(KafkaConnection::close);
   }

@@ -16,36 +16,38 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Serves Kafka's clients. Each running broker of each cluster has a port of its own, which the
- * owner of this server opens and closes. Thread-safe.
+ * The Kafka protocol server. Each running broker of each cluster has its own listener, which the
+ * server's owner opens and closes. Thread-safe.
  */
 public final class KafkaServer implements AutoCloseable {
-  private final Service service;
+  private final KafkaServerContext context;
   private final Set<KafkaListener> listeners = ConcurrentHashMap.newKeySet();
 
   /**
-   * The settings of a server.
+   * The server configuration.
    *
-   * @param host the name or address on which all ports listen
-   * @param httpUrl the address of the same server for HTTP, which clients are told that use the
-   *     wrong port
-   * @param connections the number of connections that are served at once; others are closed
-   * @param entrance who may use the server
-   * @param tls the certificates with which the server proves who it is; empty for ports without TLS
-   * @param requests the memory that requests may hold
-   * @param limits the times for which connections wait for their clients
-   * @param audit gets to know who changes what
+   * @param host the host name or address that all listeners bind to
+   * @param httpUrl the URL of the HTTP API, reported to HTTP clients that connect to a Kafka port
+   * @param authenticators authenticates clients
+   * @param tls the server's TLS identity; empty for plaintext listeners
+   * @param maxConnections maximum number of concurrent connections; additional ones are closed
+   * @param requestMemory the memory pool for requests
+   * @param timeouts the connection timeouts
+   * @param audit receives administrative changes and denied requests
    */
   public record Config(
       String host,
       String httpUrl,
-      AuthenticatorChain entrance,
+      AuthenticatorChain authenticators,
       Optional<TlsIdentity> tls,
-      int connections,
-      MemoryPool requests,
-      KafkaTimeouts limits,
+      int maxConnections,
+      MemoryPool requestMemory,
+      Timeouts timeouts,
       Audit audit) {
-    /** Creates settings for a server that anybody may use, and that fit this process' heap. */
+    /**
+     * Creates a configuration without authentication or TLS, with limits derived from the heap
+     * size.
+     */
     public Config(String host, String httpUrl) {
       this(
           host,
@@ -54,103 +56,104 @@ public final class KafkaServer implements AutoCloseable {
           Optional.empty(),
           MemoryBudget.ofThisProcess().connections(),
           new MemoryPool(MemoryBudget.ofThisProcess().requestBytes()),
-          KafkaTimeouts.USUAL,
+          Timeouts.DEFAULT,
           Audit.NONE);
     }
   }
 
   /**
-   * The times for which connections wait for their clients.
+   * Timeouts after which a connection is closed.
    *
-   * @param idle the time for which a client may send nothing
-   * @param request the time in which a request has to arrive
-   * @param piece the time in which a client has to take a piece of an answer
+   * @param idle maximum time without a request
+   * @param read maximum time to receive a request
+   * @param write maximum time to write one chunk of a response
    */
-  public record KafkaTimeouts(Duration idle, Duration request, Duration piece) {
-    /** The limits of a server for which nothing else was chosen. */
-    public static final KafkaTimeouts USUAL =
-        new KafkaTimeouts(Duration.ofMinutes(10), Duration.ofSeconds(60), Duration.ofSeconds(30));
+  public record Timeouts(Duration idle, Duration read, Duration write) {
+    /** The default timeouts. */
+    public static final Timeouts DEFAULT =
+        new Timeouts(Duration.ofMinutes(10), Duration.ofSeconds(60), Duration.ofSeconds(30));
   }
 
-  private KafkaServer(Service service) {
-    this.service = service;
+  private KafkaServer(KafkaServerContext context) {
+    this.context = context;
   }
 
-  /** Starts a server without ports. It answers by these use cases, and creates no topic unasked. */
-  public static KafkaServer start(Config config, Services useCases) {
-    return start(config, useCases, false);
+  /** Starts a server with no listeners yet, and with automatic topic creation disabled. */
+  public static KafkaServer start(Config config, Services services) {
+    return start(config, services, false);
   }
 
   /**
-   * Starts a server without ports. It answers by these use cases.
+   * Starts a server with no listeners yet; see {@link #listen}.
    *
-   * @param createsTopics whether topics are created when clients first want to use them
+   * @param autoCreateTopics whether missing topics are created on first use
    */
-  public static KafkaServer start(Config config, Services useCases, boolean createsTopics) {
-    AutoTopicCreation firstUse =
+  public static KafkaServer start(Config config, Services services, boolean autoCreateTopics) {
+    AutoTopicCreation autoCreation =
         new AutoTopicCreation(
-            createsTopics,
+            autoCreateTopics,
             (client, topic) ->
                 config
                     .audit()
                     .add(
-                        new Audit.AuditNote(
+                        new Audit.Entry(
                             Optional.of(client.principal()),
                             client.address(),
                             ApiKeys.METADATA.name,
                             "created=" + topic,
-                            Audit.AuditOutcome.DONE)));
-    return start(config, useCases, ApiTable.ofThisServer(firstUse));
+                            Audit.Outcome.DONE)));
+    return start(config, services, ApiTable.standard(autoCreation));
   }
 
-  static KafkaServer start(Config config, Services useCases, ApiTable apis) {
-    ConnectionQuotas watch =
+  static KafkaServer start(Config config, Services services, ApiTable apis) {
+    ConnectionQuotas quotas =
         ConnectionQuotas.start(
             new ConnectionQuotas.ConnectionLimits(
-                config.connections(),
-                Math.max(1, config.connections() / 2),
-                config.limits().idle(),
-                config.limits().request(),
-                config.limits().piece()));
-    return new KafkaServer(new Service(config, apis, useCases, watch, new KafkaCounts()));
+                config.maxConnections(),
+                Math.max(1, config.maxConnections() / 2),
+                config.timeouts().idle(),
+                config.timeouts().read(),
+                config.timeouts().write()));
+    return new KafkaServer(
+        new KafkaServerContext(config, apis, services, quotas, new KafkaCounts()));
   }
 
   /**
-   * Opens a port for a broker.
+   * Opens a listener for a broker.
    *
-   * @param seat the broker for which the port answers
-   * @param port the port; 0 for any free port
-   * @return the open port, which its owner closes when the broker ends
-   * @throws IOException if the port is taken
+   * @param broker the broker that the listener serves
+   * @param port the port to bind, or 0 for an ephemeral port
+   * @return the listener, which the caller must close when the broker stops
+   * @throws IOException if the port is in use
    */
-  public KafkaListener listen(ListenerBroker seat, int port) throws IOException {
+  public KafkaListener listen(ListenerBroker broker, int port) throws IOException {
     listeners.removeIf(KafkaListener::isClosed);
     KafkaListener listener =
-        KafkaListener.open(seat, new InetSocketAddress(service.config().host(), port), service);
+        KafkaListener.open(broker, new InetSocketAddress(context.config().host(), port), context);
     listeners.add(listener);
     return listener;
   }
 
-  /** The parts that all connections share. */
-  Service service() {
-    return service;
+  /** Returns the components shared by all connections. */
+  KafkaServerContext context() {
+    return context;
   }
 
-  /** The counts of requests and connections. */
+  /** Returns the request and connection metrics. */
   public KafkaCounts counts() {
-    return service.counts();
+    return context.counts();
   }
 
   /** The number of open connections. */
   public int openConnections() {
-    return service.watch().open();
+    return context.connectionQuotas().openCount();
   }
 
-  /** Closes all ports. Requests that are under way are answered first, for at most a second. */
+  /** Closes all listeners, waiting up to one second for in-flight requests. */
   @Override
   public void close() {
-    listeners.forEach(KafkaListener::end);
+    listeners.forEach(KafkaListener::initiateShutdown);
     listeners.forEach(KafkaListener::close);
-    service.watch().close();
+    context.connectionQuotas().close();
   }
 }

@@ -11,54 +11,58 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The requests of a connection that are not answered yet while the next ones are read. A thread of
- * its own waits for the oldest answer, writes it, and goes on to the next. It begins with the first
- * request, since many connections never have one. So answers leave in the order of the requests.
+ * The queue of a connection's pipelined requests that still need a response. A writer thread waits
+ * for each response in turn and writes it, so responses are sent in request order. The thread is
+ * started lazily, because many connections never queue a request.
  *
- * <p>Thread-safe, but only one thread, the reader of the connection, adds requests and waits here.
+ * <p>Thread-safe, but only the connection's reader thread may add requests or call the await
+ * methods.
  */
 final class PendingResponses {
   private static final Logger LOG = LoggerFactory.getLogger(PendingResponses.class);
-  private static final int MOST_REQUESTS = 16;
-  private static final long MOST_BYTES = 8 << 20;
+  private static final int MAX_REQUESTS = 16;
+  private static final long MAX_BYTES = 8 << 20;
 
   /** Guards all fields below. */
   private final ReentrantLock lock = new ReentrantLock();
 
   private final Condition changed = lock.newCondition();
-  private final Queue<OwedAnswer> waiting = new ArrayDeque<>();
-  private long waitingBytes;
-  private boolean hasWriter;
-  private boolean ended;
+  private final Queue<InFlightRequest> queue = new ArrayDeque<>();
+  private long queuedBytes;
+  private boolean writerStarted;
+  private boolean closed;
 
-  /** A request without its answer. */
-  interface OwedAnswer extends AutoCloseable {
-    /** The memory that the request holds. */
+  /** A request whose response has not been written yet. */
+  interface InFlightRequest extends AutoCloseable {
+    /** Returns the memory held by the request. */
     int sizeBytes();
 
-    /** Waits for the answer. */
+    /** Blocks until the response is available. */
     Response await() throws InterruptedException;
 
-    /** Ends a wait that the answer can do without. Called beside the other methods. */
+    /**
+     * Ends an optional wait, such as a fetch's long poll. May run concurrently with the other
+     * methods.
+     */
     void endWait();
 
-    /** Writes the answer. */
-    void write(Response reply) throws IOException;
+    /** Writes the response to the client. */
+    void write(Response response) throws IOException;
 
-    /** Ends the connection, as no further answer can be understood. */
-    void fail(Throwable reason);
+    /** Closes the connection, because the client could not interpret any later response. */
+    void fail(Throwable cause);
 
-    /** Notes that the request is over, whether it was answered or not. */
+    /** Releases the request, whether or not a response was written. */
     @Override
     void close();
   }
 
-  /** Waits until one more request of this size may be begun. */
-  void awaitRoom(int sizeBytes) throws InterruptedException {
+  /** Blocks until the queue has capacity for a request of the given size. */
+  void awaitCapacity(int sizeBytes) throws InterruptedException {
     lock.lock();
     try {
-      while (!waiting.isEmpty()
-          && (waiting.size() >= MOST_REQUESTS || waitingBytes + sizeBytes > MOST_BYTES)) {
+      while (!queue.isEmpty()
+          && (queue.size() >= MAX_REQUESTS || queuedBytes + sizeBytes > MAX_BYTES)) {
         changed.await();
       }
     } finally {
@@ -66,11 +70,11 @@ final class PendingResponses {
     }
   }
 
-  /** Waits until all requests are answered. */
-  void awaitNone() throws InterruptedException {
+  /** Blocks until all queued requests have completed. */
+  void awaitEmpty() throws InterruptedException {
     lock.lock();
     try {
-      while (!waiting.isEmpty()) {
+      while (!queue.isEmpty()) {
         changed.await();
       }
     } finally {
@@ -78,12 +82,14 @@ final class PendingResponses {
     }
   }
 
-  /** Lets the oldest request answer as soon as it can. A fetch that waits is always the oldest. */
+  /**
+   * Makes the oldest request complete as soon as possible. A waiting fetch is always the oldest.
+   */
   void endWait() {
-    OwedAnswer oldest;
+    InFlightRequest oldest;
     lock.lock();
     try {
-      oldest = waiting.peek();
+      oldest = queue.peek();
     } finally {
       lock.unlock();
     }
@@ -92,74 +98,79 @@ final class PendingResponses {
     }
   }
 
-  /** Returns whether all requests are answered. Then the reader may write by itself. */
+  /**
+   * Returns whether all requests have completed, in which case the reader thread may write
+   * directly.
+   */
   boolean isEmpty() {
     lock.lock();
     try {
-      return waiting.isEmpty();
+      return queue.isEmpty();
     } finally {
       lock.unlock();
     }
   }
 
-  /** Adds a request, which its owner here closes. */
-  void add(OwedAnswer request) {
+  /** Enqueues a request. The queue takes ownership and closes it. */
+  void add(InFlightRequest request) {
     lock.lock();
     try {
-      waiting.add(request);
-      waitingBytes += request.sizeBytes();
+      queue.add(request);
+      queuedBytes += request.sizeBytes();
       changed.signalAll();
-      if (!hasWriter) {
-        hasWriter = true;
-        Thread.ofVirtual().name("kafka-answers").start(this::write);
+      if (!writerStarted) {
+        writerStarted = true;
+        Thread.ofVirtual().name("kafka-responses").start(this::runWriter);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  /** Lets the thread end once all requests are answered. No more are added. */
-  void end() {
+  /**
+   * Lets the writer thread exit once the queue has drained. No requests may be added afterwards.
+   */
+  void close() {
     lock.lock();
     try {
-      ended = true;
+      closed = true;
       changed.signalAll();
     } finally {
       lock.unlock();
     }
   }
 
-  private void write() {
+  private void runWriter() {
     try {
-      boolean fails = false;
-      OwedAnswer oldest = oldest();
+      boolean failed = false;
+      InFlightRequest oldest = awaitOldest();
       while (oldest != null) {
-        fails |= !answer(oldest, fails);
+        failed |= !respond(oldest, failed);
         remove(oldest);
-        oldest = oldest();
+        oldest = awaitOldest();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private @Nullable OwedAnswer oldest() throws InterruptedException {
+  private @Nullable InFlightRequest awaitOldest() throws InterruptedException {
     lock.lock();
     try {
-      while (waiting.isEmpty() && !ended) {
+      while (queue.isEmpty() && !closed) {
         changed.await();
       }
-      return waiting.peek();
+      return queue.peek();
     } finally {
       lock.unlock();
     }
   }
 
-  private void remove(OwedAnswer request) {
+  private void remove(InFlightRequest request) {
     lock.lock();
     try {
-      waiting.remove();
-      waitingBytes -= request.sizeBytes();
+      queue.remove();
+      queuedBytes -= request.sizeBytes();
       changed.signalAll();
     } finally {
       lock.unlock();
@@ -167,24 +178,25 @@ final class PendingResponses {
   }
 
   /**
-   * Answers a request. After a failure, the answers to later requests are only waited for, since
-   * their memory is still in use.
+   * Waits for a response and writes it. After a failure, later responses are discarded, but must
+   * still be awaited because their memory is in use until they complete.
    *
-   * @return whether the client can be answered further
+   * @param failed whether an earlier request has failed
+   * @return false if this request failed, so that no further responses may be written
    */
-  private static boolean answer(OwedAnswer request, boolean fails) {
+  private static boolean respond(InFlightRequest request, boolean failed) {
     try (request) {
-      Response reply = request.await();
-      if (!fails) {
-        request.write(reply);
-      } else if (reply instanceof Response.Ready unwritten) {
-        unwritten.written().run(); // nothing will be written
+      Response response = request.await();
+      if (!failed) {
+        request.write(response);
+      } else if (response instanceof Response.Ready unwritten) {
+        unwritten.onComplete().run(); // release its buffers
       }
       return true;
     } catch (IOException | InterruptedException e) {
       request.fail(e);
-    } catch (RuntimeException | Error e) { // the reader would wait for this thread for ever
-      LOG.error("a request was not answered", e);
+    } catch (RuntimeException | Error e) { // or the reader would wait for this thread forever
+      LOG.error("failed to respond to request", e);
       request.fail(e);
     }
     return false;

@@ -5,15 +5,15 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * Tells clients how long to send nothing, as their caller has used up its limits (KIP-219). The
- * server also reads nothing for this time. Stateless.
+ * Computes the throttle time for clients whose principal has exceeded its quota (KIP-219). The
+ * server also stops reading from the connection for that time. Stateless.
  */
 final class Throttling {
   /**
-   * The requests by which a member of a group lives. They wait for one short pause at most. A
-   * member that reads more than its caller may would lose its partitions otherwise.
+   * The APIs that a group member needs to stay in its group. They are throttled only once and
+   * briefly, so that a consumer that exceeds its quota does not lose its partitions.
    */
-  static final Set<ApiKeys> OF_MEMBERS =
+  static final Set<ApiKeys> MEMBERSHIP_APIS =
       Set.of(
           ApiKeys.JOIN_GROUP,
           ApiKeys.SYNC_GROUP,
@@ -23,16 +23,18 @@ final class Throttling {
           ApiKeys.SHARE_GROUP_HEARTBEAT,
           ApiKeys.OFFSET_COMMIT);
 
-  private static final Duration SHORT = Duration.ofSeconds(1);
+  private static final Duration MAX_MEMBERSHIP_THROTTLE = Duration.ofSeconds(1);
 
   private Throttling() {}
 
   /**
-   * Returns the time for which the client of a request has to wait.
+   * Returns how long the client must wait after a request to the given API.
    *
-   * @param owed the time until the caller is within its limits again
+   * @param quotaDelay the time until the principal is within its quota again
    */
-  static Duration pauseAfter(ApiKeys key, Duration owed) {
-    return OF_MEMBERS.contains(key) && owed.compareTo(SHORT) > 0 ? SHORT : owed;
+  static Duration throttleTime(ApiKeys key, Duration quotaDelay) {
+    return MEMBERSHIP_APIS.contains(key) && quotaDelay.compareTo(MAX_MEMBERSHIP_THROTTLE) > 0
+        ? MAX_MEMBERSHIP_THROTTLE
+        : quotaDelay;
   }
 }

@@ -1,4 +1,4 @@
-/** The ports for Kafka's clients: connections, the table of APIs, and who may use them. */
+/** The Kafka protocol server: listeners, connections, API dispatch and API-level authorization. */
 @NullMarked
 package io.ottla.kafka.server;
 

@@ -13,39 +13,40 @@ import org.apache.kafka.common.serialization.ByteArrayDeserializer;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
 
 /**
- * Writes and reads a topic with Kafka's client, as fast as the server lets it. Ends within a minute
- * even if the server never answers, since a user's first start waits for the training.
+ * Produces to and consumes from a topic at full speed with the Kafka Java client. Finishes within a
+ * minute even if the server never responds, because the first server start waits for the training
+ * run.
  */
 public final class KafkaLoad {
   private static final int VALUE_BYTES = 200;
-  private static final Duration POLL = Duration.ofMillis(100);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
-  /** How long the client waits for a server that does not answer, in milliseconds. */
-  private static final Map<String, Object> PATIENCE =
+  /** Timeouts, in milliseconds, that bound the wait for an unresponsive server. */
+  private static final Map<String, Object> PRODUCER_TIMEOUTS =
       Map.of("max.block.ms", 5_000, "request.timeout.ms", 10_000, "delivery.timeout.ms", 20_000);
 
   private KafkaLoad() {}
 
   /**
-   * Writes records without keys, and then reads partition 0 from its start.
+   * Produces records without keys, then consumes partition 0 from the beginning.
    *
-   * @param bootstrap the address of a broker's port for Kafka's clients, {@code HOST:PORT}
-   * @param time how long to write, and then to read
+   * @param bootstrap the address of a Kafka listener, as {@code HOST:PORT}
+   * @param duration the duration of each of the two phases
    */
-  public static void run(String bootstrap, String topic, Duration time) {
-    write(bootstrap, topic, time);
-    read(bootstrap, new TopicPartition(topic, 0), time);
+  public static void run(String bootstrap, String topic, Duration duration) {
+    produce(bootstrap, topic, duration);
+    consume(bootstrap, new TopicPartition(topic, 0), duration);
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // a record that fails costs the training nothing
-  private static void write(String bootstrap, String topic, Duration time) {
+  @SuppressWarnings("FutureReturnValueIgnored") // failed sends do not matter for training
+  private static void produce(String bootstrap, String topic, Duration duration) {
     SplittableRandom random = new SplittableRandom(0);
     long startNanos = System.nanoTime();
-    Map<String, Object> settings = new HashMap<>(PATIENCE);
+    Map<String, Object> settings = new HashMap<>(PRODUCER_TIMEOUTS);
     settings.put("bootstrap.servers", bootstrap);
     try (KafkaProducer<byte[], byte[]> producer =
         new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer())) {
-      while (System.nanoTime() - startNanos < time.toNanos()) {
+      while (System.nanoTime() - startNanos < duration.toNanos()) {
         byte[] value = new byte[VALUE_BYTES];
         random.nextBytes(value);
         producer.send(new ProducerRecord<>(topic, value));
@@ -53,7 +54,7 @@ public final class KafkaLoad {
     }
   }
 
-  private static void read(String bootstrap, TopicPartition partition, Duration time) {
+  private static void consume(String bootstrap, TopicPartition partition, Duration duration) {
     long startNanos = System.nanoTime();
     try (KafkaConsumer<byte[], byte[]> consumer =
         new KafkaConsumer<>(
@@ -62,8 +63,8 @@ public final class KafkaLoad {
             new ByteArrayDeserializer())) {
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
-      while (System.nanoTime() - startNanos < time.toNanos()) {
-        consumer.poll(POLL);
+      while (System.nanoTime() - startNanos < duration.toNanos()) {
+        consumer.poll(POLL_TIMEOUT);
       }
     }
   }

@@ -1,4 +1,4 @@
-/** What Kafka's own client asks of a server, for the training run of the build. */
+/** A Kafka client workload that exercises the server during the build's training run. */
 @NullMarked
 package io.ottla.kafka.warmup;
 

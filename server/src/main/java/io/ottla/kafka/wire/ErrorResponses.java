@@ -9,24 +9,24 @@ import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
- * Refuses requests without their handlers. Each API has the places of errors elsewhere in its
- * answers, which Kafka's library knows.
+ * Builds error responses without invoking a handler. The error fields differ from API to API, so
+ * this delegates to the Kafka client library.
  */
 public final class ErrorResponses {
   private ErrorResponses() {}
 
   /**
-   * Returns the answer to a valid request with one error for everything in it.
+   * Returns a response that fails every item of a well-formed request with the same error.
    *
-   * @param request the whole request, whose position stays as it is
-   * @return the answer; empty if the client waits for none
+   * @param request the complete request; its position is not changed
+   * @return the response, or empty if the client expects none
    */
-  public static Optional<AbstractResponse> answer(
+  public static Optional<AbstractResponse> forRequest(
       ApiKeys key, short version, ByteBuffer request, Errors error) {
     ByteBufferAccessor in = new ByteBufferAccessor(request.duplicate().rewind());
-    FrameHead.of(request).readClientId(key, in);
-    AbstractResponse answer =
+    FrameHeader.of(request).readClientId(key, in);
+    AbstractResponse response =
         AbstractRequest.parseRequest(key, version, in).request.getErrorResponse(error.exception());
-    return Optional.ofNullable(answer);
+    return Optional.ofNullable(response);
   }
 }

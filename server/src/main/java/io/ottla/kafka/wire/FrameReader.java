@@ -1,6 +1,6 @@
 package io.ottla.kafka.wire;
 
-import io.ottla.kafka.wire.InvalidFrameException.Speaks;
+import io.ottla.kafka.wire.InvalidFrameException.DetectedProtocol;
 import io.ottla.platform.memory.MemoryPool;
 import java.io.EOFException;
 import java.io.IOException;
@@ -10,193 +10,205 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the requests of one connection. One owner.
+ * Reads size-prefixed requests from one connection. Not thread-safe.
  *
  * <pre>{@code
- * int size | short api key | short version | int correlation id | …      size counts what follows
+ * int size | short api key | short version | int correlation id | …      size excludes itself
  * }</pre>
  *
- * A client can claim any size. So memory grows only with the bytes that have come, or to twice the
- * size of the connection's last request.
+ * <p>The declared size is untrusted. The buffer starts small, or at twice the size of the previous
+ * request, and grows only as bytes actually arrive.
  */
 public final class FrameReader {
-  /** The size of the smallest request: key, version and correlation id. */
-  private static final int LEAST_BYTES = 8;
+  /** Minimum request size: API key, version and correlation id. */
+  private static final int MIN_FRAME_BYTES = 8;
 
-  /** A size that no API allows. What seems larger is another protocol. */
-  private static final int ABSURD_BYTES = 64 << 20;
+  /** Exceeds the limit of every API. A larger size prefix indicates a different protocol. */
+  private static final int MAX_FRAME_BYTES = 64 << 20;
 
-  /** The memory that an idle connection keeps. Most requests without records are smaller. */
-  private static final int AHEAD_BYTES = 256;
+  /**
+   * Size of the buffer that an idle connection retains. Most requests without records fit in it.
+   */
+  private static final int READ_AHEAD_BYTES = 256;
 
-  private static final int FIRST_BYTES = 4 * 1024;
-  private static final int GROWTH = 4;
+  private static final int INITIAL_BUFFER_BYTES = 4 * 1024;
+  private static final int GROWTH_FACTOR = 4;
   private static final int TLS_HANDSHAKE = 0x1603;
 
-  /** The first four letters of all methods of HTTP, and of HTTP/2. */
-  private static final Set<String> HTTP =
+  /** The first four bytes of each HTTP method and of the HTTP/2 connection preface. */
+  private static final Set<String> HTTP_PREFIXES =
       Set.of("GET ", "HEAD", "POST", "PUT ", "PATC", "DELE", "OPTI", "CONN", "TRAC", "PRI ");
 
-  private final Wire wire;
-  private final ClientTimes times;
+  private final TransportLayer transport;
+  private final ConnectionTimers timers;
   private final MemoryPool memory;
 
-  /** Bytes that have come and are not read yet, between position and limit. */
-  private final ByteBuffer ahead = ByteBuffer.allocate(AHEAD_BYTES).limit(0);
+  /** Bytes received but not yet consumed, between position and limit. */
+  private final ByteBuffer readAhead = ByteBuffer.allocate(READ_AHEAD_BYTES).limit(0);
 
-  private int lastBytes;
+  private int lastFrameBytes;
 
-  /** Tells how large a request may be. */
+  /** Supplies the request size limit of each API. */
   @FunctionalInterface
-  public interface Limit {
-    /** Returns the size of the largest request of an API; 0 if there is no such API. */
-    int mostBytes(short apiKey);
+  public interface SizeLimit {
+    /** Returns the maximum request size for the API, or 0 if the API is not supported. */
+    int maxBytes(short apiKey);
   }
 
   /**
    * Creates a reader.
    *
-   * @param memory the memory for the requests of all connections
+   * @param memory the request memory pool shared by all connections
    */
-  public FrameReader(Wire wire, ClientTimes times, MemoryPool memory) {
-    this.wire = wire;
-    this.times = times;
+  public FrameReader(TransportLayer transport, ConnectionTimers timers, MemoryPool memory) {
+    this.transport = transport;
+    this.timers = timers;
     this.memory = memory;
   }
 
-  /** Waits until the client may send its first request. Called once, before all else. */
-  public void begin() throws IOException {
-    times.requestBegins();
+  /**
+   * Blocks until the TLS handshake, if any, has completed. Must be called once, before any read.
+   */
+  public void handshake() throws IOException {
+    timers.onRequestStart();
     try {
-      wire.shakeHands();
+      transport.handshake();
     } finally {
-      times.requestEnds();
+      timers.onRequestEnd();
     }
   }
 
   /**
-   * Waits for the next request.
+   * Blocks until the next request has been read.
    *
-   * @return the request, which the caller closes; null if the client has closed the connection
-   * @throws InvalidFrameException if this is no request, or if it is too large
-   * @throws IOException if the connection ends within a request, or if there is no memory for it
+   * @return the request, which the caller must close, or null if the client closed the connection
+   * @throws InvalidFrameException if the data is not a Kafka request, or is too large
+   * @throws IOException if the connection closes mid-request, or memory cannot be reserved
    */
-  public @Nullable RequestFrame next(Limit limit) throws IOException {
-    times.awaitRequest();
+  public @Nullable RequestFrame next(SizeLimit limit) throws IOException {
+    timers.onIdle();
     try {
       if (!fill(1)) {
         return null;
       }
-      times.requestBegins();
-      require(Integer.BYTES);
-      int size = ahead.getInt(ahead.position());
-      if (size < LEAST_BYTES || size > ABSURD_BYTES) {
-        throw notKafka(size);
+      timers.onRequestStart();
+      fillOrThrow(Integer.BYTES);
+      int size = readAhead.getInt(readAhead.position());
+      if (size < MIN_FRAME_BYTES || size > MAX_FRAME_BYTES) {
+        throw wrongProtocol(size);
       }
-      require(Integer.BYTES + Short.BYTES);
-      short apiKey = ahead.getShort(ahead.position() + Integer.BYTES);
-      int most = limit.mostBytes(apiKey);
-      if (size > most) {
-        throw tooLarge(apiKey, size, most);
+      fillOrThrow(Integer.BYTES + Short.BYTES);
+      short apiKey = readAhead.getShort(readAhead.position() + Integer.BYTES);
+      int maxBytes = limit.maxBytes(apiKey);
+      if (size > maxBytes) {
+        throw tooLarge(apiKey, size, maxBytes);
       }
-      ahead.position(ahead.position() + Integer.BYTES);
-      return body(size);
+      readAhead.position(readAhead.position() + Integer.BYTES);
+      return readBody(size);
     } finally {
-      times.requestEnds();
+      timers.onRequestEnd();
     }
   }
 
   /**
-   * Waits for bytes that are no request, and have only their size before them.
+   * Blocks until a raw SASL token has been read, which has a size prefix but no request header.
    *
-   * @return the bytes; null if the client has closed the connection
+   * @return the token, which the caller must close, or null if the client closed the connection
    * @throws IOException as for {@link #next}
    */
-  public @Nullable RequestFrame nextToken(int mostBytes) throws IOException {
-    times.awaitRequest();
+  public @Nullable RequestFrame nextSaslToken(int maxBytes) throws IOException {
+    timers.onIdle();
     try {
       if (!fill(1)) {
         return null;
       }
-      times.requestBegins();
-      require(Integer.BYTES);
-      int size = ahead.getInt();
-      if (size < 0 || size > mostBytes) {
-        throw new InvalidFrameException("credentials of " + size + " bytes");
+      timers.onRequestStart();
+      fillOrThrow(Integer.BYTES);
+      int size = readAhead.getInt();
+      if (size < 0 || size > maxBytes) {
+        throw new InvalidFrameException("invalid SASL token size: " + size + " bytes");
       }
-      return body(size);
+      return readBody(size);
     } finally {
-      times.requestEnds();
+      timers.onRequestEnd();
     }
   }
 
-  private RequestFrame body(int size) throws IOException {
+  private RequestFrame readBody(int size) throws IOException {
     RequestFrame frame = new RequestFrame(memory);
-    boolean isWhole = false;
+    boolean isComplete = false;
     try {
-      ByteBuffer body = ByteBuffer.allocate(Math.min(size, Math.max(FIRST_BYTES, 2 * lastBytes)));
-      frame.need(body.capacity());
-      int known = Math.min(ahead.remaining(), size);
-      body.put(ahead.slice(ahead.position(), known));
-      ahead.position(ahead.position() + known);
+      ByteBuffer body =
+          ByteBuffer.allocate(Math.min(size, Math.max(INITIAL_BUFFER_BYTES, 2 * lastFrameBytes)));
+      frame.reserve(body.capacity());
+      int bufferedBytes = Math.min(readAhead.remaining(), size);
+      body.put(readAhead.slice(readAhead.position(), bufferedBytes));
+      readAhead.position(readAhead.position() + bufferedBytes);
       while (body.position() < size) {
         if (!body.hasRemaining()) {
-          int capacity = (int) Math.min(size, (long) GROWTH * body.capacity());
-          frame.need(capacity - body.capacity());
+          int capacity = (int) Math.min(size, (long) GROWTH_FACTOR * body.capacity());
+          frame.reserve(capacity - body.capacity());
           body = ByteBuffer.allocate(capacity).put(body.flip());
         }
-        if (wire.read(body) < 0) {
-          throw new EOFException("the connection has ended within a request");
+        if (transport.read(body) < 0) {
+          throw new EOFException("connection closed in the middle of a request");
         }
       }
       frame.complete(body.flip());
-      lastBytes = size;
-      isWhole = true;
+      lastFrameBytes = size;
+      isComplete = true;
       return frame;
     } finally {
-      if (!isWhole) {
+      if (!isComplete) {
         frame.close();
       }
     }
   }
 
-  /** Waits until this many bytes are there. Returns false if the connection has ended before. */
+  /** Blocks until {@code count} bytes are buffered. Returns false if the stream ends first. */
   private boolean fill(int count) throws IOException {
-    while (ahead.remaining() < count) {
-      ahead.compact();
-      int read;
+    while (readAhead.remaining() < count) {
+      readAhead.compact();
+      int bytesRead;
       try {
-        read = wire.read(ahead);
+        bytesRead = transport.read(readAhead);
       } finally {
-        ahead.flip();
+        readAhead.flip();
       }
-      if (read < 0) {
+      if (bytesRead < 0) {
         return false;
       }
     }
     return true;
   }
 
-  private void require(int count) throws IOException {
+  private void fillOrThrow(int count) throws IOException {
     if (!fill(count)) {
-      throw new EOFException("the connection has ended within a request");
+      throw new EOFException("connection closed in the middle of a request");
     }
   }
 
-  private static InvalidFrameException tooLarge(short apiKey, int size, int most) {
+  private static InvalidFrameException tooLarge(short apiKey, int size, int maxBytes) {
     return new InvalidFrameException(
-        most == 0
-            ? "there is no api " + apiKey
-            : "a request of api " + apiKey + " has " + size + " bytes, and may have " + most);
+        maxBytes == 0
+            ? "unsupported API key " + apiKey
+            : "request of "
+                + size
+                + " bytes exceeds the limit of "
+                + maxBytes
+                + " bytes for API key "
+                + apiKey);
   }
 
-  private static InvalidFrameException notKafka(int size) {
-    byte[] first = ByteBuffer.allocate(Integer.BYTES).putInt(size).array();
-    if (HTTP.contains(new String(first, StandardCharsets.ISO_8859_1))) {
-      return new InvalidFrameException(Speaks.HTTP, "the client speaks HTTP");
+  private static InvalidFrameException wrongProtocol(int size) {
+    byte[] prefix = ByteBuffer.allocate(Integer.BYTES).putInt(size).array();
+    if (HTTP_PREFIXES.contains(new String(prefix, StandardCharsets.ISO_8859_1))) {
+      return new InvalidFrameException(
+          DetectedProtocol.HTTP, "received an HTTP request on a Kafka port");
     }
     return size >>> Short.SIZE == TLS_HANDSHAKE
-        ? new InvalidFrameException(Speaks.TLS, "the client speaks TLS, and this port does not")
-        : new InvalidFrameException("no request has " + size + " bytes");
+        ? new InvalidFrameException(
+            DetectedProtocol.TLS, "received a TLS handshake on a plaintext port")
+        : new InvalidFrameException("invalid request size: " + size + " bytes");
   }
 }

@@ -2,34 +2,34 @@ package io.ottla.kafka.wire;
 
 import java.io.IOException;
 
-/** Signals that a client does not speak Kafka's protocol, or asks for too much. */
+/** Thrown when a client sends data that violates the Kafka protocol or exceeds a size limit. */
 public final class InvalidFrameException extends IOException {
   private static final long serialVersionUID = 1;
 
-  private final Speaks speaks;
+  private final DetectedProtocol protocol;
 
-  /** What a client speaks, as far as its first bytes tell. */
-  public enum Speaks {
+  /** The client's protocol, as inferred from its first bytes. */
+  public enum DetectedProtocol {
     /** HTTP. */
     HTTP,
-    /** TLS on a port without it. */
+    /** TLS on a plaintext port. */
     TLS,
-    /** Kafka's protocol, or something unknown. */
+    /** The Kafka protocol, or an unrecognized one. */
     OTHER
   }
 
-  /** Creates an exception with a reason for the log. */
+  /** Creates an exception whose message is intended for the server log. */
   public InvalidFrameException(String message) {
-    this(Speaks.OTHER, message);
+    this(DetectedProtocol.OTHER, message);
   }
 
-  InvalidFrameException(Speaks speaks, String message) {
+  InvalidFrameException(DetectedProtocol protocol, String message) {
     super(message);
-    this.speaks = speaks;
+    this.protocol = protocol;
   }
 
-  /** What the client speaks. */
-  public Speaks speaks() {
-    return speaks;
+  /** Returns the protocol that the client appears to use. */
+  public DetectedProtocol protocol() {
+    return protocol;
   }
 }

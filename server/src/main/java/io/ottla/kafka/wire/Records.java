@@ -8,50 +8,54 @@ import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records of requests and answers as plain bytes. This is the only class that knows the record
- * classes of Kafka's library, which are not a public interface.
+ * Accesses the records of requests and responses as raw bytes. This is the only class that uses the
+ * Kafka library's record classes, which are not a public API.
  */
 public final class Records {
   private Records() {}
 
   /**
-   * Returns the records that a partition is to get. The bytes are a part of the received frame,
-   * which nobody else uses, so they may be changed.
+   * Returns the records to append to a partition. The buffer is a slice of the request frame, which
+   * is not shared, so it may be modified.
    *
-   * @return the bytes from position 0 to the limit; null if the request has no records there
+   * @return the bytes from position 0 to the limit, or null if the request has no records for the
+   *     partition
    */
   public static @Nullable ByteBuffer of(PartitionProduceData partition) {
     return partition.records() instanceof MemoryRecords records ? records.buffer().slice() : null;
   }
 
   /**
-   * Puts records into the answer for a partition. The bytes are not copied: they go from this
-   * buffer to the socket, and a direct buffer saves another copy. So they must not change until the
-   * answer is written, which {@code Response.Ready} reports.
+   * Sets the records of a partition in a Fetch response. The bytes are written to the socket
+   * straight from this buffer, and a direct buffer also avoids the JDK's copy. They must not change
+   * until {@code Response.Ready} reports that the response has been written.
    *
-   * @param batches whole record batches, from the position to the limit; may be empty, since some
-   *     clients do not accept an answer without records
+   * @param batches complete record batches, between position and limit; may be empty, because some
+   *     clients reject a null records field
    */
   public static void put(ByteBuffer batches, FetchResponseData.PartitionData partition) {
     partition.setRecords(MemoryRecords.readableRecords(batches.slice()));
   }
 
-  /** Puts whole record batches into the answer of a share group for a partition. */
+  /** Sets the complete record batches of a partition in a ShareFetch response. */
   public static void put(ByteBuffer batches, ShareFetchResponseData.PartitionData partition) {
     partition.setRecords(MemoryRecords.readableRecords(batches.slice()));
   }
 
-  /** Returns the number of bytes of records in the answer for a partition. */
+  /** Returns the size of a partition's records in a Fetch response. */
   public static int sizeBytes(FetchResponseData.PartitionData partition) {
     return partition.records() == null ? 0 : partition.records().sizeInBytes();
   }
 
-  /** Puts records into a request for a partition, as a client does. */
+  /** Sets the records of a partition in a Produce request, for client-side use. */
   public static void put(ByteBuffer batch, PartitionProduceData partition) {
     partition.setRecords(MemoryRecords.readableRecords(batch.slice()));
   }
 
-  /** Returns the records in an answer for a partition, as a client sees them; may be empty. */
+  /**
+   * Returns a partition's records in a Fetch response, for client-side use. The buffer may be
+   * empty.
+   */
   public static ByteBuffer of(FetchResponseData.PartitionData partition) {
     return partition.records() instanceof MemoryRecords records
         ? records.buffer().slice()

@@ -6,18 +6,18 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 
 /**
- * A request as it was received. Its memory counts until it is closed, which its owner does once the
- * request is answered. One owner at a time.
+ * The raw bytes of a request. They count against the memory pool until the owner closes the frame,
+ * after sending the response. Not thread-safe.
  */
 public final class RequestFrame implements AutoCloseable {
-  /** A connection may hold this much without asking. */
-  private static final int FREE_BYTES = 64 * 1024;
+  /** Memory that a request may use without reserving it from the pool. */
+  private static final int UNRESERVED_BYTES = 64 * 1024;
 
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  private static final Duration RESERVE_TIMEOUT = Duration.ofSeconds(10);
 
   private final MemoryPool memory;
-  private long neededBytes;
-  private long takenBytes;
+  private long requiredBytes;
+  private long reservedBytes;
   private ByteBuffer bytes = ByteBuffer.allocate(0);
 
   RequestFrame(MemoryPool memory) {
@@ -25,38 +25,38 @@ public final class RequestFrame implements AutoCloseable {
   }
 
   /**
-   * Counts more memory, and waits for it if necessary.
+   * Accounts for additional memory, blocking if the pool is exhausted.
    *
-   * @throws IOException if there is none in time. The client may try again
+   * @throws IOException if the memory does not become available in time; the client may retry
    */
-  void need(long moreBytes) throws IOException {
-    neededBytes += moreBytes;
-    long missing = neededBytes - FREE_BYTES - takenBytes;
-    if (missing > 0) {
-      if (!memory.reserve(missing, PATIENCE)) {
-        throw new IOException("no memory for a request of " + neededBytes + " bytes");
+  void reserve(long additionalBytes) throws IOException {
+    requiredBytes += additionalBytes;
+    long missingBytes = requiredBytes - UNRESERVED_BYTES - reservedBytes;
+    if (missingBytes > 0) {
+      if (!memory.reserve(missingBytes, RESERVE_TIMEOUT)) {
+        throw new IOException("not enough memory for a request of " + requiredBytes + " bytes");
       }
-      takenBytes += missing;
+      reservedBytes += missingBytes;
     }
   }
 
-  void complete(ByteBuffer whole) {
-    bytes = whole;
+  void complete(ByteBuffer payload) {
+    bytes = payload;
   }
 
-  /** The request without its size, from its api key on. */
+  /** Returns the request without its size prefix, starting at the API key. */
   public ByteBuffer bytes() {
     return bytes;
   }
 
-  /** The number of bytes that were received, with the size. */
+  /** Returns the number of bytes received, including the size prefix. */
   public int sizeBytes() {
     return Integer.BYTES + bytes.limit();
   }
 
   @Override
   public void close() {
-    memory.release(takenBytes);
-    takenBytes = 0;
+    memory.release(reservedBytes);
+    reservedBytes = 0;
   }
 }

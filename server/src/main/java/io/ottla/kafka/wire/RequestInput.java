@@ -7,101 +7,102 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.protocol.Readable;
 
 /**
- * The bytes of a request for the generated parsers. It counts the values that are read, as each may
- * become an object that is much larger than its bytes. One owner.
+ * Input for Kafka's generated parsers that reserves memory for the values read, because a parsed
+ * object can be much larger than its encoding. Not thread-safe.
  *
- * <p>A list of a million empty names needs two bytes for each name, and a hundred in memory.
+ * <p>For example, each element in a list of a million empty names takes two bytes on the wire, but
+ * about a hundred on the heap.
  */
 public final class RequestInput implements Readable {
-  /** The number of values after which their memory is counted. */
-  private static final int VALUES = 1_024;
+  /** Number of values read between memory reservations. */
+  private static final int VALUES_PER_RESERVATION = 1_024;
 
-  /** An estimate of the memory for each value. */
+  /** Estimated heap footprint of one parsed value. */
   private static final int VALUE_BYTES = 64;
 
-  private final Readable bytes;
+  private final Readable delegate;
   private final RequestFrame frame;
-  private int values;
+  private int unreservedValues;
 
-  /** Creates an input for a whole request. */
+  /** Creates an input over a complete request. */
   public RequestInput(RequestFrame frame) {
     this(new ByteBufferAccessor(frame.bytes().duplicate()), frame);
   }
 
-  private RequestInput(Readable bytes, RequestFrame frame) {
-    this.bytes = bytes;
+  private RequestInput(Readable delegate, RequestFrame frame) {
+    this.delegate = delegate;
     this.frame = frame;
   }
 
-  private Readable next() {
-    if (++values == VALUES) {
-      values = 0;
+  private Readable countValue() {
+    if (++unreservedValues == VALUES_PER_RESERVATION) {
+      unreservedValues = 0;
       try {
-        frame.need(VALUES * VALUE_BYTES);
+        frame.reserve(VALUES_PER_RESERVATION * VALUE_BYTES);
       } catch (IOException e) {
         throw new UncheckedIOException(e);
       }
     }
-    return bytes;
+    return delegate;
   }
 
   @Override
   public byte readByte() {
-    return next().readByte();
+    return countValue().readByte();
   }
 
   @Override
   public short readShort() {
-    return next().readShort();
+    return countValue().readShort();
   }
 
   @Override
   public int readInt() {
-    return next().readInt();
+    return countValue().readInt();
   }
 
   @Override
   public long readLong() {
-    return next().readLong();
+    return countValue().readLong();
   }
 
   @Override
   public double readDouble() {
-    return next().readDouble();
+    return countValue().readDouble();
   }
 
   @Override
   public byte[] readArray(int length) {
-    return next().readArray(length);
+    return countValue().readArray(length);
   }
 
   @Override
   public int readUnsignedVarint() {
-    return next().readUnsignedVarint();
+    return countValue().readUnsignedVarint();
   }
 
   @Override
   public ByteBuffer readByteBuffer(int length) {
-    return next().readByteBuffer(length);
+    return countValue().readByteBuffer(length);
   }
 
   @Override
   public int readVarint() {
-    return next().readVarint();
+    return countValue().readVarint();
   }
 
   @Override
   public long readVarlong() {
-    return next().readVarlong();
+    return countValue().readVarlong();
   }
 
   @Override
   public int remaining() {
-    return bytes.remaining();
+    return delegate.remaining();
   }
 
   @Override
   public Readable slice() {
-    return new RequestInput(bytes.slice(), frame);
+    return new RequestInput(delegate.slice(), frame);
   }
 }

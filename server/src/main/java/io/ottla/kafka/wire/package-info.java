@@ -1,4 +1,4 @@
-/** Kafka's protocol as bytes: frames, heads of requests, answers, and the records in them. */
+/** The Kafka wire format: framing, request headers, response serialization and record payloads. */
 @NullMarked
 package io.ottla.kafka.wire;
 

@@ -11,20 +11,20 @@ import org.junit.jupiter.api.Test;
 
 class AuditTest {
   @Test
-  void noOtherErrorHidesADenial() {
-    var answer = new DeleteTopicsResponseData();
+  void authorizationFailureTakesPrecedenceOverOtherErrors() {
+    var response = new DeleteTopicsResponseData();
     for (Errors error :
         List.of(
             Errors.NONE,
             Errors.UNKNOWN_TOPIC_OR_PARTITION,
             Errors.TOPIC_AUTHORIZATION_FAILED,
             Errors.UNKNOWN_TOPIC_ID)) {
-      answer
+      response
           .responses()
           .add(new DeletableTopicResult().setName(error.name()).setErrorCode(error.code()));
     }
 
-    assertThat(Audit.errorOf(new DeleteTopicsResponse(answer)))
+    assertThat(Audit.primaryError(new DeleteTopicsResponse(response)))
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
 }

@@ -49,32 +49,32 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The ports of clusters, with real sockets. */
+/** Tests the lifecycle of the brokers' Kafka ports with real sockets. */
 class BrokerPortsTest {
-  private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+  private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
 
   @TempDir private Path directory;
-  private ServerSocket usual;
+  private ServerSocket defaultPortSocket;
   private Deployment deployment;
-  private Services useCases;
+  private Services services;
   private KafkaServer server;
   private BrokerPorts ports;
   private List<AdvertisedAddress> advertised = List.of(AdvertisedAddress.parse("kafka.test"));
 
   @BeforeEach
   void start() throws IOException {
-    usual = new ServerSocket();
-    usual.setReuseAddress(true);
-    usual.bind(new InetSocketAddress(HERE, 0));
-    open();
+    defaultPortSocket = new ServerSocket();
+    defaultPortSocket.setReuseAddress(true);
+    defaultPortSocket.bind(new InetSocketAddress(LOOPBACK, 0));
+    startServer();
   }
 
-  private void open() throws IOException {
-    openWithoutPorts();
+  private void startServer() throws IOException {
+    startWithoutPorts();
     ports = BrokerPorts.start(deployment, server::listen);
   }
 
-  private void openWithoutPorts() throws IOException {
+  private void startWithoutPorts() throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -83,7 +83,7 @@ class BrokerPortsTest {
                     "127.0.0.1",
                     8080,
                     new KafkaAddress(
-                        "127.0.0.1", advertised, OptionalInt.of(usual.getLocalPort()))),
+                        "127.0.0.1", advertised, OptionalInt.of(defaultPortSocket.getLocalPort()))),
                 new SystemDisk(),
                 InstantSource.system(),
                 new BrokerSettings(
@@ -93,27 +93,27 @@ class BrokerPortsTest {
                     Duration.ofMillis(50),
                     Duration.ofMillis(50)),
                 DiskReserve.automatic()));
-    useCases = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), useCases);
+    services = Services.of(deployment, InstantSource.system());
+    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
   }
 
-  private void close() throws IOException {
+  private void stopServer() throws IOException {
     deployment.endLongPolls();
     ports.close();
     server.close();
-    useCases.close();
+    services.close();
     deployment.close();
   }
 
   @AfterEach
   void stop() throws IOException {
-    close();
-    usual.close();
+    stopServer();
+    defaultPortSocket.close();
   }
 
   private ServiceResult<ClusterDescription> create(
       String name, int brokers, OptionalInt kafkaPort) {
-    return useCases
+    return services
         .clusters()
         .create(
             new Clusters.NewCluster(
@@ -125,18 +125,19 @@ class BrokerPortsTest {
                 kafkaPort));
   }
 
-  private ClusterDescription described(String name) {
-    return value(useCases.describeClusters(Permissions.ALL).describe(name));
+  private ClusterDescription describe(String name) {
+    return unwrap(services.describeClusters(Permissions.ALL).describe(name));
   }
 
-  private static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  private static <T> T unwrap(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> failure ->
+          throw new AssertionError("request failed: " + failure);
     };
   }
 
-  private static List<Integer> open(ClusterDescription cluster) {
+  private static List<Integer> openPorts(ClusterDescription cluster) {
     return cluster.brokers().stream()
         .map(BrokerDescription::kafkaPort)
         .filter(OptionalInt::isPresent)
@@ -144,8 +145,8 @@ class BrokerPortsTest {
         .toList();
   }
 
-  private static boolean answers(int port) {
-    try (Socket socket = new Socket(HERE, port)) {
+  private static boolean isListening(int port) {
+    try (Socket socket = new Socket(LOOPBACK, port)) {
       return socket.isConnected();
     } catch (IOException e) {
       return false;
@@ -153,100 +154,102 @@ class BrokerPortsTest {
   }
 
   @Test
-  void aCrashedBrokersPortIsClosedAndComesBack() {
-    ClusterDescription cluster = value(create("c1", 3, OptionalInt.of(KafkaPorts.ANY)));
-    List<Integer> before = open(cluster);
+  void portClosesOnBrokerCrashAndReopensOnRestart() {
+    ClusterDescription cluster = unwrap(create("c1", 3, OptionalInt.of(KafkaPorts.ANY)));
+    List<Integer> initialPorts = openPorts(cluster);
 
-    assertThat(before).hasSize(3).allMatch(BrokerPortsTest::answers);
-    assertThat(cluster.kafkaBootstrap()).contains("kafka.test:" + before.getFirst());
+    assertThat(initialPorts).hasSize(3).allMatch(BrokerPortsTest::isListening);
+    assertThat(cluster.kafkaBootstrap()).contains("kafka.test:" + initialPorts.getFirst());
 
-    value(useCases.clusters().stopBroker("c1", 2, StopMode.CRASH));
-    await().until(() -> !answers(before.get(1)));
-    assertThat(open(described("c1"))).containsExactly(before.get(0), before.get(2));
+    unwrap(services.clusters().stopBroker("c1", 2, StopMode.CRASH));
+    await().until(() -> !isListening(initialPorts.get(1)));
+    assertThat(openPorts(describe("c1"))).containsExactly(initialPorts.get(0), initialPorts.get(2));
 
-    value(useCases.clusters().startBroker("c1", 2));
-    await().until(() -> open(described("c1")).equals(before));
-    assertThat(answers(before.get(1))).isTrue();
+    unwrap(services.clusters().startBroker("c1", 2));
+    await().until(() -> openPorts(describe("c1")).equals(initialPorts));
+    assertThat(isListening(initialPorts.get(1))).isTrue();
   }
 
   @Test
-  void aTakenUsualPortIsTriedAgainUntilItIsFree() throws IOException {
-    ClusterDescription first = value(create("c1", 1, OptionalInt.empty()));
+  void retriesBindingDefaultPortUntilItIsFree() throws IOException {
+    ClusterDescription first = unwrap(create("c1", 1, OptionalInt.empty()));
 
-    assertThat(first.kafkaBootstrap()).contains("port " + usual.getLocalPort() + " is in use");
-    assertThat(open(first)).isEmpty();
-    await().until(() -> useCases.readiness().reasonsNotReady().isEmpty()); // HTTP is served
+    assertThat(first.kafkaBootstrap())
+        .contains("port " + defaultPortSocket.getLocalPort() + " is in use");
+    assertThat(openPorts(first)).isEmpty();
+    await().until(() -> services.readiness().reasonsNotReady().isEmpty()); // HTTP still works
 
-    usual.close();
-    await().until(() -> !open(described("c1")).isEmpty());
-    assertThat(described("c1").kafkaBootstrap()).contains("kafka.test:" + usual.getLocalPort());
+    defaultPortSocket.close();
+    await().until(() -> !openPorts(describe("c1")).isEmpty());
+    assertThat(describe("c1").kafkaBootstrap())
+        .contains("kafka.test:" + defaultPortSocket.getLocalPort());
   }
 
   @Test
-  void aChoiceSurvivesARestartAndASecondCluster() throws IOException {
-    usual.close();
-    value(create("c1", 1, OptionalInt.empty()));
-    assertThat(value(create("c2", 1, OptionalInt.empty())).kafkaBootstrap()).isEmpty();
+  void firstClusterKeepsDefaultPortAcrossRestart() throws IOException {
+    defaultPortSocket.close();
+    unwrap(create("c1", 1, OptionalInt.empty()));
+    assertThat(unwrap(create("c2", 1, OptionalInt.empty())).kafkaBootstrap()).isEmpty();
 
-    close();
-    open();
+    stopServer();
+    startServer();
 
-    assertThat(open(described("c1"))).containsExactly(usual.getLocalPort());
-    assertThat(described("c2").kafkaBootstrap()).isEmpty();
+    assertThat(openPorts(describe("c1"))).containsExactly(defaultPortSocket.getLocalPort());
+    assertThat(describe("c2").kafkaBootstrap()).isEmpty();
   }
 
   @Test
-  void aServerIsNotReadyBeforeItsPortsAreOpen() throws IOException {
-    value(create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
-    close();
-    openWithoutPorts();
+  void serverIsNotReadyUntilPortsAreOpen() throws IOException {
+    unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY)));
+    stopServer();
+    startWithoutPorts();
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> deployment.onlineClusters().getFirst().reasonsNotReady().isEmpty());
 
     String reason = "cluster c1: the ports for Kafka's clients are not open yet";
-    assertThat(useCases.readiness().reasonsNotReady()).contains(reason);
-    assertThat(useCases.readiness().reasonsNodeNotReady()).contains(reason);
+    assertThat(services.readiness().reasonsNotReady()).contains(reason);
+    assertThat(services.readiness().reasonsNodeNotReady()).contains(reason);
 
     ports = BrokerPorts.start(deployment, server::listen);
-    assertThat(useCases.readiness().reasonsNotReady()).doesNotContain(reason);
-    assertThat(useCases.readiness().reasonsNodeNotReady()).doesNotContain(reason);
+    assertThat(services.readiness().reasonsNotReady()).doesNotContain(reason);
+    assertThat(services.readiness().reasonsNodeNotReady()).doesNotContain(reason);
   }
 
-  /** Starts the server again with these addresses, and with its usual port free. */
-  private void advertise(String... addresses) throws IOException {
-    close();
-    usual.close();
+  /** Frees the default port and restarts the server with the given advertised addresses. */
+  private void restartAdvertising(String... addresses) throws IOException {
+    stopServer();
+    defaultPortSocket.close();
     advertised = Stream.of(addresses).map(AdvertisedAddress::parse).toList();
-    open();
+    startServer();
   }
 
   @Test
-  void eachBrokerOfTheUsualClusterHasItsAdvertisedAddress() throws IOException {
-    usual.close();
-    usual = new ServerSocket(FreePorts.find(3).getFirst(), 1, HERE);
-    advertise("a.test:1001", "b.test:2002", "c.test:3003");
+  void eachBrokerOfClusterOnDefaultPortHasItsAdvertisedAddress() throws IOException {
+    defaultPortSocket.close();
+    defaultPortSocket = new ServerSocket(FreePorts.find(3).getFirst(), 1, LOOPBACK);
+    restartAdvertising("a.test:1001", "b.test:2002", "c.test:3003");
 
-    value(create("c1", 3, OptionalInt.empty()));
-    ClusterDescription other = value(create("c2", 1, OptionalInt.of(KafkaPorts.ANY)));
+    unwrap(create("c1", 3, OptionalInt.empty()));
+    ClusterDescription other = unwrap(create("c2", 1, OptionalInt.of(KafkaPorts.ANY)));
 
-    assertThat(value(deployment.cluster(Optional.of("c1"))).endpoints())
+    assertThat(unwrap(deployment.cluster(Optional.of("c1"))).endpoints())
         .extracting(BrokerEndpoint::address)
         .containsExactly("a.test:1001", "b.test:2002", "c.test:3003");
-    assertThat(answers(usual.getLocalPort() + 2)).isTrue();
-    assertThat(open(other)).singleElement().matches(BrokerPortsTest::answers);
-    assertThat(other.kafkaBootstrap()).contains("a.test:" + open(other).getFirst());
+    assertThat(isListening(defaultPortSocket.getLocalPort() + 2)).isTrue();
+    assertThat(openPorts(other)).singleElement().matches(BrokerPortsTest::isListening);
+    assertThat(other.kafkaBootstrap()).contains("a.test:" + openPorts(other).getFirst());
   }
 
   @Test
-  void oneAdvertisedPortServesAllBrokersAlsoWhenTheFirstOneCrashes() throws Exception {
-    String address = "localhost:" + usual.getLocalPort();
-    advertise(address);
-    assertThat(value(create("c1", 3, OptionalInt.empty())).kafkaBootstrap()).contains(address);
+  void singleAdvertisedPortServesAllBrokersEvenAfterFirstBrokerCrashes() throws Exception {
+    String address = "localhost:" + defaultPortSocket.getLocalPort();
+    restartAdvertising(address);
+    assertThat(unwrap(create("c1", 3, OptionalInt.empty())).kafkaBootstrap()).contains(address);
     Map<String, Object> settings =
         Map.of("bootstrap.servers", address, "group.id", "g", "auto.offset.reset", "earliest");
     List<String> sent = new ArrayList<>();
-    List<String> read = new ArrayList<>();
+    List<String> received = new ArrayList<>();
 
     try (Admin admin = Admin.create(settings);
         var producer =
@@ -264,48 +267,50 @@ class BrokerPortsTest {
             .atMost(Duration.ofMinutes(1))
             .until(
                 () -> {
-                  consumer.poll(Duration.ofMillis(100)).forEach(each -> read.add(each.value()));
-                  return read.size() >= sent.size();
+                  consumer
+                      .poll(Duration.ofMillis(100))
+                      .forEach(record -> received.add(record.value()));
+                  return received.size() >= sent.size();
                 });
         consumer.commitSync();
         assertThat(admin.describeCluster().nodes().get())
             .extracting(node -> node.id() + " " + node.host() + ":" + node.port())
             .containsExactly("1 " + address);
-        value(useCases.clusters().stopBroker("c1", 1, StopMode.CRASH));
+        unwrap(services.clusters().stopBroker("c1", 1, StopMode.CRASH));
       }
     }
 
-    assertThat(read).containsExactlyInAnyOrderElementsOf(sent);
+    assertThat(received).containsExactlyInAnyOrderElementsOf(sent);
   }
 
   @Test
-  void portsCanBeMovedAndClosed() {
-    List<Integer> before = open(value(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
+  void portsCanBeChangedAndDisabled() {
+    List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    var refused = useCases.clusters().alter("c1", OptionalInt.of(usual.getLocalPort()));
-    assertThat(refused)
+    var result = services.clusters().alter("c1", OptionalInt.of(defaultPortSocket.getLocalPort()));
+    assertThat(result)
         .isInstanceOfSatisfying(
             ServiceResult.Rejected.class,
-            refusal -> assertThat(refusal.error().code()).isEqualTo(ErrorCode.PORT_IN_USE));
-    assertThat(open(described("c1"))).isEqualTo(before);
+            failure -> assertThat(failure.error().code()).isEqualTo(ErrorCode.PORT_IN_USE));
+    assertThat(openPorts(describe("c1"))).isEqualTo(initialPorts);
 
     ClusterDescription closed =
-        value(useCases.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
+        unwrap(services.clusters().alter("c1", OptionalInt.of(KafkaPorts.NONE)));
     assertThat(closed.kafkaBootstrap()).isEmpty();
-    await().until(() -> !answers(before.getFirst()));
+    await().until(() -> !isListening(initialPorts.getFirst()));
 
-    int port = before.getFirst();
-    assertThat(open(value(useCases.clusters().alter("c1", OptionalInt.of(port)))))
+    int port = initialPorts.getFirst();
+    assertThat(openPorts(unwrap(services.clusters().alter("c1", OptionalInt.of(port)))))
         .containsExactly(port);
-    assertThat(answers(port)).isTrue();
+    assertThat(isListening(port)).isTrue();
   }
 
   @Test
-  void aDeletedClustersPortsAreClosed() {
-    List<Integer> before = open(value(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
+  void deletingClusterClosesItsPorts() {
+    List<Integer> initialPorts = openPorts(unwrap(create("c1", 1, OptionalInt.of(KafkaPorts.ANY))));
 
-    value(useCases.clusters().delete("c1"));
+    unwrap(services.clusters().delete("c1"));
 
-    await().until(() -> !answers(before.getFirst()));
+    await().until(() -> !isListening(initialPorts.getFirst()));
   }
 }

@@ -7,7 +7,7 @@ import io.ottla.kafka.request.Api;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Response;
-import io.ottla.kafka.wire.ReplyBuffer;
+import io.ottla.kafka.wire.ResponseBuffer;
 import io.ottla.security.authentication.Authentication;
 import io.ottla.security.authentication.Principal;
 import io.ottla.security.authentication.RateLimits;
@@ -30,19 +30,19 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What holds for each row of the table of APIs, in each version. */
+/** Sends random requests to every API handler in every supported version. */
 class EveryApiTest {
   private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
-  private static final int REQUESTS = Integer.getInteger("ottla.kafka.requests", 3);
+  private static final int REQUESTS_PER_VERSION = Integer.getInteger("ottla.kafka.requests", 3);
 
   @TempDir private static Path directory;
-  private static ServedCluster cluster;
+  private static KafkaClusterFixture cluster;
 
   private final RandomMessages messages = new RandomMessages(new Random(SEED));
 
   @BeforeAll
   static void start() throws IOException {
-    cluster = new ServedCluster(directory);
+    cluster = new KafkaClusterFixture(directory);
   }
 
   @AfterAll
@@ -51,7 +51,7 @@ class EveryApiTest {
   }
 
   private static List<Api<?>> apis() {
-    return ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
+    return ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
         .filter(api -> api.key() != ApiKeys.SASL_HANDSHAKE)
         .filter(api -> api.key() != ApiKeys.SASL_AUTHENTICATE)
         .sorted(Comparator.comparingInt(api -> api.key().id))
@@ -59,42 +59,45 @@ class EveryApiTest {
   }
 
   /**
-   * Answers a request, which is read from its bytes.
+   * Parses a request frame and passes it to the API's handler.
    *
-   * @return the answer; null if there is none
+   * @return the response body, or null if the handler sends no response
    */
-  private static <T extends ApiMessage> ApiMessage answer(
-      Api<T> api, short version, byte[] request, Permissions rights) throws InterruptedException {
+  private static <T extends ApiMessage> ApiMessage handle(
+      Api<T> api, short version, byte[] request, Permissions permissions)
+      throws InterruptedException {
     var in = new ByteBufferAccessor(ByteBuffer.wrap(request, 4, request.length - 4).slice());
     new RequestHeaderData(in, api.key().requestHeaderVersion(version));
     @SuppressWarnings("unchecked")
     T body = (T) api.key().messageType.newRequest();
     body.read(in, version);
-    Principal caller = new Principal("test", rights, RateLimits.NONE, "id", Authentication.TOKEN);
+    Principal principal =
+        new Principal("test", permissions, RateLimits.NONE, "id", Authentication.TOKEN);
     Client client =
-        new Client("test", InetAddress.getLoopbackAddress(), caller, cluster.useCases());
-    Response reply = api.handler().handle(new Call<>(version, body, cluster.seat(), client));
-    if (reply instanceof Response.Pending(Response.Later later, _)) {
-      reply = later.await();
+        new Client("test", InetAddress.getLoopbackAddress(), principal, cluster.services());
+    Response reply =
+        api.handler().handle(new Call<>(version, body, cluster.listenerBroker(), client));
+    if (reply instanceof Response.Pending(Response.Deferred deferred, _)) {
+      reply = deferred.await();
     }
-    if (reply instanceof Response.Ready(AbstractResponse answer, Runnable written)) {
-      written.run();
-      return answer.data();
+    if (reply instanceof Response.Ready(AbstractResponse response, Runnable onWritten)) {
+      onWritten.run();
+      return response.data();
     }
     return null;
   }
 
   @Test
-  void everyAnswerCanBeWrittenInTheVersionOfItsRequest() {
+  void everyResponseIsSerializableInItsRequestVersion() {
     List<String> failures = new ArrayList<>();
     for (Api<?> api : apis()) {
-      for (short version = api.lowest(); version <= api.highest(); version++) {
-        for (int i = 0; i < REQUESTS; i++) {
+      for (short version = api.minVersion(); version <= api.maxVersion(); version++) {
+        for (int i = 0; i < REQUESTS_PER_VERSION; i++) {
           byte[] request = messages.request(api.key(), version, i);
           try {
-            ApiMessage answer = answer(api, version, request, Permissions.ALL);
-            if (answer != null) {
-              ReplyBuffer.of(i, api.key(), version, answer);
+            ApiMessage response = handle(api, version, request, Permissions.ALL);
+            if (response != null) {
+              ResponseBuffer.of(i, api.key(), version, response);
             }
           } catch (Exception e) {
             failures.add(api.key() + " " + version + ": " + e);

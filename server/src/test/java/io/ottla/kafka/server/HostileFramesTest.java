@@ -12,54 +12,56 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Sends requests with random mistakes, and random bytes. {@code ottla.kafka.frames} is their
- * number, and {@code ottla.seed} repeats a run.
+ * Fuzzes the Kafka listener with mutated requests and random bytes. The system property {@code
+ * ottla.kafka.frames} sets the number of frames, and {@code ottla.seed} reproduces a run.
  */
-@Isolated("it measures the heap")
+@Isolated("measures heap usage")
 class HostileFramesTest {
   private static final int FRAMES = Integer.getInteger("ottla.kafka.frames", 20_000);
   private static final long SEED = Long.getLong("ottla.seed", System.nanoTime());
-  private static final long MOST_HEAP_BYTES = 16 << 20;
+  private static final long MAX_HEAP_GROWTH_BYTES = 16 << 20;
 
   private final Random random = new Random(SEED);
   private final RandomMessages messages = new RandomMessages(random);
 
   @Test
-  void noFrameBreaksAnythingOrLeavesMemoryTaken() {
-    try (TestService service = new TestService(TestService.everything())) {
-      byte[] healthy = messages.request(ApiKeys.API_VERSIONS, (short) 0, 1);
-      byte[] answer = service.answerTo(healthy);
-      send(service, 1_000);
-      long heapBefore = heapBytes();
+  void malformedFramesNeitherBreakServerNorLeakMemory() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(KafkaServerFixture.stubApis())) {
+      byte[] validRequest = messages.request(ApiKeys.API_VERSIONS, (short) 0, 1);
+      byte[] expected = fixture.exchange(validRequest);
+      sendFuzzedFrames(fixture, 1_000);
+      long heapBefore = usedHeapBytes();
 
-      send(service, FRAMES);
+      sendFuzzedFrames(fixture, FRAMES);
 
-      assertThat(service.memory.reservedBytes()).as("seed %d", SEED).isZero();
-      assertThat(service.answerTo(healthy)).as("seed %d", SEED).isEqualTo(answer);
-      assertThat(heapBytes() - heapBefore).as("heap, seed %d", SEED).isLessThan(MOST_HEAP_BYTES);
+      assertThat(fixture.memory.reservedBytes()).as("seed %d", SEED).isZero();
+      assertThat(fixture.exchange(validRequest)).as("seed %d", SEED).isEqualTo(expected);
+      assertThat(usedHeapBytes() - heapBefore)
+          .as("heap, seed %d", SEED)
+          .isLessThan(MAX_HEAP_GROWTH_BYTES);
     }
   }
 
-  private void send(TestService service, int frames) {
-    List<Api<?>> apis =
-        List.copyOf(ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all());
+  private void sendFuzzedFrames(KafkaServerFixture fixture, int frames) {
+    List<Api<?>> apis = List.copyOf(ApiTable.standard(AutoTopicCreation.disabled()).all());
     for (int i = 0; i < frames; i++) {
       Api<?> api = apis.get(random.nextInt(apis.size()));
-      short version = (short) (api.lowest() + random.nextInt(api.highest() - api.lowest() + 1));
-      service.answerTo(mutated(messages.request(api.key(), version, i)));
+      short version =
+          (short) (api.minVersion() + random.nextInt(api.maxVersion() - api.minVersion() + 1));
+      fixture.exchange(mutate(messages.request(api.key(), version, i)));
     }
   }
 
-  private byte[] mutated(byte[] request) {
+  private byte[] mutate(byte[] request) {
     ByteBuffer bytes = ByteBuffer.wrap(request);
     switch (random.nextInt(6)) {
       case 0 -> random.nextBytes(request);
-      case 1 -> { // random behind a right head
+      case 1 -> { // random bytes after a valid header
         byte[] noise = new byte[request.length - 12];
         random.nextBytes(noise);
         bytes.put(12, noise);
       }
-      case 2 -> { // a huge length or count somewhere
+      case 2 -> { // a huge length or count at a random position
         int position = 8 + random.nextInt(request.length - 11);
         bytes.putInt(position, random.nextBoolean() ? Integer.MAX_VALUE : random.nextInt());
       }
@@ -74,8 +76,8 @@ class HostileFramesTest {
     return request;
   }
 
-  /** Returns the size of everything that is still in use. */
-  static long heapBytes() {
+  /** Returns the used heap size after garbage collection. */
+  static long usedHeapBytes() {
     System.gc();
     System.gc();
     Runtime runtime = Runtime.getRuntime();

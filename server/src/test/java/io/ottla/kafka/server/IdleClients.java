@@ -7,27 +7,31 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A process of its own with many connections, as one process may not have enough files for both
- * ends. It stays until it is ended.
+ * A helper process that holds many client connections open until it is terminated. A single process
+ * may not have enough file descriptors for both ends.
  */
 final class IdleClients {
   private IdleClients() {}
 
-  /** Connects to a port: first idle clients, then some that send half a request. */
+  /**
+   * Opens idle connections, followed by connections that send a partial request.
+   *
+   * @param args the port, the number of idle connections, and the number with a partial request
+   */
   public static void main(String[] args) throws IOException {
     int port = Integer.parseInt(args[0]);
-    int idle = Integer.parseInt(args[1]);
-    int halves = Integer.parseInt(args[2]);
-    List<Socket> open = new ArrayList<>();
-    for (int i = 0; i < idle + halves; i++) {
+    int idleCount = Integer.parseInt(args[1]);
+    int partialCount = Integer.parseInt(args[2]);
+    List<Socket> sockets = new ArrayList<>();
+    for (int i = 0; i < idleCount + partialCount; i++) {
       Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
-      if (i >= idle) {
+      if (i >= idleCount) {
         socket.getOutputStream().write(new byte[] {0, 0, 1, 0, 0, 18});
       }
-      open.add(socket);
+      sockets.add(socket);
     }
-    var _ = System.in.read(); // ends with the process that has started this one
-    for (Socket socket : open) {
+    var _ = System.in.read(); // blocks until the parent process exits
+    for (Socket socket : sockets) {
       socket.close();
     }
   }

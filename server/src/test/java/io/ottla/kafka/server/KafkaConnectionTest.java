@@ -31,95 +31,101 @@ class KafkaConnectionTest {
   private final RandomMessages messages = new RandomMessages(new Random(7));
 
   @Test
-  void aRequestIsAnsweredWhereverItsBytesAreCut() {
-    try (TestService service = new TestService(TestService.everything())) {
+  void handlesRequestSplitAtAnyByte() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(KafkaServerFixture.stubApis())) {
       byte[] request = messages.request(ApiKeys.API_VERSIONS, (short) 3, 77);
-      byte[] answer = service.answerTo(request);
+      byte[] response = fixture.exchange(request);
 
-      assertThat(ByteBuffer.wrap(answer).getInt(4)).isEqualTo(77);
-      for (int cut = 0; cut <= request.length; cut++) {
-        byte[] first = Arrays.copyOf(request, cut);
-        assertThat(service.answerTo(first, Arrays.copyOfRange(request, cut, request.length)))
-            .as("cut at %d", cut)
-            .isEqualTo(answer);
-        if (cut < request.length) {
-          assertThat(service.answerTo(first)).as("ended at %d", cut).isEmpty();
+      assertThat(ByteBuffer.wrap(response).getInt(4)).isEqualTo(77);
+      for (int split = 0; split <= request.length; split++) {
+        byte[] prefix = Arrays.copyOf(request, split);
+        assertThat(fixture.exchange(prefix, Arrays.copyOfRange(request, split, request.length)))
+            .as("split at %d", split)
+            .isEqualTo(response);
+        if (split < request.length) {
+          assertThat(fixture.exchange(prefix)).as("truncated at %d", split).isEmpty();
         }
       }
     }
   }
 
-  /** librdkafka leaves three bytes behind its request for all topics, since its version 2.1. */
+  /**
+   * Since version 2.1, librdkafka sends three trailing bytes after a Metadata request for all
+   * topics.
+   */
   @Test
-  void bytesBehindTheLastFieldAreIgnoredAsKafkaDoes() {
-    try (TestService service = new TestService(TestService.everything())) {
+  void ignoresTrailingBytesLikeKafka() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(KafkaServerFixture.stubApis())) {
       ByteBuffer allTopics = ByteBuffer.allocate(22).putInt(18).putShort(ApiKeys.METADATA.id);
       allTopics.putShort((short) 13).putInt(1).putShort((short) -1); // all other bytes are 0
 
-      byte[] answers =
-          service.answerTo(allTopics.array(), messages.request(ApiKeys.API_VERSIONS, (short) 0, 2));
+      byte[] responses =
+          fixture.exchange(allTopics.array(), messages.request(ApiKeys.API_VERSIONS, (short) 0, 2));
 
-      assertThat(correlationIds(answers)).containsExactly(1, 2);
+      assertThat(correlationIds(responses)).containsExactly(1, 2);
     }
   }
 
   @Test
-  void largeRequestsGiveTheirMemoryBack() {
-    try (TestService service = new TestService(TestService.everything())) {
-      ByteBuffer half = ByteBuffer.allocate(5 << 20);
-      half.putInt(10 << 20).putShort(ApiKeys.PRODUCE.id).putShort((short) 9).putInt(1);
+  void truncatedLargeRequestReleasesItsMemory() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(KafkaServerFixture.stubApis())) {
+      ByteBuffer partialRequest = ByteBuffer.allocate(5 << 20);
+      partialRequest.putInt(10 << 20).putShort(ApiKeys.PRODUCE.id).putShort((short) 9).putInt(1);
 
-      assertThat(service.answerTo(half.array())).isEmpty();
-      assertThat(service.memory.reservedBytes()).isZero();
+      assertThat(fixture.exchange(partialRequest.array())).isEmpty();
+      assertThat(fixture.memory.reservedBytes()).isZero();
     }
   }
 
   @Test
-  void anUnknownVersionOfApiVersionsIsAnsweredInTheOldestForm() {
-    try (TestService service = new TestService(List.of())) {
+  void unsupportedApiVersionsRequestGetsVersionZeroResponse() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of())) {
       ByteBuffer request = ByteBuffer.allocate(12).putInt(8).putShort(ApiKeys.API_VERSIONS.id);
       request.putShort((short) 99).putInt(5);
 
-      ByteBuffer answer = ByteBuffer.wrap(service.answerTo(request.array()));
+      ByteBuffer response = ByteBuffer.wrap(fixture.exchange(request.array()));
 
-      assertThat(answer.getInt()).isEqualTo(answer.remaining());
-      assertThat(answer.getInt()).isEqualTo(5);
-      var body = new ApiVersionsResponseData(new ByteBufferAccessor(answer), (short) 0);
+      assertThat(response.getInt()).isEqualTo(response.remaining());
+      assertThat(response.getInt()).isEqualTo(5);
+      var body = new ApiVersionsResponseData(new ByteBufferAccessor(response), (short) 0);
       assertThat(body.errorCode()).isEqualTo(Errors.UNSUPPORTED_VERSION.code());
       assertThat(body.apiKeys().find(ApiKeys.API_VERSIONS.id).maxVersion())
-          .isEqualTo(ApiVersions.HIGHEST);
+          .isEqualTo(ApiVersions.MAX_VERSION);
     }
   }
 
   @Test
-  void whatIsNoRequestEndsTheConnectionWithoutAnAnswer() {
-    try (TestService service = new TestService(List.of())) {
+  void invalidFrameClosesConnectionWithoutResponse() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of())) {
       for (int size : new int[] {-1, 0, 7, 1 << 30, Integer.MAX_VALUE, 0x16030100}) {
         ByteBuffer request = ByteBuffer.allocate(64).putInt(size).putShort(ApiKeys.API_VERSIONS.id);
-        assertThat(service.answerTo(request.array())).as("size %d", size).isEmpty();
+        assertThat(fixture.exchange(request.array())).as("size %d", size).isEmpty();
       }
       for (int key : new int[] {-1, 4, 999}) {
         ByteBuffer request = ByteBuffer.allocate(12).putInt(8).putShort((short) key);
-        assertThat(service.answerTo(request.array())).as("api %d", key).isEmpty();
+        assertThat(fixture.exchange(request.array())).as("api %d", key).isEmpty();
       }
     }
   }
 
   @Test
-  void anHttpRequestIsToldWhereHttpIs() {
-    try (TestService service = new TestService(List.of())) {
+  void httpRequestGetsErrorWithHttpUrl() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of())) {
       for (String method : List.of("GET", "POST", "PUT", "DELETE", "HEAD", "PATCH", "OPTIONS")) {
         String request = method + " /events HTTP/1.1\r\nHost: localhost:9092\r\n\r\n";
-        String answer = new String(service.answerTo(request.getBytes(US_ASCII)), US_ASCII);
+        String response = new String(fixture.exchange(request.getBytes(US_ASCII)), US_ASCII);
 
-        assertThat(answer).as(method).startsWith("HTTP/1.1 400 ").contains(TestService.HTTP_URL);
+        assertThat(response)
+            .as(method)
+            .startsWith("HTTP/1.1 400 ")
+            .contains(KafkaServerFixture.HTTP_URL);
       }
     }
   }
 
   @Test
-  void publishesOverlapAndAreAnsweredInTheirOrder() {
-    CountDownLatch allBegun = new CountDownLatch(3);
+  void produceRequestsArePipelinedAndResponsesStayInOrder() {
+    CountDownLatch allStarted = new CountDownLatch(3);
     Api<?> produce =
         Api.<ProduceRequestData>of(
             ApiKeys.PRODUCE,
@@ -127,27 +133,27 @@ class KafkaConnectionTest {
             9,
             Api.LARGE,
             _ -> {
-              allBegun.countDown();
+              allStarted.countDown();
               return new Response.Pending(
                   () -> {
-                    allBegun.await(); // so an answer comes only if the others are begun before
+                    allStarted.await(); // completes only if all three are in flight
                     return new Response.Ready(new ProduceResponse(new ProduceResponseData()));
                   });
             });
-    try (TestService service = new TestService(List.of(produce))) {
-      byte[] answers =
-          service.answerTo(
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
+      byte[] responses =
+          fixture.exchange(
               messages.request(ApiKeys.PRODUCE, VERSION, 1),
               messages.request(ApiKeys.PRODUCE, VERSION, 2),
               messages.request(ApiKeys.PRODUCE, VERSION, 3),
               messages.request(ApiKeys.API_VERSIONS, (short) 0, 4));
 
-      assertThat(correlationIds(answers)).containsExactly(1, 2, 3, 4);
+      assertThat(correlationIds(responses)).containsExactly(1, 2, 3, 4);
     }
   }
 
   @Test
-  void anyOtherRequestSeesThePublishesBeforeItDone() {
+  void otherRequestsWaitForPrecedingProduceRequests() {
     Queue<String> events = new ConcurrentLinkedQueue<>();
     Api<?> produce =
         Api.<ProduceRequestData>of(
@@ -159,7 +165,7 @@ class KafkaConnectionTest {
                 new Response.Pending(
                     () -> {
                       events.add("published");
-                      return new Response.Nothing();
+                      return new Response.NoResponse();
                     }));
     Api<?> heartbeat =
         Api.<HeartbeatRequestData>of(
@@ -171,39 +177,39 @@ class KafkaConnectionTest {
               events.add("heartbeat");
               return new Response.Ready(new HeartbeatResponse(new HeartbeatResponseData()));
             });
-    try (TestService service = new TestService(List.of(produce, heartbeat))) {
-      byte[] answers =
-          service.answerTo(
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce, heartbeat))) {
+      byte[] responses =
+          fixture.exchange(
               messages.request(ApiKeys.PRODUCE, VERSION, 1),
               messages.request(ApiKeys.PRODUCE, VERSION, 2),
               messages.request(ApiKeys.HEARTBEAT, VERSION, 3));
 
       assertThat(events).containsExactly("published", "published", "heartbeat");
-      assertThat(correlationIds(answers)).containsExactly(3);
-      assertThat(service.memory.reservedBytes()).isZero();
+      assertThat(correlationIds(responses)).containsExactly(3);
+      assertThat(fixture.memory.reservedBytes()).isZero();
     }
   }
 
   @Test
-  void aChangeIsNotedForTheAuditLog() {
-    try (TestService service = new TestService(TestService.everything())) {
-      service.answerTo(
+  void auditsMutatingRequests() {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(KafkaServerFixture.stubApis())) {
+      fixture.exchange(
           messages.request(ApiKeys.METADATA, VERSION, 1),
           messages.request(ApiKeys.CREATE_TOPICS, VERSION, 2));
 
-      assertThat(service.audited)
+      assertThat(fixture.auditEntries)
           .singleElement()
           .satisfies(
               entry -> {
                 assertThat(entry.api()).isEqualTo("CreateTopics");
-                assertThat(entry.outcome()).isEqualTo(Audit.AuditOutcome.DONE);
+                assertThat(entry.outcome()).isEqualTo(Audit.Outcome.DONE);
                 assertThat(entry.fields()).contains("topics=");
               });
     }
   }
 
   @Test
-  void afterAFailureNothingElseIsAnswered() {
+  void sendsNoFurtherResponsesAfterFailure() {
     Api<?> produce =
         Api.<ProduceRequestData>of(
             ApiKeys.PRODUCE,
@@ -214,29 +220,29 @@ class KafkaConnectionTest {
                 new Response.Pending(
                     () ->
                         call.body().acks() == 0
-                            ? new Response.Close("refused")
+                            ? new Response.Close("rejected")
                             : new Response.Ready(new ProduceResponse(new ProduceResponseData()))));
-    try (TestService service = new TestService(List.of(produce))) {
-      byte[] refused = produce((short) 0, 1);
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
+      byte[] failingRequest = produceRequest((short) 0, 1);
 
-      assertThat(service.answerTo(refused, produce((short) 1, 2))).isEmpty();
+      assertThat(fixture.exchange(failingRequest, produceRequest((short) 1, 2))).isEmpty();
     }
   }
 
   @Test
-  void anErrorInALaterAnswerEndsTheConnection() {
-    Response.Later fails =
+  void errorInDeferredResponseClosesConnection() {
+    Response.Deferred failing =
         () -> {
-          throw new OutOfMemoryError("made by a test");
+          throw new OutOfMemoryError("injected error");
         };
-    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Response.Pending(fails));
-    try (TestService service = new TestService(List.of(produce))) {
-      assertThat(service.answerTo(produce((short) 1, 1))).isEmpty();
-      assertThat(service.memory.reservedBytes()).isZero();
+    Api<?> produce = Api.of(ApiKeys.PRODUCE, 3, 9, Api.LARGE, _ -> new Response.Pending(failing));
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(produce))) {
+      assertThat(fixture.exchange(produceRequest((short) 1, 1))).isEmpty();
+      assertThat(fixture.memory.reservedBytes()).isZero();
     }
   }
 
-  private static byte[] produce(short acks, int correlationId) {
+  private static byte[] produceRequest(short acks, int correlationId) {
     var body = new ProduceRequestData().setAcks(acks).setTransactionalId(null);
     ByteBuffer bytes = ByteBuffer.allocate(100);
     bytes.putInt(0).putShort(ApiKeys.PRODUCE.id).putShort(VERSION).putInt(correlationId);
@@ -246,13 +252,13 @@ class KafkaConnectionTest {
     return Arrays.copyOf(bytes.array(), bytes.position());
   }
 
-  private static List<Integer> correlationIds(byte[] answers) {
+  private static List<Integer> correlationIds(byte[] responses) {
     List<Integer> ids = new ArrayList<>();
-    ByteBuffer rest = ByteBuffer.wrap(answers);
-    while (rest.hasRemaining()) {
-      int next = rest.getInt() + rest.position();
-      ids.add(rest.getInt());
-      rest.position(next);
+    ByteBuffer buffer = ByteBuffer.wrap(responses);
+    while (buffer.hasRemaining()) {
+      int nextFrame = buffer.getInt() + buffer.position();
+      ids.add(buffer.getInt());
+      buffer.position(nextFrame);
     }
     return ids;
   }

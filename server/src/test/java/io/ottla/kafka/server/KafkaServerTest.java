@@ -28,8 +28,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class KafkaServerTest {
-  private static final Duration SOON = Duration.ofMillis(300);
-  private static final Duration LONG = Duration.ofMinutes(5);
+  private static final Duration SHORT_TIMEOUT = Duration.ofMillis(300);
+  private static final Duration LONG_TIMEOUT = Duration.ofMinutes(5);
   private static final int LARGE_BYTES = 32 << 20;
 
   private final RandomMessages messages = new RandomMessages(new Random(1));
@@ -40,50 +40,50 @@ class KafkaServerTest {
     return socket;
   }
 
-  private static TestService patient(Duration idle, Duration request, Duration piece) {
-    return new TestService(
-        TestService.everything(), new KafkaServer.KafkaTimeouts(idle, request, piece));
+  private static KafkaServerFixture withTimeouts(Duration idle, Duration request, Duration write) {
+    return new KafkaServerFixture(
+        KafkaServerFixture.stubApis(), new KafkaServer.Timeouts(idle, request, write));
   }
 
   @Test
-  void aSilentClientIsDisconnected() throws IOException {
-    try (TestService service = patient(SOON, LONG, LONG);
-        Socket client = connect(service.listen())) {
+  void disconnectsIdleClient() throws IOException {
+    try (KafkaServerFixture fixture = withTimeouts(SHORT_TIMEOUT, LONG_TIMEOUT, LONG_TIMEOUT);
+        Socket client = connect(fixture.listen())) {
       assertThat(client.getInputStream().read()).isEqualTo(-1);
     }
   }
 
   @Test
-  void aClientThatWaitsForItsAnswerIsNotSilent() throws Exception {
-    var begun = new CountDownLatch(1);
-    var records = new CountDownLatch(1);
-    Response.Later later =
+  void clientWaitingForResponseIsNotIdle() throws Exception {
+    var started = new CountDownLatch(1);
+    var recordsAvailable = new CountDownLatch(1);
+    Response.Deferred deferred =
         () -> {
-          begun.countDown();
-          records.await();
+          started.countDown();
+          recordsAvailable.await();
           return new Response.Ready(FetchResponse.of(new FetchResponseData()));
         };
-    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Response.Pending(later));
+    Api<?> fetch = Api.of(ApiKeys.FETCH, 4, 12, Api.SMALL, _ -> new Response.Pending(deferred));
     byte[] request = messages.request(ApiKeys.FETCH, (short) 12, 1);
-    var limits = new KafkaServer.KafkaTimeouts(Duration.ofSeconds(3), LONG, LONG);
-    try (TestService service = new TestService(List.of(fetch), limits);
-        Socket waiting = connect(service.listen())) {
+    var timeouts = new KafkaServer.Timeouts(Duration.ofSeconds(3), LONG_TIMEOUT, LONG_TIMEOUT);
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(fetch), timeouts);
+        Socket waiting = connect(fixture.listen())) {
       waiting.getOutputStream().write(request);
-      begun.await();
-      try (Socket silent = connect(service.listen())) {
-        assertThat(silent.getInputStream().read()).isEqualTo(-1);
+      started.await();
+      try (Socket idle = connect(fixture.listen())) {
+        assertThat(idle.getInputStream().read()).isEqualTo(-1);
       }
 
-      records.countDown();
+      recordsAvailable.countDown();
 
-      assertThat(waiting.getInputStream().read()).as("the first byte of an answer").isZero();
+      assertThat(waiting.getInputStream().read()).as("first byte of the response").isZero();
     }
   }
 
   @Test
-  void aClientThatSendsHalfARequestIsDisconnected() throws IOException {
-    try (TestService service = patient(LONG, SOON, LONG);
-        Socket client = connect(service.listen())) {
+  void disconnectsClientThatSendsPartialRequest() throws IOException {
+    try (KafkaServerFixture fixture = withTimeouts(LONG_TIMEOUT, SHORT_TIMEOUT, LONG_TIMEOUT);
+        Socket client = connect(fixture.listen())) {
       client.getOutputStream().write(new byte[] {0, 0});
 
       assertThat(client.getInputStream().read()).isEqualTo(-1);
@@ -91,7 +91,7 @@ class KafkaServerTest {
   }
 
   @Test
-  void aClientThatTakesNoAnswerIsDisconnectedAndItsMemoryGivenBack() throws IOException {
+  void disconnectsClientThatDoesNotReadAndReleasesItsBuffer() throws IOException {
     var written = new CountDownLatch(1);
     Api<?> fetch =
         Api.<FetchRequestData>of(
@@ -108,18 +108,20 @@ class KafkaServerTest {
                   FetchResponse.of(new FetchResponseData().setResponses(List.of(topic))),
                   written::countDown);
             });
-    try (TestService service =
-            new TestService(List.of(fetch), new KafkaServer.KafkaTimeouts(LONG, LONG, SOON));
-        Socket client = connect(service.listen())) {
+    try (KafkaServerFixture fixture =
+            new KafkaServerFixture(
+                List.of(fetch),
+                new KafkaServer.Timeouts(LONG_TIMEOUT, LONG_TIMEOUT, SHORT_TIMEOUT));
+        Socket client = connect(fixture.listen())) {
       client.getOutputStream().write(messages.request(ApiKeys.FETCH, (short) 12, 1));
 
-      Awaitility.await().until(() -> service.server().openConnections() == 0);
+      Awaitility.await().until(() -> fixture.server().openConnections() == 0);
       assertThat(written.getCount()).isZero();
     }
   }
 
   @Test
-  void aLargeAnswerArrivesWhole() throws IOException {
+  void largeResponseArrivesIntact() throws IOException {
     byte[] stored = new byte[3 << 20];
     new Random(3).nextBytes(stored);
     ByteBuffer direct = ByteBuffer.allocateDirect(stored.length).put(stored).flip();
@@ -139,47 +141,48 @@ class KafkaServerTest {
               return new Response.Ready(
                   FetchResponse.of(new FetchResponseData().setResponses(List.of(topic))));
             });
-    try (TestService service = new TestService(List.of(fetch));
-        Socket client = connect(service.listen())) {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(fetch));
+        Socket client = connect(fixture.listen())) {
       client.getOutputStream().write(messages.request(ApiKeys.FETCH, (short) 12, 1));
 
       byte[] size = client.getInputStream().readNBytes(Integer.BYTES);
-      byte[] answer = client.getInputStream().readNBytes(ByteBuffer.wrap(size).getInt());
+      byte[] response = client.getInputStream().readNBytes(ByteBuffer.wrap(size).getInt());
       var in =
-          new ByteBufferAccessor(ByteBuffer.wrap(answer, 5, answer.length - 5)); // behind the head
-      var read = new FetchResponseData(in, (short) 12);
-      assertThat(read.responses().getFirst().partitions())
+          // skip the response header
+          new ByteBufferAccessor(ByteBuffer.wrap(response, 5, response.length - 5));
+      var parsed = new FetchResponseData(in, (short) 12);
+      assertThat(parsed.responses().getFirst().partitions())
           .hasSize(3)
           .allSatisfy(p -> assertThat(Records.of(p)).isEqualTo(ByteBuffer.wrap(stored)));
     }
   }
 
   @Test
-  void curlLearnsWhereHttpIs() throws Exception {
-    try (TestService service = new TestService(List.of());
+  void httpClientGetsErrorWithHttpUrl() throws Exception {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of());
         HttpClient client = HttpClient.newHttpClient()) {
-      URI uri = URI.create("http://127.0.0.1:" + service.listen().port() + "/events?topic=liked");
+      URI uri = URI.create("http://127.0.0.1:" + fixture.listen().port() + "/events?topic=liked");
 
-      HttpResponse<String> answer =
+      HttpResponse<String> response =
           client.send(HttpRequest.newBuilder(uri).build(), BodyHandlers.ofString());
 
-      assertThat(answer.statusCode()).isEqualTo(400);
-      assertThat(answer.body()).contains(TestService.HTTP_URL);
+      assertThat(response.statusCode()).isEqualTo(400);
+      assertThat(response.body()).contains(KafkaServerFixture.HTTP_URL);
     }
   }
 
   @Test
-  void closingAPortDisconnectsItsClientsAndNoOthers() throws IOException {
-    try (TestService service = new TestService(List.of())) {
-      KafkaListener closed = service.listen();
-      try (Socket client = connect(closed);
-          Socket other = connect(service.listen())) {
-        Awaitility.await().until(() -> service.server().openConnections() == 2);
+  void closingListenerDisconnectsOnlyItsOwnClients() throws IOException {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of())) {
+      KafkaListener listener = fixture.listen();
+      try (Socket client = connect(listener);
+          Socket other = connect(fixture.listen())) {
+        Awaitility.await().until(() -> fixture.server().openConnections() == 2);
 
-        closed.close();
+        listener.close();
 
         assertThat(client.getInputStream().read()).isEqualTo(-1);
-        assertThatThrownBy(() -> connect(closed)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> connect(listener)).isInstanceOf(IOException.class);
         other.getOutputStream().write(messages.request(ApiKeys.API_VERSIONS, (short) 0, 1));
         assertThat(other.getInputStream().read()).isZero();
       }
@@ -187,11 +190,11 @@ class KafkaServerTest {
   }
 
   @Test
-  void aTakenPortIsRefused() throws IOException {
-    try (TestService service = new TestService(List.of())) {
-      int port = service.listen().port();
+  void listenFailsIfPortIsInUse() throws IOException {
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of())) {
+      int port = fixture.listen().port();
 
-      assertThatThrownBy(() -> service.server().listen(null, port)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> fixture.server().listen(null, port)).isInstanceOf(IOException.class);
     }
   }
 }

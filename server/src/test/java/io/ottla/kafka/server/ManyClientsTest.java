@@ -11,23 +11,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Has many clients that send nothing, and a tenth as many that send half a request. {@code
- * ottla.kafka.clients} is their number.
+ * Connects many idle clients, and a tenth as many that send a partial request. The system property
+ * {@code ottla.kafka.clients} sets the number of idle clients.
  */
-@Isolated("it measures the heap")
+@Isolated("measures heap usage")
 class ManyClientsTest {
   private static final int CLIENTS = Integer.getInteger("ottla.kafka.clients", 200);
-  private static final long MOST_HEAP_BYTES = 64 << 20;
-  private static final Duration REQUEST = Duration.ofSeconds(CLIENTS > 1_000 ? 60 : 2);
+  private static final long MAX_HEAP_GROWTH_BYTES = 64 << 20;
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(CLIENTS > 1_000 ? 60 : 2);
 
   @Test
-  void idleClientsCostLittleAndHalfRequestsEnd() throws IOException {
-    KafkaServer.KafkaTimeouts limits =
-        new KafkaServer.KafkaTimeouts(Duration.ofMinutes(10), REQUEST, Duration.ofSeconds(30));
-    try (TestService service = new TestService(List.of(), limits)) {
-      int port = service.listen().port();
-      long heapBefore = HostileFramesTest.heapBytes();
-      int halves = CLIENTS / 10;
+  void idleClientsUseLittleHeapAndPartialRequestsTimeOut() throws IOException {
+    KafkaServer.Timeouts timeouts =
+        new KafkaServer.Timeouts(Duration.ofMinutes(10), REQUEST_TIMEOUT, Duration.ofSeconds(30));
+    try (KafkaServerFixture fixture = new KafkaServerFixture(List.of(), timeouts)) {
+      int port = fixture.listen().port();
+      long heapBefore = HostileFramesTest.usedHeapBytes();
+      int partialCount = CLIENTS / 10;
       Process clients =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -44,18 +44,19 @@ class ManyClientsTest {
                   IdleClients.class.getName(),
                   Integer.toString(port),
                   Integer.toString(CLIENTS),
-                  Integer.toString(halves))
+                  Integer.toString(partialCount))
               .redirectErrorStream(true)
               .start();
       try {
         Awaitility.await()
             .atMost(Duration.ofMinutes(5))
-            .until(() -> service.server().openConnections() == CLIENTS + halves);
-        assertThat(HostileFramesTest.heapBytes() - heapBefore).isLessThan(MOST_HEAP_BYTES);
+            .until(() -> fixture.server().openConnections() == CLIENTS + partialCount);
+        assertThat(HostileFramesTest.usedHeapBytes() - heapBefore)
+            .isLessThan(MAX_HEAP_GROWTH_BYTES);
 
         Awaitility.await()
-            .atMost(REQUEST.plusSeconds(60))
-            .until(() -> service.server().openConnections() == CLIENTS);
+            .atMost(REQUEST_TIMEOUT.plusSeconds(60))
+            .until(() -> fixture.server().openConnections() == CLIENTS);
       } finally {
         clients.destroy();
       }

@@ -14,15 +14,16 @@ import org.apache.kafka.common.protocol.types.Type;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * Makes valid requests of any API and version from the descriptions in Kafka's library, with values
- * that a server may know. They are written by other code than the parsers under test.
+ * Generates well-formed messages of any API and version from the schemas in the Kafka client
+ * library, with values that may exist on the server. Serialization uses {@link Struct}, which is
+ * independent of the parsers under test.
  */
 final class RandomMessages {
   private static final String[] NAMES = {
     "", "orders", "orders", "nobody-knows", "__consumer_offsets", "g1", "range", "consumer", "?"
   };
   private static final long[] NUMBERS = {-2, -1, 0, 0, 1, 1, 2, 3, 10, 100, 6_000};
-  private static final int MOST_ITEMS = 3;
+  private static final int MAX_ITEMS = 3;
 
   private final Random random;
 
@@ -30,29 +31,29 @@ final class RandomMessages {
     this.random = random;
   }
 
-  /** Returns a whole request, with its size and head. */
+  /** Returns a complete request frame, including the size prefix and header. */
   byte[] request(ApiKeys key, short version, int correlationId) {
     Schema schema = key.messageType.requestSchemas()[version];
     Struct body = struct(schema);
-    short headVersion = key.requestHeaderVersion(version);
+    short headerVersion = key.requestHeaderVersion(version);
     byte[] clientId = {'t', 'e', 's', 't'};
     ByteBuffer bytes = ByteBuffer.allocate(32 + body.sizeOf());
     bytes.putInt(0).putShort(key.id).putShort(version).putInt(correlationId);
-    if (headVersion >= 1) {
+    if (headerVersion >= 1) {
       bytes.putShort((short) clientId.length).put(clientId);
     }
-    if (headVersion >= 2) {
+    if (headerVersion >= 2) {
       bytes.put((byte) 0);
     }
     body.writeTo(bytes);
     bytes.putInt(0, bytes.position() - Integer.BYTES);
-    byte[] whole = new byte[bytes.position()];
-    bytes.flip().get(whole);
-    return whole;
+    byte[] frame = new byte[bytes.position()];
+    bytes.flip().get(frame);
+    return frame;
   }
 
-  /** Returns the body of an answer. */
-  ByteBuffer answer(ApiKeys key, short version) {
+  /** Returns a serialized response body. */
+  ByteBuffer response(ApiKeys key, short version) {
     Struct body = struct(key.messageType.responseSchemas()[version]);
     ByteBuffer bytes = ByteBuffer.allocate(body.sizeOf());
     body.writeTo(bytes);
@@ -72,13 +73,13 @@ final class RandomMessages {
       return struct(schema);
     }
     if (type instanceof TaggedFields tagged) {
-      return tagged(tagged);
+      return taggedValues(tagged);
     }
     if (type.isNullable() && random.nextInt(4) == 0) {
       return null;
     }
     if (type.isArray()) {
-      Object[] items = new Object[random.nextInt(MOST_ITEMS + 1)];
+      Object[] items = new Object[random.nextInt(MAX_ITEMS + 1)];
       Type itemType = type.arrayElementType().orElseThrow();
       for (int i = 0; i < items.length; i++) {
         items[i] = value(itemType);
@@ -99,25 +100,25 @@ final class RandomMessages {
       case "UUID" -> random.nextBoolean() ? Uuid.ZERO_UUID : new Uuid(number, number);
       default -> {
         if (name.contains("RECORDS")) {
-          yield MemoryRecords.readableRecords(bytes());
+          yield MemoryRecords.readableRecords(randomBytes());
         }
-        yield name.contains("STRING") ? NAMES[random.nextInt(NAMES.length)] : bytes();
+        yield name.contains("STRING") ? NAMES[random.nextInt(NAMES.length)] : randomBytes();
       }
     };
   }
 
-  private NavigableMap<Integer, Object> tagged(TaggedFields tagged) {
+  private NavigableMap<Integer, Object> taggedValues(TaggedFields tagged) {
     NavigableMap<Integer, Object> values = new TreeMap<>();
-    for (var each : tagged.fields().entrySet()) {
-      Field field = each.getValue();
+    for (var entry : tagged.fields().entrySet()) {
+      Field field = entry.getValue();
       if (random.nextBoolean()) {
-        values.put(each.getKey(), value(field.type));
+        values.put(entry.getKey(), value(field.type));
       }
     }
     return values;
   }
 
-  private ByteBuffer bytes() {
+  private ByteBuffer randomBytes() {
     byte[] bytes = new byte[random.nextInt(100)];
     random.nextBytes(bytes);
     return ByteBuffer.wrap(bytes);

@@ -7,13 +7,14 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.junit.jupiter.api.Test;
 
 class ThrottlingTest {
-  /** A session may be as short as six seconds. */
+  /** The session timeout may be as short as six seconds. */
   @Test
-  void aCallerThatReadsTooMuchKeepsItsMembersAlive() {
-    Duration owed = Duration.ofSeconds(8);
+  void capsHeartbeatThrottlingSoThatSessionsDoNotExpire() {
+    Duration throttleTime = Duration.ofSeconds(8);
 
-    assertThat(Throttling.pauseAfter(ApiKeys.FETCH, owed)).isEqualTo(owed);
-    assertThat(Throttling.pauseAfter(ApiKeys.HEARTBEAT, owed)).isLessThan(Duration.ofSeconds(2));
-    assertThat(Throttling.pauseAfter(ApiKeys.CONSUMER_GROUP_HEARTBEAT, Duration.ZERO)).isZero();
+    assertThat(Throttling.throttleTime(ApiKeys.FETCH, throttleTime)).isEqualTo(throttleTime);
+    assertThat(Throttling.throttleTime(ApiKeys.HEARTBEAT, throttleTime))
+        .isLessThan(Duration.ofSeconds(2));
+    assertThat(Throttling.throttleTime(ApiKeys.CONSUMER_GROUP_HEARTBEAT, Duration.ZERO)).isZero();
   }
 }

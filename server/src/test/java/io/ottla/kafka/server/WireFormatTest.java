@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.kafka.handler.cluster.AutoTopicCreation;
 import io.ottla.kafka.request.Api;
-import io.ottla.kafka.wire.ClientTimes;
-import io.ottla.kafka.wire.ReplyBuffer;
+import io.ottla.kafka.wire.ConnectionTimers;
+import io.ottla.kafka.wire.ResponseBuffer;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.ByteBuffer;
@@ -20,61 +20,62 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.junit.jupiter.api.Test;
 
 /**
- * The bytes of answers. Kafka's library describes each version a second time, for its
- * documentation. From these descriptions come the answers here.
+ * Tests the wire format of responses. They are generated from the Kafka library's schemas, which
+ * describe each version separately from the serialization code.
  */
 class WireFormatTest {
-  private static final int ANSWERS = 20;
+  private static final int RESPONSES_PER_VERSION = 20;
 
   private static List<Api<?>> apis() {
-    return ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
+    return ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
         .sorted(Comparator.comparingInt(api -> api.key().id))
         .toList();
   }
 
-  private static ApiMessage read(ApiKeys key, short version, ByteBuffer body) {
-    ApiMessage answer = key.messageType.newResponse();
-    answer.read(new ByteBufferAccessor(body), version);
-    return answer;
+  private static ApiMessage parse(ApiKeys key, short version, ByteBuffer body) {
+    ApiMessage response = key.messageType.newResponse();
+    response.read(new ByteBufferAccessor(body), version);
+    return response;
   }
 
-  private static ByteBuffer written(ApiKeys key, short version, ApiMessage answer)
+  private static ByteBuffer serialize(ApiKeys key, short version, ApiMessage response)
       throws IOException {
-    MemoryWire wire = new MemoryWire();
-    ReplyBuffer.of(1, key, version, answer).writeTo(wire, new ClientTimes());
-    ByteBuffer bytes = ByteBuffer.wrap(wire.answered());
+    InMemoryTransportLayer transport = new InMemoryTransportLayer();
+    ResponseBuffer.of(1, key, version, response).writeTo(transport, new ConnectionTimers());
+    ByteBuffer bytes = ByteBuffer.wrap(transport.writtenBytes());
     assertThat(bytes.getInt()).isEqualTo(bytes.remaining());
     assertThat(bytes.getInt()).isEqualTo(1);
     return bytes.position(bytes.position() + key.responseHeaderVersion(version));
   }
 
   /**
-   * Compares with the file {@code wire-format.txt}, which was made with version 4.4.0 of the
-   * library. A newer one must not change a version that exists. A new API adds its lines there.
+   * Compares checksums with the golden file {@code wire-format.txt}, generated with version 4.4.0
+   * of the Kafka library. A library upgrade must not change an existing API version. Add lines to
+   * the file for each new API.
    */
   @Test
-  void answersAreReadAsTheyWereWrittenAndNeverChange() throws IOException {
-    StringBuilder format = new StringBuilder();
+  void responsesRoundTripAndMatchGoldenChecksums() throws IOException {
+    StringBuilder checksums = new StringBuilder();
     for (Api<?> api : apis()) {
-      for (short version = api.lowest(); version <= api.highest(); version++) {
+      for (short version = api.minVersion(); version <= api.maxVersion(); version++) {
         RandomMessages messages = new RandomMessages(new Random(version));
         CRC32 checksum = new CRC32();
-        for (int i = 0; i < ANSWERS; i++) {
-          ApiMessage answer = read(api.key(), version, messages.answer(api.key(), version));
-          ByteBuffer bytes = written(api.key(), version, answer);
+        for (int i = 0; i < RESPONSES_PER_VERSION; i++) {
+          ApiMessage response = parse(api.key(), version, messages.response(api.key(), version));
+          ByteBuffer bytes = serialize(api.key(), version, response);
           checksum.update(bytes.duplicate());
 
-          assertThat(read(api.key(), version, bytes))
+          assertThat(parse(api.key(), version, bytes))
               .as("%s %d", api.key(), version)
-              .isEqualTo(answer);
+              .isEqualTo(response);
         }
-        format.append("%s %d %08x%n".formatted(api.key().name, version, checksum.getValue()));
+        checksums.append("%s %d %08x%n".formatted(api.key().name, version, checksum.getValue()));
       }
     }
 
-    try (InputStream known = WireFormatTest.class.getResourceAsStream("wire-format.txt")) {
-      assertThat(format.toString().lines())
-          .containsAll(new String(known.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
+    try (InputStream golden = WireFormatTest.class.getResourceAsStream("wire-format.txt")) {
+      assertThat(checksums.toString().lines())
+          .containsAll(new String(golden.readAllBytes(), StandardCharsets.UTF_8).lines().toList());
     }
   }
 }

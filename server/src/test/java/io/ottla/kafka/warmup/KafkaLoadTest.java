@@ -8,11 +8,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 class KafkaLoadTest {
-  /** The first start of an installed server waits for the training. */
+  /** The first start of an installed server blocks until startup training has finished. */
   @Test
-  void aServerThatNeverAnswersDoesNotHoldTheTrainingUp() throws Exception {
-    try (ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      String address = "127.0.0.1:" + silent.getLocalPort();
+  void unresponsiveServerDoesNotBlockTraining() throws Exception {
+    try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      String address = "127.0.0.1:" + unresponsive.getLocalPort();
       Thread load =
           Thread.ofPlatform()
               .daemon()

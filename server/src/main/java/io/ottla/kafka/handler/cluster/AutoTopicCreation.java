@@ -22,61 +22,64 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What becomes of a topic that a client wants to use, and that does not exist. It is created if the
- * server is set so, like a Kafka with {@code auto.create.topics.enable}. The caller needs the same
- * right as for any other creation. Thread-safe.
+ * Creates missing topics on first use if enabled, like Kafka's {@code auto.create.topics.enable}.
+ * The principal needs the same permission as for explicit topic creation. Thread-safe.
  */
 public final class AutoTopicCreation {
   private static final Logger LOG = LoggerFactory.getLogger(AutoTopicCreation.class);
 
-  /** The most topics of which the log says that they were not created. Clients ask for ever. */
-  private static final int MOST_TOLD = 100;
+  /**
+   * Maximum number of missing topics to log. Each is logged once, because clients retry
+   * indefinitely.
+   */
+  private static final int MAX_LOGGED_TOPICS = 100;
 
-  private final boolean createsTopics;
-  private final BiConsumer<Client, String> created;
-  private final Set<String> told = ConcurrentHashMap.newKeySet();
+  private final boolean enabled;
+  private final BiConsumer<Client, String> onCreated;
+  private final Set<String> loggedTopics = ConcurrentHashMap.newKeySet();
 
   /**
-   * Creates the rule of a server.
+   * Creates the policy for a server.
    *
-   * @param created gets to know for whom a topic was created, and its name
+   * @param onCreated called with the client and the topic name after a topic has been created
    */
-  public AutoTopicCreation(boolean createsTopics, BiConsumer<Client, String> created) {
-    this.createsTopics = createsTopics;
-    this.created = created;
+  public AutoTopicCreation(boolean enabled, BiConsumer<Client, String> onCreated) {
+    this.enabled = enabled;
+    this.onCreated = onCreated;
   }
 
-  /** Returns the rule by which a missing topic stays missing. */
-  public static AutoTopicCreation createsNothing() {
+  /** Returns a policy that never creates topics. */
+  public static AutoTopicCreation disabled() {
     return new AutoTopicCreation(false, (_, _) -> {});
   }
 
-  /** Returns whether the server creates topics at their first use. */
-  public boolean createsTopics() {
-    return createsTopics;
+  /** Returns whether missing topics are created on first use. */
+  public boolean isEnabled() {
+    return enabled;
   }
 
-  /** Returns whether this caller's use would create a topic. */
+  /** Returns whether automatic creation is enabled and the principal may create the topic. */
   boolean wouldCreate(Call<?> call, String topic) {
-    return createsTopics
+    return enabled
         && new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE)
-            .allowsTopic(call.seat().cluster().name(), topic);
+            .allowsTopic(call.broker().cluster().name(), topic);
   }
 
   /**
-   * Uses a topic that certainly does not exist.
+   * Creates a topic that is known not to exist, if enabled and authorized.
    *
-   * @return {@link Errors#NONE} if it exists now, or else the error for the client
+   * @return {@link Errors#NONE} if the topic now exists, and otherwise the error for the client
    */
-  Errors use(Call<?> call, String topic) {
-    if (!createsTopics) {
-      tell(call, topic, "create it first, or start the server with --kafka-auto-create-topics");
+  Errors maybeCreate(Call<?> call, String topic) {
+    if (!enabled) {
+      logMissingTopic(
+          call, topic, "create it first, or start the server with --kafka-auto-create-topics");
       return Errors.UNKNOWN_TOPIC_OR_PARTITION;
     }
     if (!wouldCreate(call, topic)) {
       return Errors.TOPIC_AUTHORIZATION_FAILED;
     }
-    String cluster = call.seat().cluster().name();
+    String cluster = call.broker().cluster().name();
     var request =
         new Topics.TopicRequest(
             Optional.of(cluster),
@@ -89,33 +92,33 @@ public final class AutoTopicCreation {
             Optional.empty(),
             OptionalInt.empty(),
             Optional.empty());
-    return switch (call.useCases().topics().create(request)) {
+    return switch (call.services().topics().create(request)) {
       case ServiceResult.Ok<TopicDescription> _ -> {
         LOG.info(
-            "topic created at its first use, by kafka_auto_create_topics: cluster={} topic={}",
+            "created topic on first use (kafka_auto_create_topics): cluster={} topic={}",
             cluster,
             topic);
-        created.accept(call.client(), topic);
+        onCreated.accept(call.client(), topic);
         yield Errors.NONE;
       }
-      case ServiceResult.Rejected<TopicDescription>(ServiceError refusal) ->
-          errorOf(call, topic, refusal);
+      case ServiceResult.Rejected<TopicDescription>(ServiceError error) ->
+          errorOf(call, topic, error);
     };
   }
 
-  private Errors errorOf(Call<?> call, String topic, ServiceError refusal) {
-    if (refusal.code() == ErrorCode.TOPIC_EXISTS) {
-      return Errors.NONE; // another client was faster
+  private Errors errorOf(Call<?> call, String topic, ServiceError error) {
+    if (error.code() == ErrorCode.TOPIC_EXISTS) {
+      return Errors.NONE; // created concurrently by another client
     }
-    tell(call, topic, refusal.detail());
-    return refusal.code().retriable() ? Errors.LEADER_NOT_AVAILABLE : ErrorCodes.of(refusal.code());
+    logMissingTopic(call, topic, error.detail());
+    return error.code().retriable() ? Errors.LEADER_NOT_AVAILABLE : ErrorCodes.of(error.code());
   }
 
-  private void tell(Call<?> call, String topic, String reason) {
-    String cluster = call.seat().cluster().name();
-    if (told.size() < MOST_TOLD && told.add(cluster + "/" + topic)) {
+  private void logMissingTopic(Call<?> call, String topic, String reason) {
+    String cluster = call.broker().cluster().name();
+    if (loggedTopics.size() < MAX_LOGGED_TOPICS && loggedTopics.add(cluster + "/" + topic)) {
       LOG.info(
-          "a Kafka client wants a topic that does not exist: cluster={} topic={}; {}",
+          "Kafka client requested a topic that does not exist: cluster={} topic={}; {}",
           cluster,
           topic,
           reason);

@@ -9,12 +9,12 @@ import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
 /**
- * The brokers of a cluster at one moment, as a client may know them. Immutable.
+ * A snapshot of a cluster's brokers, as advertised to Kafka clients. Immutable.
  *
- * @param reachable the brokers to which clients can connect; each has a port
+ * @param reachable the brokers that clients can connect to, all of which have a port
  */
 record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
-  /** The number that stands for no broker. */
+  /** The id that denotes no broker. */
   static final int NONE = -1;
 
   static Brokers of(ServingCluster cluster) {
@@ -22,41 +22,44 @@ record Brokers(ServingCluster cluster, List<BrokerEndpoint> reachable) {
         cluster, cluster.endpoints().stream().filter(BrokerEndpoint::isReachable).toList());
   }
 
-  /** Returns the id of a cluster or topic in the form that Kafka's tools show. */
-  static String textOf(UUID id) {
-    return idOf(id).toString();
+  /** Formats a cluster id or topic id in Kafka's base64 notation. */
+  static String formatId(UUID id) {
+    return toKafkaUuid(id).toString();
   }
 
-  static Uuid idOf(UUID id) {
+  static Uuid toKafkaUuid(UUID id) {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  /** Returns the broker of this number; empty if clients cannot connect to it. */
+  /** Returns the broker with the given id, or empty if it is not reachable. */
   Optional<BrokerEndpoint> find(int id) {
-    return reachable.stream().filter(each -> each.id() == id).findAny();
+    return reachable.stream().filter(broker -> broker.id() == id).findAny();
   }
 
-  boolean has(int id) {
+  boolean isReachable(int id) {
     return find(id).isPresent();
   }
 
   /**
-   * Returns the broker to which clients send changes: the one that leads the metadata, or else the
-   * first. Any broker takes changes, as long as its node leads.
+   * Returns the broker to advertise as controller: the metadata group's leader, or else the first
+   * reachable broker. Any broker on the leader's node accepts metadata changes.
    */
-  int controller() {
+  int controllerId() {
     return cluster
         .kafkaEndpoints()
-        .flatMap(all -> find(all.controller().orElse(NONE)))
+        .flatMap(endpoints -> find(endpoints.controller().orElse(NONE)))
         .or(() -> reachable.stream().findFirst())
         .map(BrokerEndpoint::id)
         .orElse(NONE);
   }
 
-  /** Returns the leader of a group; empty if there is none, or if clients cannot connect to it. */
+  /** Returns the leader of a data group, or empty if there is none or it is not reachable. */
   Optional<BrokerEndpoint> leaderOf(int group) {
     OptionalInt leader =
-        cluster.kafkaEndpoints().map(all -> all.knownLeader(group)).orElse(OptionalInt.empty());
+        cluster
+            .kafkaEndpoints()
+            .map(endpoints -> endpoints.knownLeader(group))
+            .orElse(OptionalInt.empty());
     return leader.isPresent() ? find(leader.getAsInt()) : Optional.empty();
   }
 }

@@ -21,14 +21,14 @@ import org.apache.kafka.common.requests.DeleteAclsResponse;
 import org.apache.kafka.common.requests.DescribeAclsResponse;
 import org.apache.kafka.common.requests.ListPartitionReassignmentsResponse;
 
-/** The rows of the table of APIs by which clients find their way in a cluster. */
+/** The cluster discovery APIs, and stubs for the ACL and reassignment APIs. */
 public final class ClusterApis {
   private ClusterApis() {}
 
-  /** Returns the rows. */
-  public static List<Api<?>> all(AutoTopicCreation firstUse) {
+  /** Returns the API definitions. */
+  public static List<Api<?>> all(AutoTopicCreation autoCreation) {
     return List.of(
-        Api.ofRead(ApiKeys.METADATA, 0, 13, new Metadata(firstUse)),
+        Api.ofRead(ApiKeys.METADATA, 0, 13, new Metadata(autoCreation)),
         Api.ofRead(ApiKeys.DESCRIBE_TOPIC_PARTITIONS, 0, 0, new DescribeTopicPartitions()),
         Api.of(ApiKeys.DESCRIBE_CLUSTER, 0, 2, Api.SMALL, new DescribeCluster()),
         Api.of(ApiKeys.FIND_COORDINATOR, 0, 6, Api.SMALL, new FindCoordinator()),
@@ -38,7 +38,7 @@ public final class ClusterApis {
         Api.of(ApiKeys.DELETE_ACLS, 1, 3, Api.SMALL, Acls::delete));
   }
 
-  /** Answers that no partition is being moved. A partition keeps its replicas for ever. */
+  /** Reports no ongoing reassignments, because a partition's replica set never changes. */
   private static Response noReassignments() {
     return new Response.Ready(
         new ListPartitionReassignmentsResponse(
@@ -46,36 +46,37 @@ public final class ClusterApis {
   }
 
   /**
-   * Refuses all requests about lists of rights, as a Kafka without an authorizer does. Tools know
-   * this answer and go on. Stateless.
+   * Rejects all ACL requests, like a Kafka broker without an authorizer. Kafka tools tolerate this
+   * error. Stateless.
    */
   private static final class Acls {
     private static final short ERROR = Errors.SECURITY_DISABLED.code();
-    private static final String REASON = "Ottla has no ACLs: rights belong to tokens";
+    private static final String MESSAGE =
+        "Ottla does not support ACLs; permissions are granted to tokens";
 
     private Acls() {}
 
     static Response describe(Call<DescribeAclsRequestData> call) {
       return new Response.Ready(
           new DescribeAclsResponse(
-              new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(REASON),
+              new DescribeAclsResponseData().setErrorCode(ERROR).setErrorMessage(MESSAGE),
               call.version()));
     }
 
     static Response create(Call<CreateAclsRequestData> call) {
-      var refused = new AclCreationResult().setErrorCode(ERROR).setErrorMessage(REASON);
+      var rejection = new AclCreationResult().setErrorCode(ERROR).setErrorMessage(MESSAGE);
       return new Response.Ready(
           new CreateAclsResponse(
               new CreateAclsResponseData()
-                  .setResults(Collections.nCopies(call.body().creations().size(), refused))));
+                  .setResults(Collections.nCopies(call.body().creations().size(), rejection))));
     }
 
     static Response delete(Call<DeleteAclsRequestData> call) {
-      var refused = new DeleteAclsFilterResult().setErrorCode(ERROR).setErrorMessage(REASON);
+      var rejection = new DeleteAclsFilterResult().setErrorCode(ERROR).setErrorMessage(MESSAGE);
       return new Response.Ready(
           new DeleteAclsResponse(
               new DeleteAclsResponseData()
-                  .setFilterResults(Collections.nCopies(call.body().filters().size(), refused)),
+                  .setFilterResults(Collections.nCopies(call.body().filters().size(), rejection)),
               call.version()));
     }
   }

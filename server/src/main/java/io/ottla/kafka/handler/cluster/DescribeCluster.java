@@ -9,45 +9,45 @@ import org.apache.kafka.common.message.DescribeClusterResponseData.DescribeClust
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeClusterResponse;
 
-/** Answers which brokers a cluster has. Stateless. */
+/** Handles DescribeCluster, which lists a cluster's brokers. Stateless. */
 final class DescribeCluster implements Handler<DescribeClusterRequestData> {
-  /** The kind of address at which brokers, and not controllers, are reached. */
-  private static final byte BROKERS = 1;
+  /** The endpoint type of brokers, as opposed to controllers. */
+  private static final byte BROKER_ENDPOINT_TYPE = 1;
 
   @Override
   public Response handle(Call<DescribeClusterRequestData> call) {
-    var cluster = call.seat().cluster();
-    var answer =
+    var cluster = call.broker().cluster();
+    var response =
         new DescribeClusterResponseData()
-            .setClusterId(Brokers.textOf(cluster.id()))
+            .setClusterId(Brokers.formatId(cluster.id()))
             .setEndpointType(call.body().endpointType());
-    if (call.body().endpointType() != BROKERS) {
+    if (call.body().endpointType() != BROKER_ENDPOINT_TYPE) {
       return new Response.Ready(
           new DescribeClusterResponse(
-              answer
+              response
                   .setErrorCode(Errors.MISMATCHED_ENDPOINT_TYPE.code())
-                  .setErrorMessage("this port belongs to a broker; there are no others")));
+                  .setErrorMessage("only broker endpoints are supported")));
     }
     Brokers brokers = Brokers.of(cluster);
     brokers
         .reachable()
         .forEach(
-            each ->
-                answer
+            broker ->
+                response
                     .brokers()
                     .add(
                         new DescribeClusterBroker()
-                            .setBrokerId(each.id())
-                            .setHost(each.host())
-                            .setPort(each.port().orElseThrow())));
+                            .setBrokerId(broker.id())
+                            .setHost(broker.host())
+                            .setPort(broker.port().orElseThrow())));
     return new Response.Ready(
         new DescribeClusterResponse(
-            answer
-                .setControllerId(brokers.controller())
+            response
+                .setControllerId(brokers.controllerId())
                 .setClusterAuthorizedOperations(
                     call.body().includeClusterAuthorizedOperations()
-                        ? Operations.onCluster(
+                        ? AuthorizedOperations.onCluster(
                             call.client().principal().permissions(), cluster.name())
-                        : Operations.NOT_ASKED)));
+                        : AuthorizedOperations.OMITTED)));
   }
 }

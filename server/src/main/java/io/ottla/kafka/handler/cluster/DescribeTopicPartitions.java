@@ -19,66 +19,68 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponseTopi
 import org.apache.kafka.common.requests.DescribeTopicPartitionsResponse;
 
 /**
- * Answers what {@link Metadata} knows of topics, sorted by name and in pages. A page ends at a
- * cursor, at which the next one begins. Stateless.
+ * Handles DescribeTopicPartitions, which returns the topics from {@link Metadata} sorted by name
+ * and paginated with a cursor. Stateless.
  */
 final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRequestData> {
-  /** The version of {@link Metadata} that is asked. */
+  /** The version of the internal {@link Metadata} request. */
   private static final short METADATA_VERSION = 12;
 
-  /** The most partitions of a page. */
-  private static final int LARGEST_PAGE = 2_000;
+  /** Maximum number of partitions per response. */
+  private static final int MAX_PAGE_PARTITIONS = 2_000;
 
   @Override
   public Response handle(Call<DescribeTopicPartitionsRequestData> call) {
-    DescribeTopicPartitionsRequestData asked = call.body();
-    String firstTopic = asked.cursor() == null ? "" : asked.cursor().topicName();
-    int firstPartition = asked.cursor() == null ? 0 : Math.max(0, asked.cursor().partitionIndex());
+    DescribeTopicPartitionsRequestData request = call.body();
+    String firstTopic = request.cursor() == null ? "" : request.cursor().topicName();
+    int firstPartition =
+        request.cursor() == null ? 0 : Math.max(0, request.cursor().partitionIndex());
     List<MetadataResponseTopic> topics =
-        topics(call).stream()
+        topicMetadata(call).stream()
             .filter(topic -> topic.name().compareTo(firstTopic) >= 0)
             .sorted(Comparator.comparing(MetadataResponseTopic::name))
             .toList();
-    int room = Math.clamp(asked.responsePartitionLimit(), 1, LARGEST_PAGE);
-    var answer = new DescribeTopicPartitionsResponseData();
+    int remaining = Math.clamp(request.responsePartitionLimit(), 1, MAX_PAGE_PARTITIONS);
+    var response = new DescribeTopicPartitionsResponseData();
     for (MetadataResponseTopic topic : topics) {
       int from = topic.name().equals(firstTopic) ? firstPartition : 0;
-      if (room == 0) {
+      if (remaining == 0) {
         return new Response.Ready(
-            new DescribeTopicPartitionsResponse(answer.setNextCursor(cursor(topic, from))));
+            new DescribeTopicPartitionsResponse(response.setNextCursor(cursor(topic, from))));
       }
       List<MetadataResponsePartition> partitions = topic.partitions();
       int first = Math.min(from, partitions.size());
-      int end = Math.min(partitions.size(), first + room);
-      answer.topics().add(described(topic, partitions.subList(first, end)));
+      int end = Math.min(partitions.size(), first + remaining);
+      response.topics().add(describeTopic(topic, partitions.subList(first, end)));
       if (end < partitions.size()) {
         return new Response.Ready(
-            new DescribeTopicPartitionsResponse(answer.setNextCursor(cursor(topic, end))));
+            new DescribeTopicPartitionsResponse(response.setNextCursor(cursor(topic, end))));
       }
-      room -= end - first;
+      remaining -= end - first;
     }
-    return new Response.Ready(new DescribeTopicPartitionsResponse(answer));
+    return new Response.Ready(new DescribeTopicPartitionsResponse(response));
   }
 
   private static Cursor cursor(MetadataResponseTopic topic, int partition) {
     return new Cursor().setTopicName(topic.name()).setPartitionIndex(partition);
   }
 
-  private static List<MetadataResponseTopic> topics(Call<DescribeTopicPartitionsRequestData> call) {
-    List<MetadataRequestTopic> named =
+  private static List<MetadataResponseTopic> topicMetadata(
+      Call<DescribeTopicPartitionsRequestData> call) {
+    List<MetadataRequestTopic> requested =
         call.body().topics().stream()
             .map(topic -> new MetadataRequestTopic().setName(topic.name()))
             .toList();
     var request =
         new MetadataRequestData()
-            .setTopics(named.isEmpty() ? null : named)
+            .setTopics(requested.isEmpty() ? null : requested)
             .setIncludeTopicAuthorizedOperations(true);
-    MetadataResponseData known =
-        Metadata.answer(new Call<>(METADATA_VERSION, request, call.seat(), call.client()));
-    return new ArrayList<>(known.topics());
+    MetadataResponseData metadata =
+        Metadata.buildResponse(new Call<>(METADATA_VERSION, request, call.broker(), call.client()));
+    return new ArrayList<>(metadata.topics());
   }
 
-  private static DescribeTopicPartitionsResponseTopic described(
+  private static DescribeTopicPartitionsResponseTopic describeTopic(
       MetadataResponseTopic topic, List<MetadataResponsePartition> partitions) {
     return new DescribeTopicPartitionsResponseTopic()
         .setErrorCode(topic.errorCode())
@@ -86,10 +88,11 @@ final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRe
         .setTopicId(topic.topicId())
         .setIsInternal(topic.isInternal())
         .setTopicAuthorizedOperations(topic.topicAuthorizedOperations())
-        .setPartitions(partitions.stream().map(DescribeTopicPartitions::described).toList());
+        .setPartitions(
+            partitions.stream().map(DescribeTopicPartitions::describePartition).toList());
   }
 
-  private static DescribeTopicPartitionsResponsePartition described(
+  private static DescribeTopicPartitionsResponsePartition describePartition(
       MetadataResponsePartition partition) {
     return new DescribeTopicPartitionsResponsePartition()
         .setErrorCode(partition.errorCode())
@@ -98,7 +101,7 @@ final class DescribeTopicPartitions implements Handler<DescribeTopicPartitionsRe
         .setLeaderEpoch(partition.leaderEpoch())
         .setReplicaNodes(partition.replicaNodes())
         .setIsrNodes(partition.isrNodes())
-        // Java's client fails without these two, although they may be null.
+        // These two fields are nullable, but the Java client fails on null.
         .setEligibleLeaderReplicas(List.of())
         .setLastKnownElr(List.of())
         .setOfflineReplicas(partition.offlineReplicas());

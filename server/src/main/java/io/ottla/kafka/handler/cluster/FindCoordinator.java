@@ -15,88 +15,89 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FindCoordinatorResponse;
 
 /**
- * Answers which broker coordinates a consumer group or a transactional id: the leader of its data
- * group. Stateless.
+ * Handles FindCoordinator. The coordinator of a consumer group or transactional id is the leader of
+ * the data group that it maps to. Stateless.
  */
 final class FindCoordinator implements Handler<FindCoordinatorRequestData> {
   private static final byte GROUP = 0;
   private static final byte TRANSACTION = 1;
 
-  /** The first version that asks for several coordinators at once. */
-  private static final short BATCHED = 4;
+  /** The first version that can look up multiple coordinators. */
+  private static final short BATCHED_VERSION = 4;
 
   @Override
   public Response handle(Call<FindCoordinatorRequestData> call) {
-    FindCoordinatorRequestData asked = call.body();
-    Brokers brokers = Brokers.of(call.seat().cluster());
-    var answer = new FindCoordinatorResponseData();
-    if (call.version() >= BATCHED) {
-      List<Coordinator> found =
-          asked.coordinatorKeys().stream()
+    FindCoordinatorRequestData request = call.body();
+    Brokers brokers = Brokers.of(call.broker().cluster());
+    var response = new FindCoordinatorResponseData();
+    if (call.version() >= BATCHED_VERSION) {
+      List<Coordinator> coordinators =
+          request.coordinatorKeys().stream()
               .distinct()
-              .map(key -> coordinator(call, brokers, key))
+              .map(key -> findCoordinator(call, brokers, key))
               .toList();
-      return new Response.Ready(new FindCoordinatorResponse(answer.setCoordinators(found)));
+      return new Response.Ready(
+          new FindCoordinatorResponse(response.setCoordinators(coordinators)));
     }
-    Coordinator found = coordinator(call, brokers, asked.key());
+    Coordinator coordinator = findCoordinator(call, brokers, request.key());
     return new Response.Ready(
         new FindCoordinatorResponse(
-            answer
-                .setErrorCode(found.errorCode())
-                .setErrorMessage(found.errorMessage())
-                .setNodeId(found.nodeId())
-                .setHost(found.host())
-                .setPort(found.port())));
+            response
+                .setErrorCode(coordinator.errorCode())
+                .setErrorMessage(coordinator.errorMessage())
+                .setNodeId(coordinator.nodeId())
+                .setHost(coordinator.host())
+                .setPort(coordinator.port())));
   }
 
-  private static Coordinator coordinator(
+  private static Coordinator findCoordinator(
       Call<FindCoordinatorRequestData> call, Brokers brokers, String key) {
     return switch (call.body().keyType()) {
-      case GROUP -> ofGroup(call, brokers, key);
+      case GROUP -> groupCoordinator(call, brokers, key);
       case TRANSACTION ->
-          call.useCases()
-                  .describeTransactions(call.rights())
-                  .canDescribe(call.seat().cluster(), key)
-              ? leader(call.seat().cluster(), brokers, key)
-              : none(
+          call.services()
+                  .describeTransactions(call.permissions())
+                  .canDescribe(call.broker().cluster(), key)
+              ? dataGroupLeader(call.broker().cluster(), brokers, key)
+              : errorResult(
                   key,
                   Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED,
-                  "your rights do not include this transactional id");
-      default -> none(key, Errors.INVALID_REQUEST, "there are no coordinators of this kind");
+                  "not authorized to access this transactional id");
+      default -> errorResult(key, Errors.INVALID_REQUEST, "unsupported coordinator type");
     };
   }
 
-  private static Coordinator ofGroup(
+  private static Coordinator groupCoordinator(
       Call<FindCoordinatorRequestData> call, Brokers brokers, String group) {
-    ServingCluster cluster = call.seat().cluster();
-    AuthorizationContext permit =
+    ServingCluster cluster = call.broker().cluster();
+    AuthorizationContext authorization =
         new AuthorizationContext(call.client().principal().permissions(), Action.DESCRIBE);
-    if (!permit.allowsGroup(cluster.name(), group)) {
-      return none(
-          group, Errors.GROUP_AUTHORIZATION_FAILED, "your rights do not include this group");
+    if (!authorization.allowsGroup(cluster.name(), group)) {
+      return errorResult(
+          group, Errors.GROUP_AUTHORIZATION_FAILED, "not authorized to access this group");
     }
-    return leader(cluster, brokers, group);
+    return dataGroupLeader(cluster, brokers, group);
   }
 
-  private static Coordinator leader(ServingCluster cluster, Brokers brokers, String group) {
+  private static Coordinator dataGroupLeader(ServingCluster cluster, Brokers brokers, String key) {
     return brokers
-        .leaderOf(GroupCoordinators.dataGroupOf(group, cluster.coordinatorCount()))
+        .leaderOf(GroupCoordinators.dataGroupOf(key, cluster.coordinatorCount()))
         .map(
             broker ->
                 new Coordinator()
-                    .setKey(group)
+                    .setKey(key)
                     .setNodeId(broker.id())
                     .setHost(broker.host())
                     .setPort(broker.port().orElseThrow()))
         .orElseGet(
             () ->
-                none(
-                    group,
+                errorResult(
+                    key,
                     Errors.COORDINATOR_NOT_AVAILABLE,
-                    "the group has no coordinator at the moment"));
+                    "the coordinator is currently unavailable"));
   }
 
-  private static Coordinator none(String key, Errors error, String message) {
+  private static Coordinator errorResult(String key, Errors error, String message) {
     return new Coordinator()
         .setKey(key)
         .setNodeId(Brokers.NONE)

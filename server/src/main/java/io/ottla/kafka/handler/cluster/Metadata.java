@@ -29,190 +29,214 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.MetadataResponse;
 
 /**
- * Answers which brokers there are, and which of them lead the partitions of topics. A client may
- * ask that missing topics be created, which {@link AutoTopicCreation} decides. Thread-safe.
+ * Handles Metadata, which returns the brokers and the leader of each partition. If the client
+ * allows it, missing topics are passed to {@link AutoTopicCreation}. Thread-safe.
  */
 final class Metadata implements Handler<MetadataRequestData> {
-  /** The first version in which no topics are asked for by an empty list, and all by null. */
-  private static final short NULL_IS_ALL = 1;
+  /** The first version in which null selects all topics, and an empty list selects none. */
+  private static final short NULLABLE_TOPICS_VERSION = 1;
 
-  /** The first version in which topics may be asked for by their ids. */
-  private static final short BY_ID = 12;
+  /** The first version that can identify topics by id. */
+  private static final short TOPIC_ID_VERSION = 12;
 
-  /** The last version that has the rights on the cluster. */
-  private static final short HAS_CLUSTER_RIGHTS = 10;
+  /** The last version that includes the authorized operations on the cluster. */
+  private static final short LAST_CLUSTER_OPERATIONS_VERSION = 10;
 
-  /** The time after which a request begins no further creation. Its client asks again. */
-  private static final long CREATING_NANOS = Duration.ofSeconds(2).toNanos();
+  /** Time after which a request stops creating topics. The client retries for the rest. */
+  private static final long AUTO_CREATE_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
-  private final AutoTopicCreation firstUse;
+  private final AutoTopicCreation autoCreation;
 
-  Metadata(AutoTopicCreation firstUse) {
-    this.firstUse = firstUse;
+  Metadata(AutoTopicCreation autoCreation) {
+    this.autoCreation = autoCreation;
   }
 
   @Override
   public Response handle(Call<MetadataRequestData> call) {
-    MetadataResponseData answer = answer(call);
+    MetadataResponseData response = buildResponse(call);
     if (!call.body().allowAutoTopicCreation()) {
-      return new Response.Ready(new MetadataResponse(answer, call.version()));
+      return new Response.Ready(new MetadataResponse(response, call.version()));
     }
 
-    List<String> missing = named(answer, Errors.UNKNOWN_TOPIC_OR_PARTITION);
+    List<String> missing = userTopicsWithError(response, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     return new Response.Ready(
-        new MetadataResponse(missing.isEmpty() ? answer : afterUse(call, missing), call.version()));
+        new MetadataResponse(
+            missing.isEmpty() ? response : createAndDescribe(call, missing), call.version()));
   }
 
-  /** Returns the names with this error of which clients may create topics. */
-  private static List<String> named(MetadataResponseData answer, Errors error) {
-    return answer.topics().stream()
+  /** Returns the names of the non-internal topics that have the given error. */
+  private static List<String> userTopicsWithError(MetadataResponseData response, Errors error) {
+    return response.topics().stream()
         .filter(topic -> topic.errorCode() == error.code())
         .map(MetadataResponseTopic::name)
         .filter(name -> name != null && !Names.isInternal(name))
         .toList();
   }
 
-  private MetadataResponseData afterUse(Call<MetadataRequestData> call, List<String> missing) {
-    long beganNanos = System.nanoTime();
+  private MetadataResponseData createAndDescribe(
+      Call<MetadataRequestData> call, List<String> missing) {
+    long startNanos = System.nanoTime();
     Map<String, Errors> errors = new HashMap<>();
     for (String topic : missing) {
-      boolean isLate =
-          firstUse.wouldCreate(call, topic) && System.nanoTime() - beganNanos > CREATING_NANOS;
-      errors.put(topic, isLate ? Errors.LEADER_NOT_AVAILABLE : firstUse.use(call, topic));
+      boolean timedOut =
+          autoCreation.wouldCreate(call, topic)
+              && System.nanoTime() - startNanos > AUTO_CREATE_TIMEOUT_NANOS;
+      errors.put(
+          topic, timedOut ? Errors.LEADER_NOT_AVAILABLE : autoCreation.maybeCreate(call, topic));
     }
-    MetadataResponseData answer = answer(call);
-    for (MetadataResponseTopic topic : answer.topics()) {
+    MetadataResponseData response = buildResponse(call);
+    for (MetadataResponseTopic topic : response.topics()) {
       Errors error = errors.getOrDefault(topic.name(), Errors.NONE);
       if (topic.errorCode() != Errors.NONE.code() && error != Errors.NONE) {
         topic.setErrorCode(error.code());
       }
     }
-    return answer;
+    return response;
   }
 
-  /** Answers without creating anything. */
-  static MetadataResponseData answer(Call<MetadataRequestData> call) {
-    ServingCluster cluster = call.seat().cluster();
-    Permissions rights = call.client().principal().permissions();
+  /** Builds the response without creating topics. */
+  static MetadataResponseData buildResponse(Call<MetadataRequestData> call) {
+    ServingCluster cluster = call.broker().cluster();
+    Permissions permissions = call.client().principal().permissions();
     Brokers brokers = Brokers.of(cluster);
-    var answer =
+    var response =
         new MetadataResponseData()
-            .setClusterId(Brokers.textOf(cluster.id()))
-            .setControllerId(brokers.controller());
+            .setClusterId(Brokers.formatId(cluster.id()))
+            .setControllerId(brokers.controllerId());
     brokers
         .reachable()
         .forEach(
-            each ->
-                answer
+            broker ->
+                response
                     .brokers()
                     .add(
                         new MetadataResponseBroker()
-                            .setNodeId(each.id())
-                            .setHost(each.host())
-                            .setPort(each.port().orElseThrow())));
-    VisibleTopics look =
+                            .setNodeId(broker.id())
+                            .setHost(broker.host())
+                            .setPort(broker.port().orElseThrow())));
+    VisibleTopics visibleTopics =
         new VisibleTopics(
-            cluster, brokers, new AuthorizationContext(rights, Action.DESCRIBE), call.version());
-    for (MetadataResponseTopic topic : look.topics(call.body())) {
+            cluster,
+            brokers,
+            new AuthorizationContext(permissions, Action.DESCRIBE),
+            call.version());
+    for (MetadataResponseTopic topic : visibleTopics.topics(call.body())) {
       if (call.body().includeTopicAuthorizedOperations()
           && topic.errorCode() == Errors.NONE.code()) {
         topic.setTopicAuthorizedOperations(
-            Operations.onTopic(rights, cluster.name(), topic.name()));
+            AuthorizedOperations.onTopic(permissions, cluster.name(), topic.name()));
       }
-      answer.topics().add(topic);
+      response.topics().add(topic);
     }
-    if (call.body().includeClusterAuthorizedOperations() && call.version() <= HAS_CLUSTER_RIGHTS) {
-      answer.setClusterAuthorizedOperations(Operations.onCluster(rights, cluster.name()));
+    if (call.body().includeClusterAuthorizedOperations()
+        && call.version() <= LAST_CLUSTER_OPERATIONS_VERSION) {
+      response.setClusterAuthorizedOperations(
+          AuthorizedOperations.onCluster(permissions, cluster.name()));
     }
-    return answer;
+    return response;
   }
 
-  /** The topics at one moment, for one request. */
+  /** A snapshot of the topics that the principal may describe, for one request. */
   private static final class VisibleTopics {
     private final ServingCluster cluster;
-    private final AuthorizationContext permit;
+    private final AuthorizationContext authorization;
     private final short version;
 
-    /** Read before the view, so that a topic that is not in the view is certainly unknown. */
-    private final boolean isCurrent;
+    /**
+     * Confirmed before the view is read, so that if true, a topic missing from the view does not
+     * exist.
+     */
+    private final boolean isViewCurrent;
 
     private final ClusterView view;
     private final TopicPartitions partitions;
 
     VisibleTopics(
-        ServingCluster cluster, Brokers brokers, AuthorizationContext permit, short version) {
+        ServingCluster cluster,
+        Brokers brokers,
+        AuthorizationContext authorization,
+        short version) {
       this.cluster = cluster;
-      this.permit = permit;
+      this.authorization = authorization;
       this.version = version;
-      this.isCurrent = cluster.awaitCurrentView();
+      this.isViewCurrent = cluster.awaitCurrentView();
       this.view = cluster.view();
       this.partitions = new TopicPartitions(cluster, brokers);
     }
 
-    List<MetadataResponseTopic> topics(MetadataRequestData asked) {
-      List<MetadataRequestTopic> topics = asked.topics();
-      if (topics == null || (topics.isEmpty() && version < NULL_IS_ALL)) {
+    List<MetadataResponseTopic> topics(MetadataRequestData request) {
+      List<MetadataRequestTopic> topics = request.topics();
+      if (topics == null || (topics.isEmpty() && version < NULLABLE_TOPICS_VERSION)) {
         return view.topics().stream()
-            .filter(topic -> permit.allowsTopic(cluster.name(), topic.name()))
-            .map(this::found)
+            .filter(topic -> authorization.allowsTopic(cluster.name(), topic.name()))
+            .map(this::describe)
             .toList();
       }
       Set<String> names = new LinkedHashSet<>();
       Set<Uuid> ids = new LinkedHashSet<>();
-      boolean isMixedUp = false;
+      boolean hasInvalidEntry = false;
       for (MetadataRequestTopic topic : topics) {
-        if (version >= BY_ID && !topic.topicId().equals(Uuid.ZERO_UUID)) {
-          ids.add(topic.topicId()); // some clients send an empty name with it
+        if (version >= TOPIC_ID_VERSION && !topic.topicId().equals(Uuid.ZERO_UUID)) {
+          ids.add(topic.topicId()); // some clients also send an empty name
         } else if (topic.name() != null) {
           names.add(topic.name());
         } else {
-          isMixedUp = true;
+          hasInvalidEntry = true;
         }
       }
-      List<MetadataResponseTopic> found = new ArrayList<>();
-      names.forEach(name -> found.add(byName(name)));
-      ids.forEach(id -> found.add(byId(id)));
-      if (isMixedUp) {
-        found.add(not(Errors.INVALID_REQUEST).setName(""));
+      List<MetadataResponseTopic> results = new ArrayList<>();
+      names.forEach(name -> results.add(byName(name)));
+      ids.forEach(id -> results.add(byId(id)));
+      if (hasInvalidEntry) {
+        results.add(errorResult(Errors.INVALID_REQUEST).setName(""));
       }
-      return found;
+      return results;
     }
 
     private MetadataResponseTopic byName(String name) {
       if (!Names.isTopicName(name)) {
-        return not(Errors.INVALID_TOPIC_EXCEPTION).setName(name);
+        return errorResult(Errors.INVALID_TOPIC_EXCEPTION).setName(name);
       }
-      if (!permit.allowsTopic(cluster.name(), name)) {
-        return not(Errors.TOPIC_AUTHORIZATION_FAILED).setName(name);
+      if (!authorization.allowsTopic(cluster.name(), name)) {
+        return errorResult(Errors.TOPIC_AUTHORIZATION_FAILED).setName(name);
       }
       return view.topic(name)
-          .map(this::found)
-          .orElseGet(() -> not(unknown(Errors.UNKNOWN_TOPIC_OR_PARTITION)).setName(name));
+          .map(this::describe)
+          .orElseGet(
+              () ->
+                  errorResult(missingTopicError(Errors.UNKNOWN_TOPIC_OR_PARTITION)).setName(name));
     }
 
     private MetadataResponseTopic byId(Uuid id) {
       Optional<Topic> topic =
           view.topic(new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits()));
       return topic
-          .filter(found -> permit.allowsTopic(cluster.name(), found.name()))
-          .map(this::found)
-          .orElseGet(() -> not(unknown(Errors.UNKNOWN_TOPIC_ID)).setName(null).setTopicId(id));
+          .filter(existing -> authorization.allowsTopic(cluster.name(), existing.name()))
+          .map(this::describe)
+          .orElseGet(
+              () ->
+                  errorResult(missingTopicError(Errors.UNKNOWN_TOPIC_ID))
+                      .setName(null)
+                      .setTopicId(id));
     }
 
-    /** Returns the error for a topic that is not in the view, which may lag behind. */
-    private Errors unknown(Errors certain) {
-      return isCurrent ? certain : Errors.LEADER_NOT_AVAILABLE;
+    /**
+     * Returns the error for a topic missing from the view, or {@code LEADER_NOT_AVAILABLE} if the
+     * view may be stale.
+     */
+    private Errors missingTopicError(Errors definiteError) {
+      return isViewCurrent ? definiteError : Errors.LEADER_NOT_AVAILABLE;
     }
 
-    private MetadataResponseTopic found(Topic topic) {
+    private MetadataResponseTopic describe(Topic topic) {
       return new MetadataResponseTopic()
           .setName(topic.name())
-          .setTopicId(Brokers.idOf(topic.id()))
+          .setTopicId(Brokers.toKafkaUuid(topic.id()))
           .setIsInternal(topic.internal())
           .setPartitions(partitions.of(topic));
     }
 
-    private static MetadataResponseTopic not(Errors error) {
+    private static MetadataResponseTopic errorResult(Errors error) {
       return new MetadataResponseTopic().setErrorCode(error.code());
     }
   }

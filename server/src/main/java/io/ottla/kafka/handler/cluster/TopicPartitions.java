@@ -13,66 +13,69 @@ import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePart
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The leaders and replicas of partitions at one moment. All partitions of a data group have the
- * same ones. Immutable.
+ * A snapshot of partition leaders and replicas, which are the same for all partitions of a data
+ * group. Immutable.
  */
 final class TopicPartitions {
-  /** The epoch of a leader that is known only by hearsay. Clients then believe any later answer. */
+  /**
+   * The leader epoch reported if no leader is reachable. Clients then accept any later metadata.
+   */
   private static final int UNKNOWN_EPOCH = -1;
 
-  /** The state of each data group, number 1 first. */
-  private final List<GroupHolders> groups;
+  /** The state of each data group, indexed by group number minus one. */
+  private final List<GroupReplicas> groups;
 
   /**
-   * The leader and the replicas of a data group.
+   * The leader and replicas of a data group.
    *
-   * @param leader the leading broker, or {@link Brokers#NONE}
+   * @param leader the leader's broker id, or {@link Brokers#NONE}
    */
-  private record GroupHolders(
+  private record GroupReplicas(
       int leader, int epoch, List<Integer> replicas, List<Integer> inSync) {}
 
   TopicPartitions(ServingCluster cluster, Brokers brokers) {
     Optional<ClusterIdentity> identity = cluster.view().identity();
-    int count = identity.map(ClusterIdentity::dataGroupCount).orElse(0);
-    List<GroupHolders> made = new ArrayList<>();
-    for (int number = 1; number <= count; number++) {
+    int groupCount = identity.map(ClusterIdentity::dataGroupCount).orElse(0);
+    List<GroupReplicas> states = new ArrayList<>();
+    for (int number = 1; number <= groupCount; number++) {
       Optional<Leadership> leadership = cluster.advertisedLeader(number);
-      Optional<BrokerEndpoint> leader = leadership.flatMap(known -> brokers.find(known.brokerId()));
+      Optional<BrokerEndpoint> leader =
+          leadership.flatMap(current -> brokers.find(current.brokerId()));
       List<Integer> replicas =
           ClusterLayout.replicas(identity.orElseThrow(), number).stream()
               .map(cluster::advertisedId)
               .distinct()
               .toList();
-      made.add(
-          new GroupHolders(
+      states.add(
+          new GroupReplicas(
               leader.map(BrokerEndpoint::id).orElse(Brokers.NONE),
               leader.isPresent() && leadership.isPresent()
                   ? Math.toIntExact(leadership.get().term())
                   : UNKNOWN_EPOCH,
               replicas,
-              replicas.stream().filter(brokers::has).toList()));
+              replicas.stream().filter(brokers::isReachable).toList()));
     }
-    this.groups = List.copyOf(made);
+    this.groups = List.copyOf(states);
   }
 
-  /** Returns the partitions of a topic, in the order of their numbers. */
+  /** Returns the metadata of a topic's partitions, in partition order. */
   List<MetadataResponsePartition> of(Topic topic) {
     List<MetadataResponsePartition> partitions = new ArrayList<>();
     for (int partition = 0; partition < topic.partitions(); partition++) {
-      GroupHolders held = groups.get(topic.groupOfPartition().get(partition) - 1);
+      GroupReplicas group = groups.get(topic.groupOfPartition().get(partition) - 1);
       partitions.add(
           new MetadataResponsePartition()
               .setPartitionIndex(partition)
               .setErrorCode(
-                  held.leader() == Brokers.NONE
+                  group.leader() == Brokers.NONE
                       ? Errors.LEADER_NOT_AVAILABLE.code()
                       : Errors.NONE.code())
-              .setLeaderId(held.leader())
-              .setLeaderEpoch(held.epoch())
-              .setReplicaNodes(held.replicas())
-              .setIsrNodes(held.inSync())
+              .setLeaderId(group.leader())
+              .setLeaderEpoch(group.epoch())
+              .setReplicaNodes(group.replicas())
+              .setIsrNodes(group.inSync())
               .setOfflineReplicas(
-                  held.replicas().stream().filter(id -> !held.inSync().contains(id)).toList()));
+                  group.replicas().stream().filter(id -> !group.inSync().contains(id)).toList()));
     }
     return partitions;
   }

@@ -1,4 +1,4 @@
-/** Tells clients which brokers, topics and coordinators there are. */
+/** Handlers for the Kafka APIs that discover brokers, topics and coordinators. */
 @NullMarked
 package io.ottla.kafka.handler.cluster;
 

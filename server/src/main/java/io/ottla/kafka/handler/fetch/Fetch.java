@@ -21,12 +21,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.FetchResponse;
 
 /**
- * Answers Fetch. Every answer is whole: there are no sessions in which a client names only what has
- * changed. The epochs 0 and -1 ask for a whole answer, whatever session is named (KIP-227).
+ * Handles Fetch. Incremental fetch sessions (KIP-227) are not supported, so every response is a
+ * full response. Session epochs 0 and -1 request a full fetch, regardless of the session id.
  */
 final class Fetch implements Handler<FetchRequestData> {
-  /** The first version that names topics by their ids. */
-  static final short TOPIC_IDS = 13;
+  /** The first version that identifies topics by id. */
+  static final short TOPIC_ID_VERSION = 13;
 
   private final ReadBufferPool buffers;
 
@@ -42,55 +42,56 @@ final class Fetch implements Handler<FetchRequestData> {
           FetchResponse.of(
               new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code())));
     }
-    PendingFetch fetching =
-        call.useCases()
-            .fetchBatches(call.rights())
+    PendingFetch fetch =
+        call.services()
+            .fetchBatches(call.permissions())
             .begin(
-                call.seat().cluster(),
-                call.seat().brokerId(),
-                wanted(request, call.version()),
+                call.broker().cluster(),
+                call.broker().brokerId(),
+                partitionFetches(request, call.version()),
                 new FetchBatches.FetchLimits(
                     Math.max(0, request.minBytes()),
                     request.maxBytes(),
                     Duration.ofMillis(Math.max(0, request.maxWaitMs()))));
-    return fetching.needsWait()
-        ? new Response.Pending(() -> read(call, fetching), fetching::cancelWait)
-        : read(call, fetching);
+    return fetch.needsWait()
+        ? new Response.Pending(() -> read(call, fetch), fetch::cancelWait)
+        : read(call, fetch);
   }
 
-  private Response read(Call<FetchRequestData> call, PendingFetch fetching)
+  private Response read(Call<FetchRequestData> call, PendingFetch fetch)
       throws InterruptedException {
     ReadBufferPool.BufferLease lease = buffers.lease();
-    boolean answered = false;
+    boolean succeeded = false;
     try {
-      FetchResponseData answer = new FetchResponses(call).of(fetching.read(lease));
-      answered = true;
-      return new Response.Ready(FetchResponse.of(answer), lease::close);
+      FetchResponseData response = new FetchResponses(call).build(fetch.read(lease));
+      succeeded = true;
+      return new Response.Ready(FetchResponse.of(response), lease::close);
     } finally {
-      if (!answered) {
+      if (!succeeded) {
         lease.close();
       }
     }
   }
 
-  private static List<PartitionFetch> wanted(FetchRequestData request, short version) {
-    List<PartitionFetch> wanted = new ArrayList<>();
+  private static List<PartitionFetch> partitionFetches(FetchRequestData request, short version) {
+    List<PartitionFetch> fetches = new ArrayList<>();
     for (FetchTopic topic : request.topics()) {
       for (FetchPartition partition : topic.partitions()) {
-        wanted.add(
+        fetches.add(
             new PartitionFetch(
-                asked(topic, partition, version).withIsolationLevel(request.isolationLevel()),
+                requestedPartition(topic, partition, version)
+                    .withIsolationLevel(request.isolationLevel()),
                 partition.fetchOffset(),
                 partition.partitionMaxBytes()));
       }
     }
-    return wanted;
+    return fetches;
   }
 
-  private static RequestedPartition asked(
+  private static RequestedPartition requestedPartition(
       FetchTopic topic, FetchPartition partition, short version) {
     OptionalInt epoch = PartitionErrors.epoch(partition.currentLeaderEpoch());
-    if (version < TOPIC_IDS) {
+    if (version < TOPIC_ID_VERSION) {
       return RequestedPartition.of(topic.topic(), partition.partition(), epoch);
     }
     UUID id =

@@ -22,38 +22,38 @@ import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Writes what was found as an answer to Fetch. It has every partition of the request, in that
- * order: clients throw other answers away. Has one owner and is used once.
+ * Builds a Fetch response. It contains every requested partition in request order, because clients
+ * discard it otherwise. Single-use and not thread-safe.
  */
 final class FetchResponses {
   private static final ByteBuffer NO_RECORDS = ByteBuffer.allocate(0);
 
-  /** The first version whose clients read zstd. */
-  private static final short ZSTD = 10;
+  /** The first version that allows zstd compression. */
+  private static final short ZSTD_VERSION = 10;
 
-  /** The first version that names the leader to a client that has asked another broker. */
-  private static final short LEADERS = 12;
+  /** The first version that returns the current leader with a not-leader error. */
+  private static final short LEADER_HINT_VERSION = 12;
 
-  /** The first version that has the addresses of these leaders. */
-  private static final short ADDRESSES = 16;
+  /** The first version that also returns the leader's endpoint (KIP-951). */
+  private static final short NODE_ENDPOINTS_VERSION = 16;
 
   private static final byte READ_COMMITTED = 1;
 
   private final Call<FetchRequestData> call;
-  private final FetchResponseData answer = new FetchResponseData();
+  private final FetchResponseData response = new FetchResponseData();
 
   FetchResponses(Call<FetchRequestData> call) {
     this.call = call;
   }
 
-  /** Returns the answer; {@code found} has an element for each partition of the request. */
-  FetchResponseData of(List<FetchedPartition> found) {
-    Iterator<FetchedPartition> next = found.iterator();
+  /** Builds the response from one result per requested partition, in request order. */
+  FetchResponseData build(List<FetchedPartition> results) {
+    Iterator<FetchedPartition> iterator = results.iterator();
     List<FetchableTopicResponse> topics = new ArrayList<>();
     for (FetchTopic topic : call.body().topics()) {
       List<PartitionData> partitions = new ArrayList<>();
       for (FetchPartition partition : topic.partitions()) {
-        partitions.add(data(partition.partition(), next.next()));
+        partitions.add(partitionData(partition.partition(), iterator.next()));
       }
       topics.add(
           new FetchableTopicResponse()
@@ -61,14 +61,15 @@ final class FetchResponses {
               .setTopicId(topic.topicId())
               .setPartitions(partitions));
     }
-    return answer.setResponses(topics);
+    return response.setResponses(topics);
   }
 
-  private PartitionData data(int partition, FetchedPartition found) {
+  private PartitionData partitionData(int partition, FetchedPartition result) {
     PartitionData data = new PartitionData().setPartitionIndex(partition);
-    switch (found) {
-      case FetchedPartition.Batches batches when batches.hasZstd() && call.version() < ZSTD ->
-          fail(data, Errors.UNSUPPORTED_COMPRESSION_TYPE);
+    switch (result) {
+      case FetchedPartition.Batches batches
+          when batches.hasZstd() && call.version() < ZSTD_VERSION ->
+          setError(data, Errors.UNSUPPORTED_COMPRESSION_TYPE);
       case FetchedPartition.Batches batches -> {
         data.setHighWatermark(batches.endOffset())
             .setLastStableOffset(batches.stableOffset())
@@ -77,35 +78,36 @@ final class FetchResponses {
                 call.body().isolationLevel() == READ_COMMITTED ? List.of() : null);
         Records.put(batches.bytes(), data);
       }
-      case FetchedPartition.OutOfRange _ -> fail(data, Errors.OFFSET_OUT_OF_RANGE);
-      case FetchedPartition.Corrupt _ -> fail(data, Errors.CORRUPT_MESSAGE);
-      case FetchedPartition.Unavailable(PartitionUnavailable absence) -> {
-        fail(data, PartitionErrors.of(absence));
-        absence.leader().ifPresent(leader -> name(leader, data));
+      case FetchedPartition.OutOfRange _ -> setError(data, Errors.OFFSET_OUT_OF_RANGE);
+      case FetchedPartition.Corrupt _ -> setError(data, Errors.CORRUPT_MESSAGE);
+      case FetchedPartition.Unavailable(PartitionUnavailable unavailable) -> {
+        setError(data, PartitionErrors.of(unavailable));
+        unavailable.leader().ifPresent(leader -> addLeaderHint(leader, data));
       }
     }
     return data;
   }
 
-  private static void fail(PartitionData data, Errors error) {
+  private static void setError(PartitionData data, Errors error) {
     data.setErrorCode(error.code()).setHighWatermark(-1);
     Records.put(NO_RECORDS, data);
   }
 
-  /** Tells the client where to ask, if that broker can be reached. */
-  private void name(Leadership leader, PartitionData data) {
+  /** Adds the current leader and its endpoint to the response, if that broker is reachable. */
+  private void addLeaderHint(Leadership leader, PartitionData data) {
     Optional<BrokerEndpoint> endpoint =
-        call.seat().cluster().endpoints().stream()
-            .filter(each -> each.id() == leader.brokerId() && each.isRunning())
-            .filter(each -> each.port().isPresent())
+        call.broker().cluster().endpoints().stream()
+            .filter(candidate -> candidate.id() == leader.brokerId() && candidate.isRunning())
+            .filter(candidate -> candidate.port().isPresent())
             .findFirst();
-    if (call.version() < LEADERS || endpoint.isEmpty()) {
+    if (call.version() < LEADER_HINT_VERSION || endpoint.isEmpty()) {
       return;
     }
     data.setCurrentLeader(
         new LeaderIdAndEpoch().setLeaderId(leader.brokerId()).setLeaderEpoch((int) leader.term()));
-    if (call.version() >= ADDRESSES && answer.nodeEndpoints().find(leader.brokerId()) == null) {
-      answer
+    if (call.version() >= NODE_ENDPOINTS_VERSION
+        && response.nodeEndpoints().find(leader.brokerId()) == null) {
+      response
           .nodeEndpoints()
           .add(
               new NodeEndpoint()

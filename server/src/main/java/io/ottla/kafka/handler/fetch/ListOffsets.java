@@ -18,17 +18,20 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicR
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ListOffsetsResponse;
 
-/** Answers ListOffsets: offsets by time, and the ends of partitions. */
+/**
+ * Handles ListOffsets, which looks up a partition's earliest or latest offset, or an offset by
+ * timestamp.
+ */
 final class ListOffsets implements Handler<ListOffsetsRequestData> {
   private static final long LATEST = -1;
   private static final long EARLIEST = -2;
-  private static final long LARGEST_TIME = -3;
+  private static final long MAX_TIMESTAMP = -3;
   private static final long EARLIEST_LOCAL = -4;
   private static final long LATEST_TIERED = -5;
   private static final long EARLIEST_PENDING_UPLOAD = -6;
 
-  /** The first version whose answers have the leaders' epochs. */
-  private static final short EPOCHS = 4;
+  /** The first version whose response includes the leader epoch. */
+  private static final short LEADER_EPOCH_VERSION = 4;
 
   @Override
   public Response handle(Call<ListOffsetsRequestData> call) {
@@ -36,7 +39,7 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
     for (ListOffsetsTopic topic : call.body().topics()) {
       List<ListOffsetsPartitionResponse> partitions = new ArrayList<>();
       for (ListOffsetsPartition partition : topic.partitions()) {
-        partitions.add(answer(call, topic.name(), partition));
+        partitions.add(listOffset(call, topic.name(), partition));
       }
       topics.add(new ListOffsetsTopicResponse().setName(topic.name()).setPartitions(partitions));
     }
@@ -44,39 +47,42 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
         new ListOffsetsResponse(new ListOffsetsResponseData().setTopics(topics)));
   }
 
-  private static ListOffsetsPartitionResponse answer(
+  private static ListOffsetsPartitionResponse listOffset(
       Call<ListOffsetsRequestData> call, String topic, ListOffsetsPartition partition) {
-    RequestedPartition asked =
+    RequestedPartition requested =
         RequestedPartition.of(
                 topic,
                 partition.partitionIndex(),
                 PartitionErrors.epoch(partition.currentLeaderEpoch()))
             .withIsolationLevel(call.body().isolationLevel());
-    OffsetResult found =
-        call.useCases()
-            .findOffsets(call.rights())
+    OffsetResult result =
+        call.services()
+            .findOffsets(call.permissions())
             .find(
-                call.seat().cluster(),
-                call.seat().brokerId(),
-                asked,
-                wanted(partition.timestamp()).orElse(new OffsetSpec.Latest()));
-    ListOffsetsPartitionResponse answer =
+                call.broker().cluster(),
+                call.broker().brokerId(),
+                requested,
+                offsetSpec(partition.timestamp()).orElse(new OffsetSpec.Latest()));
+    ListOffsetsPartitionResponse response =
         new ListOffsetsPartitionResponse().setPartitionIndex(partition.partitionIndex());
-    return switch (found) {
-      case OffsetResult.Found _ when wanted(partition.timestamp()).isEmpty() -> answer;
+    return switch (result) {
+      case OffsetResult.Found _ when offsetSpec(partition.timestamp()).isEmpty() -> response;
       case OffsetResult.Found(long offset, long timestampMs, int epoch) -> {
-        answer.setOffset(offset).setTimestamp(timestampMs);
-        yield call.version() < EPOCHS ? answer : answer.setLeaderEpoch(epoch);
+        response.setOffset(offset).setTimestamp(timestampMs);
+        yield call.version() < LEADER_EPOCH_VERSION ? response : response.setLeaderEpoch(epoch);
       }
-      case OffsetResult.NotFound() -> answer;
+      case OffsetResult.NotFound() -> response;
       case OffsetResult.Unavailable absent ->
-          answer.setErrorCode(PartitionErrors.of(absent.cause()).code());
-      case OffsetResult.Corrupt _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
+          response.setErrorCode(PartitionErrors.of(absent.cause()).code());
+      case OffsetResult.Corrupt _ -> response.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }
 
-  /** Returns what a time stands for; empty for the ends of storage that does not exist here. */
-  private static Optional<OffsetSpec> wanted(long timestamp) {
+  /**
+   * Decodes a timestamp or sentinel value. Returns empty for the tiered storage sentinels, because
+   * Ottla has no tiered storage.
+   */
+  private static Optional<OffsetSpec> offsetSpec(long timestamp) {
     if (timestamp == LATEST_TIERED || timestamp == EARLIEST_PENDING_UPLOAD) {
       return Optional.empty();
     }
@@ -87,7 +93,7 @@ final class ListOffsets implements Handler<ListOffsetsRequestData> {
       return Optional.of(new OffsetSpec.Earliest());
     }
     return Optional.of(
-        timestamp == LARGEST_TIME
+        timestamp == MAX_TIMESTAMP
             ? new OffsetSpec.MaxTimestamp()
             : new OffsetSpec.ForTimestamp(timestamp));
   }

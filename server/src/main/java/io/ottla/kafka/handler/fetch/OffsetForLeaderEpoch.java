@@ -17,43 +17,46 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetsForLeaderEpochResponse;
 
 /**
- * Answers OffsetForLeaderEpoch, by which consumers check after a change of leader that nothing they
- * have read was cut off.
+ * Handles OffsetForLeaderEpoch, which consumers use to detect log truncation after a leader change
+ * (KIP-320).
  */
 final class OffsetForLeaderEpoch implements Handler<OffsetForLeaderEpochRequestData> {
   @Override
   public Response handle(Call<OffsetForLeaderEpochRequestData> call) {
-    OffsetForLeaderEpochResponseData answer = new OffsetForLeaderEpochResponseData();
+    OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
     for (OffsetForLeaderTopic topic : call.body().topics()) {
       List<EpochEndOffset> partitions = new ArrayList<>();
       for (OffsetForLeaderPartition partition : topic.partitions()) {
-        partitions.add(answer(call, topic.topic(), partition));
+        partitions.add(findEndOffset(call, topic.topic(), partition));
       }
-      answer
+      response
           .topics()
           .add(new OffsetForLeaderTopicResult().setTopic(topic.topic()).setPartitions(partitions));
     }
-    return new Response.Ready(new OffsetsForLeaderEpochResponse(answer));
+    return new Response.Ready(new OffsetsForLeaderEpochResponse(response));
   }
 
-  private static EpochEndOffset answer(
+  private static EpochEndOffset findEndOffset(
       Call<OffsetForLeaderEpochRequestData> call,
       String topic,
       OffsetForLeaderPartition partition) {
-    RequestedPartition asked =
+    RequestedPartition requested =
         RequestedPartition.of(
             topic, partition.partition(), PartitionErrors.epoch(partition.currentLeaderEpoch()));
-    EpochEndOffset answer = new EpochEndOffset().setPartition(partition.partition());
-    return switch (call.useCases()
-        .findOffsets(call.rights())
+    EpochEndOffset response = new EpochEndOffset().setPartition(partition.partition());
+    return switch (call.services()
+        .findOffsets(call.permissions())
         .endOfEpoch(
-            call.seat().cluster(), call.seat().brokerId(), asked, partition.leaderEpoch())) {
+            call.broker().cluster(),
+            call.broker().brokerId(),
+            requested,
+            partition.leaderEpoch())) {
       case OffsetResult.Found(long offset, _, int epoch) ->
-          answer.setEndOffset(offset).setLeaderEpoch(epoch);
-      case OffsetResult.NotFound() -> answer;
+          response.setEndOffset(offset).setLeaderEpoch(epoch);
+      case OffsetResult.NotFound() -> response;
       case OffsetResult.Unavailable absent ->
-          answer.setErrorCode(PartitionErrors.of(absent.cause()).code());
-      case OffsetResult.Corrupt _ -> answer.setErrorCode(Errors.CORRUPT_MESSAGE.code());
+          response.setErrorCode(PartitionErrors.of(absent.cause()).code());
+      case OffsetResult.Corrupt _ -> response.setErrorCode(Errors.CORRUPT_MESSAGE.code());
     };
   }
 }

@@ -4,13 +4,13 @@ import io.ottla.service.fetch.PartitionUnavailable;
 import java.util.OptionalInt;
 import org.apache.kafka.common.protocol.Errors;
 
-/** The errors and the epochs of single partitions, for all requests of this package. */
+/** Converts partition errors and leader epochs for the handlers in this package. */
 final class PartitionErrors {
   private PartitionErrors() {}
 
-  /** Returns the error for a partition that the broker does not answer for. */
-  static Errors of(PartitionUnavailable absence) {
-    return switch (absence.reason()) {
+  /** Returns the Kafka error for a partition that this broker cannot serve. */
+  static Errors of(PartitionUnavailable unavailable) {
+    return switch (unavailable.reason()) {
       case FORBIDDEN -> Errors.TOPIC_AUTHORIZATION_FAILED;
       case NO_SUCH_TOPIC -> Errors.UNKNOWN_TOPIC_OR_PARTITION;
       case NO_SUCH_TOPIC_ID -> Errors.UNKNOWN_TOPIC_ID;
@@ -20,7 +20,7 @@ final class PartitionErrors {
     };
   }
 
-  /** Returns the leader's epoch that a client names; empty if it names none. */
+  /** Returns the leader epoch from a request, or empty if the client did not specify one. */
   static OptionalInt epoch(int currentLeaderEpoch) {
     return currentLeaderEpoch < 0 ? OptionalInt.empty() : OptionalInt.of(currentLeaderEpoch);
   }

@@ -18,40 +18,45 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeProducersResponse;
 
 /**
- * Answers DescribeProducers, by which Kafka's tools look for hanging transactions (KIP-664). Each
- * partition is answered once, so no answer outgrows the memory of producers.
+ * Handles DescribeProducers, which Kafka tools use to find hanging transactions (KIP-664).
+ * Duplicate partitions are skipped, so the response size is bounded by the size of the producer
+ * state.
  */
 final class ProducerStates implements Handler<DescribeProducersRequestData> {
   @Override
   public Response handle(Call<DescribeProducersRequestData> call) {
-    var answer = new DescribeProducersResponseData();
-    Set<RequestedPartition> answered = new HashSet<>();
+    var response = new DescribeProducersResponseData();
+    Set<RequestedPartition> seen = new HashSet<>();
     for (var topic : call.body().topics()) {
-      var ofTopic = new TopicResponse().setName(topic.name());
+      var topicResponse = new TopicResponse().setName(topic.name());
       for (int partition : topic.partitionIndexes()) {
-        var asked = RequestedPartition.of(topic.name(), partition, OptionalInt.empty());
-        if (answered.add(asked)) {
-          ofTopic.partitions().add(answer(call, asked));
+        var requested = RequestedPartition.of(topic.name(), partition, OptionalInt.empty());
+        if (seen.add(requested)) {
+          topicResponse.partitions().add(describePartition(call, requested));
         }
       }
-      answer.topics().add(ofTopic);
+      response.topics().add(topicResponse);
     }
-    return new Response.Ready(new DescribeProducersResponse(answer));
+    return new Response.Ready(new DescribeProducersResponse(response));
   }
 
-  private static PartitionResponse answer(Call<?> call, RequestedPartition asked) {
-    ProducersResult found =
-        call.useCases()
-            .findOffsets(call.rights())
-            .describeProducers(call.seat().cluster(), call.seat().brokerId(), asked);
+  private static PartitionResponse describePartition(Call<?> call, RequestedPartition requested) {
+    ProducersResult result =
+        call.services()
+            .findOffsets(call.permissions())
+            .describeProducers(call.broker().cluster(), call.broker().brokerId(), requested);
     return new PartitionResponse()
-        .setPartitionIndex(asked.partition())
-        .setErrorCode(found.unavailable().map(PartitionErrors::of).orElse(Errors.NONE).code())
-        .setActiveProducers(found.producers().stream().map(ProducerStates::state).toList());
+        .setPartitionIndex(requested.partition())
+        .setErrorCode(result.unavailable().map(PartitionErrors::of).orElse(Errors.NONE).code())
+        .setActiveProducers(
+            result.producers().stream().map(ProducerStates::toProducerState).toList());
   }
 
-  /** Kafka takes the coordinator's epoch from the last marker, and there are none here. */
-  private static ProducerState state(ActiveProducer producer) {
+  /**
+   * Converts a producer's state. The coordinator epoch is always -1: Kafka takes it from the last
+   * transaction marker, and Ottla writes no markers.
+   */
+  private static ProducerState toProducerState(ActiveProducer producer) {
     return new ProducerState()
         .setProducerId(producer.lastWrite().producerId())
         .setProducerEpoch(producer.lastWrite().epoch())

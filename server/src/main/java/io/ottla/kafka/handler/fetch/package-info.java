@@ -1,6 +1,6 @@
 /**
- * Kafka's requests that read partitions: records, offsets by time, producers, and the ends of
- * leaders' epochs. Called by the threads of connections.
+ * Handlers for the Kafka APIs that read partitions: Fetch, ListOffsets, DescribeProducers and
+ * OffsetForLeaderEpoch. They run on the connection's threads.
  */
 @NullMarked
 package io.ottla.kafka.handler.fetch;

@@ -26,12 +26,12 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ConsumerGroupDescribeResponse;
 
 /**
- * Describes groups of the consumer protocol (KIP-848). Clients ask for others in another way after
- * the error. Stateless.
+ * Handles ConsumerGroupDescribe for groups that use the consumer protocol (KIP-848). Other groups
+ * get an error, on which clients fall back to DescribeGroups. Stateless.
  */
 final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeRequestData> {
-  /** The kind of members that follow this protocol. */
-  private static final byte CONSUMER_MEMBER = 1;
+  /** The member type code for the consumer protocol. */
+  private static final byte CONSUMER_MEMBER_TYPE = 1;
 
   @Override
   public Response handle(Call<ConsumerGroupDescribeRequestData> call) {
@@ -41,51 +41,57 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
                 .setGroups(
                     call.body().groupIds().stream()
                         .distinct()
-                        .map(name -> describe(call, name))
+                        .map(groupId -> describe(call, groupId))
                         .toList())));
   }
 
-  private static DescribedGroup describe(Call<ConsumerGroupDescribeRequestData> call, String name) {
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), name);
-    if (elsewhere.isPresent()) {
-      return refused(name, elsewhere.get(), elsewhere.get().message());
+  private static DescribedGroup describe(
+      Call<ConsumerGroupDescribeRequestData> call, String groupId) {
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), groupId);
+    if (coordinatorError.isPresent()) {
+      return errorResult(groupId, coordinatorError.get(), coordinatorError.get().message());
     }
-    var answer =
-        call.useCases().coordinatedGroups(call.rights()).describe(call.seat().cluster(), name);
-    return switch (answer) {
-      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError refusal) ->
-          refused(name, GroupErrors.of(refusal.code()), refusal.detail());
+    var result =
+        call.services()
+            .coordinatedGroups(call.permissions())
+            .describe(call.broker().cluster(), groupId);
+    return switch (result) {
+      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError error) ->
+          errorResult(groupId, GroupErrors.of(error.code()), error.detail());
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
           GroupStates.type(group).equals(GroupStates.CONSUMER)
               ? describe(group)
                   .setAuthorizedOperations(
                       GroupOperations.of(
-                          call.seat(),
+                          call.broker(),
                           call.client(),
-                          name,
+                          groupId,
                           call.body().includeAuthorizedOperations()))
-              : refused(name, Errors.GROUP_ID_NOT_FOUND, "the group follows another protocol");
+              : errorResult(
+                  groupId,
+                  Errors.GROUP_ID_NOT_FOUND,
+                  "the group does not use the consumer protocol");
     };
   }
 
-  private static DescribedGroup refused(String name, Errors error, String message) {
+  private static DescribedGroup errorResult(String groupId, Errors error, String message) {
     return new DescribedGroup()
-        .setGroupId(name)
+        .setGroupId(groupId)
         .setErrorCode(error.code())
         .setErrorMessage(message);
   }
 
   private static DescribedGroup describe(CoordinatedGroup group) {
-    Group recorded = group.persisted();
+    Group state = group.persisted();
     return new DescribedGroup()
-        .setGroupId(recorded.name())
+        .setGroupId(state.name())
         .setGroupState(GroupStates.state(group))
-        .setGroupEpoch(recorded.generation())
-        .setAssignmentEpoch(recorded.generation())
+        .setGroupEpoch(state.generation())
+        .setAssignmentEpoch(state.generation())
         .setAssignorName(ConsumerGroupHeartbeat.ASSIGNOR)
         .setMembers(
-            recorded.members().values().stream()
-                .map(member -> describe(member, recorded.generation()))
+            state.members().values().stream()
+                .map(member -> describe(member, state.generation()))
                 .toList());
   }
 
@@ -100,24 +106,24 @@ final class ConsumerGroupDescribe implements Handler<ConsumerGroupDescribeReques
         .setSubscribedTopicNames(ConsumerMetadata.explicitTopicsOf(member))
         .setSubscribedTopicRegex(metadata.pattern().isEmpty() ? null : metadata.pattern())
         .setAssignment(assignment(member, _ -> true))
-        .setTargetAssignment(assignment(member, owned -> !owned.revoking()))
-        .setMemberType(CONSUMER_MEMBER);
+        .setTargetAssignment(assignment(member, ownership -> !ownership.revoking()))
+        .setMemberType(CONSUMER_MEMBER_TYPE);
   }
 
-  private static Assignment assignment(Member member, Predicate<Ownership> included) {
+  private static Assignment assignment(Member member, Predicate<Ownership> filter) {
     Map<UUID, TopicPartitions> byTopic = new TreeMap<>();
     member
         .owned()
         .forEach(
-            (partition, owned) -> {
-              if (included.test(owned)) {
+            (partition, ownership) -> {
+              if (filter.test(ownership)) {
                 byTopic
                     .computeIfAbsent(
                         partition.topicId(),
                         id ->
                             new TopicPartitions()
-                                .setTopicId(TopicNames.uuid(id))
-                                .setTopicName(owned.topic())
+                                .setTopicId(TopicNames.toKafkaUuid(id))
+                                .setTopicName(ownership.topic())
                                 .setPartitions(new ArrayList<>()))
                     .partitions()
                     .add(partition.partition());

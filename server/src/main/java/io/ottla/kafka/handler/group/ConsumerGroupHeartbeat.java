@@ -29,96 +29,109 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ConsumerGroupHeartbeatResponse;
 
 /**
- * Answers the members of the consumer protocol (KIP-848), which join, change and leave by their
- * heartbeats. Other assignors than one are refused. Stateless.
+ * Handles ConsumerGroupHeartbeat (KIP-848), with which members join, update their state and leave.
+ * Only one server-side assignor is supported. Stateless.
  */
 final class ConsumerGroupHeartbeat implements Handler<ConsumerGroupHeartbeatRequestData> {
-  /** The name of the only way in which the server spreads partitions over members. */
+  /** The name of the only server-side assignor. */
   static final String ASSIGNOR = "uniform";
 
   @Override
   public Response handle(Call<ConsumerGroupHeartbeatRequestData> call) {
-    ConsumerGroupHeartbeatRequestData asked = call.body();
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
-    if (elsewhere.isPresent()) {
-      return refused(elsewhere.get(), elsewhere.get().message());
+    ConsumerGroupHeartbeatRequestData body = call.body();
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
+    if (coordinatorError.isPresent()) {
+      return errorResponse(coordinatorError.get(), coordinatorError.get().message());
     }
-    String assignor = asked.serverAssignor();
+    String assignor = body.serverAssignor();
     if (assignor != null && !assignor.equals(ASSIGNOR)) {
-      return refused(
+      return errorResponse(
           Errors.UNSUPPORTED_ASSIGNOR,
-          "the server's only assignor is %s; group.protocol=classic has the client's own ones"
+          ("the only supported server-side assignor is %s; set group.protocol=classic to use a"
+                  + " client-side assignor")
               .formatted(ASSIGNOR));
     }
-    String memberId = asked.memberId().isEmpty() ? Uuid.randomUuid().toString() : asked.memberId();
+    String memberId = body.memberId().isEmpty() ? Uuid.randomUuid().toString() : body.memberId();
     var request =
         new ConsumerRequest(
-            asked.groupId(),
+            body.groupId(),
             memberId,
-            asked.memberEpoch(),
+            body.memberEpoch(),
             new ConsumerMetadata(
-                JoinGroup.cut(call.client().id()),
+                JoinGroup.truncateName(call.client().id()),
                 JoinGroup.host(call.client()),
-                Optional.ofNullable(asked.instanceId()),
-                asked.rebalanceTimeoutMs(),
+                Optional.ofNullable(body.instanceId()),
+                body.rebalanceTimeoutMs(),
                 false),
-            Optional.ofNullable(asked.subscribedTopicNames()),
-            Optional.ofNullable(asked.subscribedTopicRegex()),
+            Optional.ofNullable(body.subscribedTopicNames()),
+            Optional.ofNullable(body.subscribedTopicRegex()),
             ConsumerRequest.ResolvedPattern.NONE,
-            Optional.ofNullable(asked.topicPartitions()).map(ConsumerGroupHeartbeat::owned));
-    var answer =
-        call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request);
-    if (answer instanceof ServiceResult.Rejected<?>(ServiceError refusal)) {
-      return refused(error(refusal), refusal.detail());
+            Optional.ofNullable(body.topicPartitions())
+                .map(ConsumerGroupHeartbeat::ownedPartitions));
+    var result =
+        call.services()
+            .groupMembership(call.permissions())
+            .heartbeat(call.broker().cluster(), request);
+    if (result instanceof ServiceResult.Rejected<?>(ServiceError failure)) {
+      return errorResponse(errorOf(failure), failure.detail());
     }
-    Optional<ConsumerHeartbeatResult> place = GroupErrors.value(answer);
-    if (place.isEmpty()) {
-      Errors error = GroupErrors.of(answer);
-      return refused(error, error.message());
+    Optional<ConsumerHeartbeatResult> heartbeat = GroupErrors.value(result);
+    if (heartbeat.isEmpty()) {
+      Errors error = GroupErrors.of(result);
+      return errorResponse(error, error.message());
     }
     return new Response.Ready(
         new ConsumerGroupHeartbeatResponse(
             new ConsumerGroupHeartbeatResponseData()
                 .setMemberId(memberId)
-                .setMemberEpoch(place.get().epoch())
+                .setMemberEpoch(heartbeat.get().epoch())
                 .setHeartbeatIntervalMs(ConsumerCoordinator.HEARTBEAT_INTERVAL_MS)
                 .setAssignment(
-                    place.get().assigned().map(ConsumerGroupHeartbeat::of).orElse(null))));
+                    heartbeat
+                        .get()
+                        .assigned()
+                        .map(ConsumerGroupHeartbeat::toAssignment)
+                        .orElse(null))));
   }
 
-  private static Errors error(ServiceError refusal) {
-    if (refusal.isInField(TopicPatterns.FIELD)) {
+  private static Errors errorOf(ServiceError failure) {
+    if (failure.isInField(TopicPatterns.FIELD)) {
       return Errors.INVALID_REGULAR_EXPRESSION;
     }
-    return refusal.code() == ErrorCode.FORBIDDEN && refusal.isInField("topic")
+    return failure.code() == ErrorCode.FORBIDDEN && failure.isInField("topic")
         ? Errors.TOPIC_AUTHORIZATION_FAILED
-        : GroupErrors.of(refusal.code());
+        : GroupErrors.of(failure.code());
   }
 
-  private static Set<TopicPartition> owned(
+  private static Set<TopicPartition> ownedPartitions(
       List<ConsumerGroupHeartbeatRequestData.TopicPartitions> topics) {
     Set<TopicPartition> owned = new HashSet<>();
     for (var topic : topics) {
       Uuid id = topic.topicId();
-      UUID known = new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
-      topic.partitions().forEach(partition -> owned.add(new TopicPartition(known, partition)));
+      UUID topicId = new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
+      topic.partitions().forEach(partition -> owned.add(new TopicPartition(topicId, partition)));
     }
     return owned;
   }
 
-  private static Assignment of(Set<TopicPartition> assigned) {
+  private static Assignment toAssignment(Set<TopicPartition> assigned) {
     Map<UUID, List<Integer>> byTopic = new TreeMap<>();
     assigned.forEach(
-        one -> byTopic.computeIfAbsent(one.topicId(), _ -> new ArrayList<>()).add(one.partition()));
+        partition ->
+            byTopic
+                .computeIfAbsent(partition.topicId(), _ -> new ArrayList<>())
+                .add(partition.partition()));
     List<TopicPartitions> topics = new ArrayList<>();
     byTopic.forEach(
         (id, partitions) ->
             topics.add(
-                new TopicPartitions().setTopicId(TopicNames.uuid(id)).setPartitions(partitions)));
+                new TopicPartitions()
+                    .setTopicId(TopicNames.toKafkaUuid(id))
+                    .setPartitions(partitions)));
     return new Assignment().setTopicPartitions(topics);
   }
 
-  private static Response refused(Errors error, String message) {
+  private static Response errorResponse(Errors error, String message) {
     return new Response.Ready(
         new ConsumerGroupHeartbeatResponse(
             new ConsumerGroupHeartbeatResponseData()

@@ -16,7 +16,10 @@ import org.apache.kafka.common.message.DeleteGroupsResponseData.DeletableGroupRe
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DeleteGroupsResponse;
 
-/** Deletes groups without active members, with their commits. Stateless. */
+/**
+ * Handles DeleteGroups, which deletes groups that have no active members, including their committed
+ * offsets. Stateless.
+ */
 final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
   @Override
   public Response handle(Call<DeleteGroupsRequestData> call) {
@@ -24,28 +27,30 @@ final class DeleteGroups implements Handler<DeleteGroupsRequestData> {
     call.body().groupsNames().stream()
         .distinct()
         .forEach(
-            name -> {
+            groupId -> {
               Errors error =
-                  GroupErrors.elsewhere(call.seat(), name).orElseGet(() -> delete(call, name));
-              results.add(new DeletableGroupResult().setGroupId(name).setErrorCode(error.code()));
+                  GroupErrors.checkCoordinator(call.broker(), groupId)
+                      .orElseGet(() -> delete(call, groupId));
+              results.add(
+                  new DeletableGroupResult().setGroupId(groupId).setErrorCode(error.code()));
             });
     return new Response.Ready(
         new DeleteGroupsResponse(new DeleteGroupsResponseData().setResults(results)));
   }
 
-  private static Errors delete(Call<DeleteGroupsRequestData> call, String name) {
-    ServingCluster cluster = call.seat().cluster();
-    Queues queues = call.useCases().queues(call.rights(), Action.OPERATE);
-    ServiceResult<Done> deleted =
-        cluster.view().queue(name).isPresent()
+  private static Errors delete(Call<DeleteGroupsRequestData> call, String groupId) {
+    ServingCluster cluster = call.broker().cluster();
+    Queues queues = call.services().queues(call.permissions(), Action.OPERATE);
+    ServiceResult<Done> result =
+        cluster.view().queue(groupId).isPresent()
             ? queues
-                .find(cluster, name)
-                .then(call.useCases().shareMembers()::requireNoMembers)
+                .find(cluster, groupId)
+                .then(call.services().shareMembers()::requireNoMembers)
                 .then(queues::delete)
-            : call.useCases().coordinatedGroups(call.rights()).delete(cluster, name);
-    return switch (deleted) {
+            : call.services().coordinatedGroups(call.permissions()).delete(cluster, groupId);
+    return switch (result) {
       case ServiceResult.Ok<Done> _ -> Errors.NONE;
-      case ServiceResult.Rejected<Done>(ServiceError refusal) -> GroupErrors.of(refusal.code());
+      case ServiceResult.Rejected<Done>(ServiceError error) -> GroupErrors.of(error.code());
     };
   }
 }

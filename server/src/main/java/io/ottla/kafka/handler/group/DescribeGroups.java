@@ -21,12 +21,15 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeGroupsResponse;
 
 /**
- * Describes groups with their members. Members that poll over HTTP look like Kafka's, so that tools
- * show their partitions. Stateless.
+ * Handles DescribeGroups. HTTP consumers are presented as Kafka group members, so that Kafka tools
+ * show their assignments. Stateless.
  */
 final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
-  /** The first version with an error for a group that does not exist. Older ones call it dead. */
-  private static final short NOT_FOUND = 6;
+  /**
+   * The first version that returns an error for an unknown group. Older versions only report it as
+   * Dead.
+   */
+  private static final short GROUP_NOT_FOUND_VERSION = 6;
 
   @Override
   public Response handle(Call<DescribeGroupsRequestData> call) {
@@ -36,37 +39,43 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
                 .setGroups(
                     call.body().groups().stream()
                         .distinct()
-                        .map(name -> describe(call, name))
+                        .map(groupId -> describe(call, groupId))
                         .toList())));
   }
 
-  private static DescribedGroup describe(Call<DescribeGroupsRequestData> call, String name) {
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), name);
-    if (elsewhere.isPresent()) {
-      return new DescribedGroup().setGroupId(name).setErrorCode(elsewhere.get().code());
+  private static DescribedGroup describe(Call<DescribeGroupsRequestData> call, String groupId) {
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), groupId);
+    if (coordinatorError.isPresent()) {
+      return new DescribedGroup().setGroupId(groupId).setErrorCode(coordinatorError.get().code());
     }
-    var answer =
-        call.useCases().coordinatedGroups(call.rights()).describe(call.seat().cluster(), name);
-    return switch (answer) {
+    var result =
+        call.services()
+            .coordinatedGroups(call.permissions())
+            .describe(call.broker().cluster(), groupId);
+    return switch (result) {
       case ServiceResult.Ok<CoordinatedGroup>(CoordinatedGroup group) ->
           describe(group)
               .setAuthorizedOperations(
                   GroupOperations.of(
-                      call.seat(), call.client(), name, call.body().includeAuthorizedOperations()));
-      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError refusal) -> {
-        boolean isDead = refusal.code() == ErrorCode.GROUP_NOT_FOUND && call.version() < NOT_FOUND;
-        Errors error = isDead ? Errors.NONE : GroupErrors.of(refusal.code());
+                      call.broker(),
+                      call.client(),
+                      groupId,
+                      call.body().includeAuthorizedOperations()));
+      case ServiceResult.Rejected<CoordinatedGroup>(ServiceError failure) -> {
+        boolean isDead =
+            failure.code() == ErrorCode.GROUP_NOT_FOUND && call.version() < GROUP_NOT_FOUND_VERSION;
+        Errors error = isDead ? Errors.NONE : GroupErrors.of(failure.code());
         yield new DescribedGroup()
-            .setGroupId(name)
+            .setGroupId(groupId)
             .setErrorCode(error.code())
-            .setErrorMessage(call.version() < NOT_FOUND ? null : refusal.detail())
+            .setErrorMessage(call.version() < GROUP_NOT_FOUND_VERSION ? null : failure.detail())
             .setGroupState("Dead");
       }
     };
   }
 
   private static DescribedGroup describe(CoordinatedGroup group) {
-    DescribedGroup described =
+    DescribedGroup description =
         new DescribedGroup()
             .setGroupId(group.persisted().name())
             .setGroupState(GroupStates.state(group))
@@ -75,41 +84,44 @@ final class DescribeGroups implements Handler<DescribeGroupsRequestData> {
         .classic()
         .map(
             classic ->
-                described
+                description
                     .setProtocolData(classic.protocolName())
-                    .setMembers(classic.members().stream().map(DescribeGroups::member).toList()))
+                    .setMembers(
+                        classic.members().stream().map(DescribeGroups::describeMember).toList()))
         .orElseGet(
             () ->
-                described
+                description
                     .setProtocolData("ottla")
                     .setMembers(
                         group.persisted().members().values().stream()
                             .filter(Member::active)
-                            .map(DescribeGroups::member)
+                            .map(DescribeGroups::describeMember)
                             .toList()));
   }
 
-  private static DescribedGroupMember member(ClassicDescription.DescribedMember member) {
+  private static DescribedGroupMember describeMember(ClassicDescription.DescribedMember member) {
     return new DescribedGroupMember()
         .setMemberId(member.memberId())
         .setGroupInstanceId(member.instanceId().orElse(null))
         .setClientId(member.clientId())
         .setClientHost(member.host())
-        .setMemberMetadata(ConsumerBytes.copy(member.metadata()))
-        .setMemberAssignment(ConsumerBytes.copy(member.assignment()));
+        .setMemberMetadata(ConsumerProtocolCodec.toArray(member.metadata()))
+        .setMemberAssignment(ConsumerProtocolCodec.toArray(member.assignment()));
   }
 
-  private static DescribedGroupMember member(Member member) {
+  private static DescribedGroupMember describeMember(Member member) {
     List<NamedTopicPartition> owned =
         member.owned().entrySet().stream()
-            .map(one -> new NamedTopicPartition(one.getValue().topic(), one.getKey().partition()))
+            .map(
+                entry ->
+                    new NamedTopicPartition(entry.getValue().topic(), entry.getKey().partition()))
             .toList();
     MemberClient client = MemberClient.of(member);
     return new DescribedGroupMember()
         .setMemberId(member.id())
         .setClientId(client.id().orElse("consumer-" + member.id()))
         .setClientHost(client.host())
-        .setMemberMetadata(ConsumerBytes.subscription(member.subscription().topics()))
-        .setMemberAssignment(ConsumerBytes.assignment(owned));
+        .setMemberMetadata(ConsumerProtocolCodec.encodeSubscription(member.subscription().topics()))
+        .setMemberAssignment(ConsumerProtocolCodec.encodeAssignment(owned));
   }
 }

@@ -4,11 +4,11 @@ import io.ottla.kafka.request.Api;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The rows of the table of APIs for consumer groups. */
+/** The consumer group APIs. */
 public final class GroupApis {
   private GroupApis() {}
 
-  /** Returns the rows. */
+  /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
         Api.of(ApiKeys.JOIN_GROUP, 0, 9, Api.MEDIUM, new JoinGroup()),

@@ -12,47 +12,47 @@ import java.util.Optional;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Kafka's error codes for requests of groups. Clients look for another coordinator after some of
- * them, join again after others, and give up after the rest.
+ * Maps group errors to Kafka errors. The choice of error determines whether a client rediscovers
+ * the coordinator, rejoins the group or fails.
  */
 public final class GroupErrors {
   private GroupErrors() {}
 
   /**
-   * Returns the error of a broker that does not coordinate the group; empty if this broker does.
-   * Clients then ask who does.
+   * Returns {@code NOT_COORDINATOR}, which makes clients rediscover the coordinator, or empty if
+   * this broker coordinates the group.
    */
-  public static Optional<Errors> elsewhere(ListenerBroker seat, String group) {
-    int dataGroup = GroupCoordinators.dataGroupOf(group, seat.cluster().coordinatorCount());
-    return seat.leads(dataGroup) ? Optional.empty() : Optional.of(Errors.NOT_COORDINATOR);
+  public static Optional<Errors> checkCoordinator(ListenerBroker broker, String group) {
+    int dataGroup = GroupCoordinators.dataGroupOf(group, broker.cluster().coordinatorCount());
+    return broker.isLeaderOf(dataGroup) ? Optional.empty() : Optional.of(Errors.NOT_COORDINATOR);
   }
 
-  /** Returns the error of an answer; {@code NONE} for a value. */
-  static <T> Errors of(ServiceResult<KafkaGroupReply<T>> answer) {
-    return switch (answer) {
-      case ServiceResult.Rejected<KafkaGroupReply<T>>(ServiceError refusal) -> of(refusal.code());
+  /** Returns the error of a service result, or {@code NONE} on success. */
+  static <T> Errors of(ServiceResult<KafkaGroupReply<T>> result) {
+    return switch (result) {
+      case ServiceResult.Rejected<KafkaGroupReply<T>>(ServiceError error) -> of(error.code());
       case ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply<T> reply) -> ofReply(reply);
     };
   }
 
-  /** Returns the error of a reply; {@code NONE} for a value. */
+  /** Returns the error of a coordinator reply, or {@code NONE} on success. */
   static <T> Errors ofReply(KafkaGroupReply<T> reply) {
     return switch (reply) {
       case KafkaGroupReply.Ready<T> _ -> Errors.NONE;
-      case KafkaGroupReply.Rejected<T>(KafkaGroupError refusal) -> of(refusal);
+      case KafkaGroupReply.Rejected<T>(KafkaGroupError error) -> of(error);
       case KafkaGroupReply.Waiting<T> _ ->
-          throw new IllegalStateException("a use case has to wait");
+          throw new IllegalStateException("the service returned a reply that is still pending");
     };
   }
 
-  /** Returns the value of an answer; empty for an error. */
-  static <T> Optional<T> value(ServiceResult<KafkaGroupReply<T>> answer) {
-    return answer instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply.Ready<T>(T value))
+  /** Returns the value of a result, or empty if it is an error. */
+  static <T> Optional<T> value(ServiceResult<KafkaGroupReply<T>> result) {
+    return result instanceof ServiceResult.Ok<KafkaGroupReply<T>>(KafkaGroupReply.Ready<T>(T value))
         ? Optional.of(value)
         : Optional.empty();
   }
 
-  /** Returns the error for the refusal of a use case. */
+  /** Maps a service error code to the Kafka error for group APIs. */
   public static Errors of(ErrorCode code) {
     return switch (code) {
       case INVALID_REQUEST -> Errors.INVALID_GROUP_ID;
@@ -63,9 +63,9 @@ public final class GroupErrors {
     };
   }
 
-  /** Returns the error for the refusal of a coordinator. */
-  static Errors of(KafkaGroupError refusal) {
-    return switch (refusal) {
+  /** Maps a group coordinator error to a Kafka error. */
+  static Errors of(KafkaGroupError error) {
+    return switch (error) {
       case MEMBER_ID_REQUIRED -> Errors.MEMBER_ID_REQUIRED;
       case UNKNOWN_MEMBER -> Errors.UNKNOWN_MEMBER_ID;
       case ILLEGAL_GENERATION -> Errors.ILLEGAL_GENERATION;
@@ -74,7 +74,7 @@ public final class GroupErrors {
       case INCONSISTENT_PROTOCOL -> Errors.INCONSISTENT_GROUP_PROTOCOL;
       case INVALID_SESSION_TIMEOUT -> Errors.INVALID_SESSION_TIMEOUT;
       case GROUP_FULL -> Errors.GROUP_MAX_SIZE_REACHED;
-      // After any error, clients say everything again.
+      // Any error makes the client resend its full state.
       case FULL_HEARTBEAT_REQUIRED -> Errors.COORDINATOR_LOAD_IN_PROGRESS;
       case FENCED_EPOCH -> Errors.FENCED_MEMBER_EPOCH;
       case STALE_EPOCH -> Errors.STALE_MEMBER_EPOCH;

@@ -4,17 +4,20 @@ import io.ottla.service.consumer.kafka.CoordinatedGroup;
 import io.ottla.state.group.classic.ClassicDescription;
 import io.ottla.state.group.model.GroupHeader;
 
-/** The states and kinds of groups, by the names that Kafka's tools know. Stateless. */
+/** Maps group states and types to their Kafka names. Stateless. */
 final class GroupStates {
-  /** The kind of group whose members join and sync. Tools see Ottla's own groups as such, too. */
+  /**
+   * The type of groups that use JoinGroup and SyncGroup. HTTP groups are also reported as this
+   * type.
+   */
   static final String CLASSIC = "classic";
 
-  /** The kind of group whose members only send heartbeats (KIP-848). */
+  /** The type of groups that use the heartbeat-based consumer protocol (KIP-848). */
   static final String CONSUMER = "consumer";
 
   private GroupStates() {}
 
-  /** Returns the kind of the group. */
+  /** Returns the group type, {@link #CLASSIC} or {@link #CONSUMER}. */
   static String type(CoordinatedGroup group) {
     return group
             .persisted()
@@ -37,8 +40,11 @@ final class GroupStates {
     };
   }
 
-  /** Returns the kind of the group's members; empty for a group that only has commits. */
+  /** Returns the protocol type, which is empty for a group that only stores committed offsets. */
   static String protocolType(CoordinatedGroup group) {
-    return group.classic().map(ClassicDescription::protocolType).orElse(ConsumerBytes.CONSUMER);
+    return group
+        .classic()
+        .map(ClassicDescription::protocolType)
+        .orElse(ConsumerProtocolCodec.PROTOCOL_TYPE);
   }
 }

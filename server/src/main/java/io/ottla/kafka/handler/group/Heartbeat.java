@@ -11,25 +11,31 @@ import org.apache.kafka.common.message.HeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.HeartbeatResponse;
 
-/** Keeps a member's session alive, and tells the member when to join again. Stateless. */
+/**
+ * Handles Heartbeat, which keeps a member's session alive and signals when it must rejoin.
+ * Stateless.
+ */
 final class Heartbeat implements Handler<HeartbeatRequestData> {
   @Override
   public Response handle(Call<HeartbeatRequestData> call) {
-    HeartbeatRequestData asked = call.body();
+    HeartbeatRequestData body = call.body();
     Errors error =
-        GroupErrors.elsewhere(call.seat(), asked.groupId()).orElseGet(() -> heartbeat(call));
+        GroupErrors.checkCoordinator(call.broker(), body.groupId())
+            .orElseGet(() -> heartbeat(call));
     return new Response.Ready(
         new HeartbeatResponse(new HeartbeatResponseData().setErrorCode(error.code())));
   }
 
   private static Errors heartbeat(Call<HeartbeatRequestData> call) {
-    HeartbeatRequestData asked = call.body();
+    HeartbeatRequestData body = call.body();
     var request =
         new ClassicRequest.Heartbeat(
-            asked.groupId(),
-            new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
-            asked.generationId());
+            body.groupId(),
+            new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId())),
+            body.generationId());
     return GroupErrors.of(
-        call.useCases().groupMembership(call.rights()).heartbeat(call.seat().cluster(), request));
+        call.services()
+            .groupMembership(call.permissions())
+            .heartbeat(call.broker().cluster(), request));
   }
 }

@@ -19,87 +19,91 @@ import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMe
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.JoinGroupResponse;
 
-/** Lets a client join a group. The answer comes when all members have joined. Stateless. */
+/** Handles JoinGroup. Blocks until all members have joined. Stateless. */
 final class JoinGroup implements Handler<JoinGroupRequestData> {
-  /** The first version whose clients can be given an id before they join. */
-  private static final short ID_FIRST = 4;
+  /** The first version in which a new member obtains its id before joining (KIP-394). */
+  private static final short MEMBER_ID_REQUIRED_VERSION = 4;
 
-  /** The first version in which the name of the protocol may be absent. */
-  private static final short NO_PROTOCOL = 7;
+  /** The first version in which the protocol name is nullable. */
+  private static final short NULLABLE_PROTOCOL_VERSION = 7;
 
-  /** The first version in which a leader can be told to leave the assignment as it is. */
-  private static final short SKIPS_ASSIGNMENT = 9;
+  /** The first version that can instruct the group leader to skip the assignment (KIP-814). */
+  private static final short SKIP_ASSIGNMENT_VERSION = 9;
 
-  /** The longest name of a client that is kept. */
-  private static final int MOST_NAME_CHARS = 249;
+  /** Maximum stored length of a client id. */
+  private static final int MAX_NAME_CHARS = 249;
 
   @Override
   public Response handle(Call<JoinGroupRequestData> call) throws InterruptedException {
-    JoinGroupRequestData asked = call.body();
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
-    if (elsewhere.isPresent()) {
+    JoinGroupRequestData body = call.body();
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
+    if (coordinatorError.isPresent()) {
       return new Response.Ready(
-          new JoinGroupResponse(refused(call, elsewhere.get(), asked.memberId()), call.version()));
+          new JoinGroupResponse(
+              errorResponse(call, coordinatorError.get(), body.memberId()), call.version()));
     }
-    ClassicRequest.Join request = request(call);
-    var answer =
-        call.useCases().groupMembership(call.rights()).join(call.seat().cluster(), request);
+    ClassicRequest.Join request = toJoinRequest(call);
+    var result =
+        call.services().groupMembership(call.permissions()).join(call.broker().cluster(), request);
     return new Response.Ready(
         new JoinGroupResponse(
-            GroupErrors.value(answer)
-                .map(joined -> joined(call, joined))
+            GroupErrors.value(result)
+                .map(joined -> successResponse(call, joined))
                 .orElseGet(
                     () -> {
-                      Errors error = GroupErrors.of(answer);
-                      boolean getsId = error == Errors.MEMBER_ID_REQUIRED;
-                      return refused(
-                          call, error, getsId ? request.newMemberId() : asked.memberId());
+                      Errors error = GroupErrors.of(result);
+                      boolean needsMemberId = error == Errors.MEMBER_ID_REQUIRED;
+                      return errorResponse(
+                          call, error, needsMemberId ? request.newMemberId() : body.memberId());
                     }),
             call.version()));
   }
 
-  private static ClassicRequest.Join request(Call<JoinGroupRequestData> call) {
-    JoinGroupRequestData asked = call.body();
-    Optional<String> instance = Optional.ofNullable(asked.groupInstanceId());
-    String client = cut(call.client().id());
+  private static ClassicRequest.Join toJoinRequest(Call<JoinGroupRequestData> call) {
+    JoinGroupRequestData body = call.body();
+    Optional<String> instanceId = Optional.ofNullable(body.groupInstanceId());
+    String clientId = truncateName(call.client().id());
     List<Protocol> protocols = new ArrayList<>();
-    for (var protocol : asked.protocols()) {
+    for (var protocol : body.protocols()) {
       protocols.add(
           new Protocol(
               protocol.name(),
               ByteBuffer.wrap(protocol.metadata()),
-              ConsumerBytes.topics(asked.protocolType(), protocol.metadata())));
+              ConsumerProtocolCodec.decodeTopics(body.protocolType(), protocol.metadata())));
     }
-    // Version 0 has one time for both.
-    int rebalanceMs =
-        asked.rebalanceTimeoutMs() < 0 ? asked.sessionTimeoutMs() : asked.rebalanceTimeoutMs();
+    // Version 0 has no rebalance timeout, and uses the session timeout instead.
+    int rebalanceTimeoutMs =
+        body.rebalanceTimeoutMs() < 0 ? body.sessionTimeoutMs() : body.rebalanceTimeoutMs();
     return new ClassicRequest.Join(
-        asked.groupId(),
-        new RequestingMember(asked.memberId(), instance),
-        cut(instance.orElse(client)) + "-" + UUID.randomUUID(),
-        call.version() >= ID_FIRST,
-        new JoiningClient(client, host(call.client()), asked.sessionTimeoutMs(), rebalanceMs),
-        asked.protocolType(),
+        body.groupId(),
+        new RequestingMember(body.memberId(), instanceId),
+        truncateName(instanceId.orElse(clientId)) + "-" + UUID.randomUUID(),
+        call.version() >= MEMBER_ID_REQUIRED_VERSION,
+        new JoiningClient(
+            clientId, host(call.client()), body.sessionTimeoutMs(), rebalanceTimeoutMs),
+        body.protocolType(),
         protocols);
   }
 
-  /** Returns a client's name, without the end of one that is too long. */
-  static String cut(String name) {
-    return name.length() <= MOST_NAME_CHARS ? name : name.substring(0, MOST_NAME_CHARS);
+  /** Truncates a client id or instance id to the maximum stored length. */
+  static String truncateName(String name) {
+    return name.length() <= MAX_NAME_CHARS ? name : name.substring(0, MAX_NAME_CHARS);
   }
 
-  /** Returns the address of a client as Kafka's tools show it. */
+  /** Formats the client's address as Kafka does. */
   static String host(io.ottla.kafka.request.Client client) {
     return "/" + client.address().getHostAddress();
   }
 
-  private static JoinGroupResponseData joined(Call<JoinGroupRequestData> call, JoinResult joined) {
+  private static JoinGroupResponseData successResponse(
+      Call<JoinGroupRequestData> call, JoinResult joined) {
     boolean isLeader = joined.leaderId().equals(joined.memberId());
-    boolean skips = joined.skipAssignment() && isLeader;
-    // An older leader that must leave the assignment as it is does not learn that it leads.
-    boolean isHidden = skips && call.version() < SKIPS_ASSIGNMENT;
+    boolean skipAssignment = joined.skipAssignment() && isLeader;
+    // Older versions have no skip flag, so keep the assignment by treating the leader as a
+    // follower.
+    boolean hideLeadership = skipAssignment && call.version() < SKIP_ASSIGNMENT_VERSION;
     List<JoinGroupResponseMember> members = new ArrayList<>();
-    if (!isHidden) {
+    if (!hideLeadership) {
       joined
           .members()
           .forEach(
@@ -108,23 +112,23 @@ final class JoinGroup implements Handler<JoinGroupRequestData> {
                       new JoinGroupResponseMember()
                           .setMemberId(peer.memberId())
                           .setGroupInstanceId(peer.instanceId().orElse(null))
-                          .setMetadata(ConsumerBytes.copy(peer.metadata()))));
+                          .setMetadata(ConsumerProtocolCodec.toArray(peer.metadata()))));
     }
     return new JoinGroupResponseData()
         .setGenerationId(joined.generation())
         .setProtocolType(joined.protocolType())
         .setProtocolName(joined.protocolName())
-        .setLeader(isHidden ? "" : joined.leaderId())
-        .setSkipAssignment(skips && !isHidden)
+        .setLeader(hideLeadership ? "" : joined.leaderId())
+        .setSkipAssignment(skipAssignment && !hideLeadership)
         .setMemberId(joined.memberId())
         .setMembers(members);
   }
 
-  private static JoinGroupResponseData refused(
+  private static JoinGroupResponseData errorResponse(
       Call<JoinGroupRequestData> call, Errors error, String memberId) {
     return new JoinGroupResponseData()
         .setErrorCode(error.code())
-        .setProtocolName(call.version() >= NO_PROTOCOL ? null : "")
+        .setProtocolName(call.version() >= NULLABLE_PROTOCOL_VERSION ? null : "")
         .setMemberId(memberId);
   }
 }

@@ -17,41 +17,41 @@ import org.apache.kafka.common.message.LeaveGroupResponseData.MemberResponse;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.LeaveGroupResponse;
 
-/** Removes members from their group, each with a result of its own. Stateless. */
+/** Handles LeaveGroup, with a separate result for each member. Stateless. */
 final class LeaveGroup implements Handler<LeaveGroupRequestData> {
-  /** The first version that names several members. */
-  private static final short BATCHED = 3;
+  /** The first version that can remove multiple members. */
+  private static final short BATCHED_VERSION = 3;
 
   @Override
   public Response handle(Call<LeaveGroupRequestData> call) {
-    LeaveGroupRequestData asked = call.body();
-    boolean isBatched = call.version() >= BATCHED;
+    LeaveGroupRequestData body = call.body();
+    boolean isBatched = call.version() >= BATCHED_VERSION;
     List<MemberIdentity> members =
-        isBatched ? asked.members() : List.of(new MemberIdentity().setMemberId(asked.memberId()));
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
-    if (elsewhere.isPresent()) {
+        isBatched ? body.members() : List.of(new MemberIdentity().setMemberId(body.memberId()));
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
+    if (coordinatorError.isPresent()) {
       return new Response.Ready(
           new LeaveGroupResponse(
-              new LeaveGroupResponseData().setErrorCode(elsewhere.get().code())));
+              new LeaveGroupResponseData().setErrorCode(coordinatorError.get().code())));
     }
     var request =
         new ClassicRequest.Leave(
-            asked.groupId(),
+            body.groupId(),
             members.stream()
                 .map(
                     m ->
                         new RequestingMember(
                             m.memberId(), Optional.ofNullable(m.groupInstanceId())))
                 .toList());
-    var answer =
-        call.useCases().groupMembership(call.rights()).leave(call.seat().cluster(), request);
-    Errors error = GroupErrors.of(answer);
+    var result =
+        call.services().groupMembership(call.permissions()).leave(call.broker().cluster(), request);
+    Errors error = GroupErrors.of(result);
     List<Optional<KafkaGroupError>> results =
-        GroupErrors.value(answer).map(LeaveResult::results).orElse(List.of());
+        GroupErrors.value(result).map(LeaveResult::results).orElse(List.of());
     if (!isBatched) {
-      Errors one = results.isEmpty() ? error : error(results.getFirst());
+      Errors memberError = results.isEmpty() ? error : errorOf(results.getFirst());
       return new Response.Ready(
-          new LeaveGroupResponse(new LeaveGroupResponseData().setErrorCode(one.code())));
+          new LeaveGroupResponse(new LeaveGroupResponseData().setErrorCode(memberError.code())));
     }
     List<MemberResponse> responses = new ArrayList<>();
     for (int i = 0; i < results.size(); i++) {
@@ -59,14 +59,14 @@ final class LeaveGroup implements Handler<LeaveGroupRequestData> {
           new MemberResponse()
               .setMemberId(members.get(i).memberId())
               .setGroupInstanceId(members.get(i).groupInstanceId())
-              .setErrorCode(error(results.get(i)).code()));
+              .setErrorCode(errorOf(results.get(i)).code()));
     }
     return new Response.Ready(
         new LeaveGroupResponse(
             new LeaveGroupResponseData().setErrorCode(error.code()).setMembers(responses)));
   }
 
-  private static Errors error(Optional<KafkaGroupError> result) {
+  private static Errors errorOf(Optional<KafkaGroupError> result) {
     return result.map(GroupErrors::of).orElse(Errors.NONE);
   }
 }

@@ -16,44 +16,48 @@ import org.apache.kafka.common.message.ListGroupsResponseData;
 import org.apache.kafka.common.message.ListGroupsResponseData.ListedGroup;
 import org.apache.kafka.common.requests.ListGroupsResponse;
 
-/** Lists the groups that this broker coordinates. Clients ask all brokers. Stateless. */
+/**
+ * Handles ListGroups for the groups that this broker coordinates. Clients query every broker.
+ * Stateless.
+ */
 final class ListGroups implements Handler<ListGroupsRequestData> {
   @Override
   public Response handle(Call<ListGroupsRequestData> call) {
-    List<ListedGroup> listed = new ArrayList<>();
-    for (DataGroup dataGroup : call.seat().cluster().dataGroups()) {
-      if (!call.seat().leads(dataGroup.number())) {
+    List<ListedGroup> listings = new ArrayList<>();
+    for (DataGroup dataGroup : call.broker().cluster().dataGroups()) {
+      if (!call.broker().isLeaderOf(dataGroup.number())) {
         continue;
       }
-      switch (call.useCases()
-          .coordinatedGroups(call.rights())
-          .list(call.seat().cluster(), dataGroup.number())) {
-        case ServiceResult.Rejected<List<CoordinatedGroup>>(ServiceError refusal) -> {
+      switch (call.services()
+          .coordinatedGroups(call.permissions())
+          .list(call.broker().cluster(), dataGroup.number())) {
+        case ServiceResult.Rejected<List<CoordinatedGroup>>(ServiceError error) -> {
           return new Response.Ready(
               new ListGroupsResponse(
-                  new ListGroupsResponseData()
-                      .setErrorCode(GroupErrors.of(refusal.code()).code())));
+                  new ListGroupsResponseData().setErrorCode(GroupErrors.of(error.code()).code())));
         }
         case ServiceResult.Ok<List<CoordinatedGroup>>(List<CoordinatedGroup> groups) ->
-            groups.stream().map(ListGroups::listed).forEach(listed::add);
+            groups.stream().map(ListGroups::toListing).forEach(listings::add);
       }
     }
     for (ServedQueue queue :
-        call.useCases().queues(call.rights(), Action.DESCRIBE).listCached(call.seat().cluster())) {
-      if (GroupErrors.elsewhere(call.seat(), queue.queue().name()).isEmpty()) {
+        call.services()
+            .queues(call.permissions(), Action.DESCRIBE)
+            .listCached(call.broker().cluster())) {
+      if (GroupErrors.checkCoordinator(call.broker(), queue.queue().name()).isEmpty()) {
         String state =
-            call.useCases().shareMembers().membersOf(queue).isEmpty() ? "Empty" : "Stable";
+            call.services().shareMembers().membersOf(queue).isEmpty() ? "Empty" : "Stable";
         ListedGroup group = new ListedGroup().setProtocolType("share").setGroupType("share");
-        listed.add(group.setGroupId(queue.queue().name()).setGroupState(state));
+        listings.add(group.setGroupId(queue.queue().name()).setGroupState(state));
       }
     }
-    listed.removeIf(one -> !matches(call.body().statesFilter(), one.groupState()));
-    listed.removeIf(one -> !matches(call.body().typesFilter(), one.groupType()));
+    listings.removeIf(listing -> !matches(call.body().statesFilter(), listing.groupState()));
+    listings.removeIf(listing -> !matches(call.body().typesFilter(), listing.groupType()));
     return new Response.Ready(
-        new ListGroupsResponse(new ListGroupsResponseData().setGroups(listed)));
+        new ListGroupsResponse(new ListGroupsResponseData().setGroups(listings)));
   }
 
-  private static ListedGroup listed(CoordinatedGroup group) {
+  private static ListedGroup toListing(CoordinatedGroup group) {
     return new ListedGroup()
         .setGroupId(group.persisted().name())
         .setProtocolType(GroupStates.protocolType(group))
@@ -61,7 +65,7 @@ final class ListGroups implements Handler<ListGroupsRequestData> {
         .setGroupType(GroupStates.type(group));
   }
 
-  private static boolean matches(List<String> wanted, String value) {
-    return wanted.isEmpty() || wanted.stream().anyMatch(value::equalsIgnoreCase);
+  private static boolean matches(List<String> filter, String value) {
+    return filter.isEmpty() || filter.stream().anyMatch(value::equalsIgnoreCase);
   }
 }

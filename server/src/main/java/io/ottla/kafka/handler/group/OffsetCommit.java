@@ -22,24 +22,24 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetCommitResponse;
 
-/** Commits offsets of a member, or of a client that is alone. Stateless. */
+/** Handles OffsetCommit for group members and standalone consumers. Stateless. */
 final class OffsetCommit implements Handler<OffsetCommitRequestData> {
-  /** The first version that tells an unknown group from a former generation. */
-  private static final short UNKNOWN_GROUP = 9;
+  /** The first version that distinguishes an unknown group from a stale generation. */
+  private static final short GROUP_NOT_FOUND_VERSION = 9;
 
-  /** The first version that has ids of topics in the place of their names. */
-  static final short TOPIC_IDS = 10;
+  /** The first version that identifies topics by id instead of by name. */
+  static final short TOPIC_ID_VERSION = 10;
 
   @Override
   public Response handle(Call<OffsetCommitRequestData> call) {
-    OffsetCommitRequestData asked = call.body();
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
-    if (elsewhere.isPresent()) {
-      return answer(asked, _ -> elsewhere.get());
+    OffsetCommitRequestData body = call.body();
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
+    if (coordinatorError.isPresent()) {
+      return buildResponse(body, _ -> coordinatorError.get());
     }
-    TopicNames names = new TopicNames(call.seat().cluster(), call.version() >= TOPIC_IDS);
+    TopicNames names = new TopicNames(call.broker().cluster(), call.version() >= TOPIC_ID_VERSION);
     List<KafkaCommit> commits = new ArrayList<>();
-    for (var topic : asked.topics()) {
+    for (var topic : body.topics()) {
       String name = names.name(topic.name(), topic.topicId());
       for (var partition : topic.partitions()) {
         String metadata = partition.committedMetadata();
@@ -51,29 +51,35 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
                 metadata == null ? "" : metadata));
       }
     }
-    var caller =
-        new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId()));
+    var member = new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId()));
     var request =
-        new KafkaCommitRequest(asked.groupId(), caller, asked.generationIdOrMemberEpoch(), commits);
-    return switch (call.useCases().groupOffsets(call.rights()).commit(names.cluster(), request)) {
-      case ServiceResult.Rejected<CommitOutcome>(ServiceError refusal) ->
-          answer(asked, _ -> GroupErrors.of(refusal.code()));
+        new KafkaCommitRequest(body.groupId(), member, body.generationIdOrMemberEpoch(), commits);
+    return switch (call.services()
+        .groupOffsets(call.permissions())
+        .commit(names.cluster(), request)) {
+      case ServiceResult.Rejected<CommitOutcome>(ServiceError failure) ->
+          buildResponse(body, _ -> GroupErrors.of(failure.code()));
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) -> {
         Errors error = GroupErrors.ofReply(outcome.reply());
-        boolean isOld = error == Errors.GROUP_ID_NOT_FOUND && call.version() < UNKNOWN_GROUP;
-        Errors all = isOld ? Errors.ILLEGAL_GENERATION : error;
-        yield answer(
-            asked, i -> all == Errors.NONE ? of(outcome.errors().get(i), names.byId()) : all);
+        boolean useLegacyError =
+            error == Errors.GROUP_ID_NOT_FOUND && call.version() < GROUP_NOT_FOUND_VERSION;
+        Errors groupError = useLegacyError ? Errors.ILLEGAL_GENERATION : error;
+        yield buildResponse(
+            body,
+            i ->
+                groupError == Errors.NONE
+                    ? partitionError(outcome.errors().get(i), names.byId())
+                    : groupError);
       }
     };
   }
 
-  /** Returns the error for one offset that was not committed. */
-  static Errors of(Optional<ErrorCode> refusal, boolean byId) {
-    if (refusal.isEmpty()) {
+  /** Returns the Kafka error for one partition, or {@code NONE} if it succeeded. */
+  static Errors partitionError(Optional<ErrorCode> error, boolean byId) {
+    if (error.isEmpty()) {
       return Errors.NONE;
     }
-    return switch (refusal.get()) {
+    return switch (error.get()) {
       case FORBIDDEN -> Errors.TOPIC_AUTHORIZATION_FAILED;
       case INVALID_REQUEST -> Errors.OFFSET_METADATA_TOO_LARGE;
       case GROUP_ACTIVE -> Errors.GROUP_SUBSCRIBED_TO_TOPIC;
@@ -82,11 +88,13 @@ final class OffsetCommit implements Handler<OffsetCommitRequestData> {
     };
   }
 
-  /** Answers every partition of the request, whose errors are given by their places in it. */
-  private static Response answer(OffsetCommitRequestData asked, IntFunction<Errors> errors) {
+  /**
+   * Builds the response. {@code errors} maps each partition's position in the request to its error.
+   */
+  private static Response buildResponse(OffsetCommitRequestData body, IntFunction<Errors> errors) {
     List<OffsetCommitResponseTopic> topics = new ArrayList<>();
     int i = 0;
-    for (var topic : asked.topics()) {
+    for (var topic : body.topics()) {
       List<OffsetCommitResponsePartition> partitions = new ArrayList<>();
       for (var partition : topic.partitions()) {
         partitions.add(

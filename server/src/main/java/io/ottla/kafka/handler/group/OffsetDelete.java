@@ -18,48 +18,54 @@ import org.apache.kafka.common.message.OffsetDeleteResponseData.OffsetDeleteResp
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetDeleteResponse;
 
-/** Removes commits in topics that no active member of the group reads. Stateless. */
+/**
+ * Handles OffsetDelete, which deletes committed offsets for topics that no active member subscribes
+ * to. Stateless.
+ */
 final class OffsetDelete implements Handler<OffsetDeleteRequestData> {
   @Override
   public Response handle(Call<OffsetDeleteRequestData> call) {
-    OffsetDeleteRequestData asked = call.body();
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
-    if (elsewhere.isPresent()) {
+    OffsetDeleteRequestData request = call.body();
+    Optional<Errors> coordinatorError =
+        GroupErrors.checkCoordinator(call.broker(), request.groupId());
+    if (coordinatorError.isPresent()) {
       return new Response.Ready(
           new OffsetDeleteResponse(
-              new OffsetDeleteResponseData().setErrorCode(elsewhere.get().code())));
+              new OffsetDeleteResponseData().setErrorCode(coordinatorError.get().code())));
     }
     List<NamedTopicPartition> partitions = new ArrayList<>();
-    for (var topic : asked.topics()) {
+    for (var topic : request.topics()) {
       topic
           .partitions()
           .forEach(
-              one -> partitions.add(new NamedTopicPartition(topic.name(), one.partitionIndex())));
+              partition ->
+                  partitions.add(
+                      new NamedTopicPartition(topic.name(), partition.partitionIndex())));
     }
-    var answer =
-        call.useCases()
-            .groupOffsets(call.rights())
-            .deleteOffsets(call.seat().cluster(), asked.groupId(), partitions);
+    var result =
+        call.services()
+            .groupOffsets(call.permissions())
+            .deleteOffsets(call.broker().cluster(), request.groupId(), partitions);
     return new Response.Ready(
         new OffsetDeleteResponse(
-            GroupErrors.value(answer)
-                .map(refusals -> answer(asked, refusals.iterator()))
+            GroupErrors.value(result)
+                .map(errors -> buildResponse(request, errors.iterator()))
                 .orElseGet(
                     () ->
                         new OffsetDeleteResponseData()
-                            .setErrorCode(GroupErrors.of(answer).code()))));
+                            .setErrorCode(GroupErrors.of(result).code()))));
   }
 
-  private static OffsetDeleteResponseData answer(
-      OffsetDeleteRequestData asked, Iterator<Optional<ErrorCode>> refusals) {
+  private static OffsetDeleteResponseData buildResponse(
+      OffsetDeleteRequestData request, Iterator<Optional<ErrorCode>> errors) {
     var topics = new OffsetDeleteResponseTopicCollection();
-    for (var topic : asked.topics()) {
+    for (var topic : request.topics()) {
       var partitions = new OffsetDeleteResponsePartitionCollection();
       for (var partition : topic.partitions()) {
         partitions.add(
             new OffsetDeleteResponsePartition()
                 .setPartitionIndex(partition.partitionIndex())
-                .setErrorCode(OffsetCommit.of(refusals.next(), false).code()));
+                .setErrorCode(OffsetCommit.partitionError(errors.next(), false).code()));
       }
       topics.add(new OffsetDeleteResponseTopic().setName(topic.name()).setPartitions(partitions));
     }

@@ -30,31 +30,34 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.OffsetFetchResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Returns the commits of groups. A partition without a commit has the offset -1. Stateless. */
+/**
+ * Handles OffsetFetch. A partition without a committed offset is reported with offset -1.
+ * Stateless.
+ */
 final class OffsetFetch implements Handler<OffsetFetchRequestData> {
-  /** The first version that asks for several groups. */
-  private static final short BATCHED = 8;
+  /** The first version that can query multiple groups. */
+  private static final short BATCHED_VERSION = 8;
 
-  /** The first version that has an error for a whole group. */
-  private static final short GROUP_ERROR = 2;
+  /** The first version with a group-level error code. */
+  private static final short GROUP_ERROR_VERSION = 2;
 
   private static final long NO_OFFSET = -1;
 
   @Override
   public Response handle(Call<OffsetFetchRequestData> call) {
-    OffsetFetchRequestData asked = call.body();
-    if (call.version() >= BATCHED) {
+    OffsetFetchRequestData request = call.body();
+    if (call.version() >= BATCHED_VERSION) {
       return new Response.Ready(
           new OffsetFetchResponse(
               new OffsetFetchResponseData()
-                  .setGroups(asked.groups().stream().map(group -> fetch(call, group)).toList()),
+                  .setGroups(request.groups().stream().map(group -> fetch(call, group)).toList()),
               call.version()));
     }
-    OffsetFetchRequestGroup group = new OffsetFetchRequestGroup().setGroupId(asked.groupId());
-    if (asked.topics() == null) {
+    OffsetFetchRequestGroup group = new OffsetFetchRequestGroup().setGroupId(request.groupId());
+    if (request.topics() == null) {
       group.setTopics(null);
     } else {
-      asked
+      request
           .topics()
           .forEach(
               topic ->
@@ -66,104 +69,114 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
                               .setPartitionIndexes(topic.partitionIndexes())));
     }
     return new Response.Ready(
-        new OffsetFetchResponse(old(call.version(), group, fetch(call, group)), call.version()));
+        new OffsetFetchResponse(
+            toLegacyResponse(call.version(), group, fetch(call, group)), call.version()));
   }
 
   private static OffsetFetchResponseGroup fetch(
       Call<OffsetFetchRequestData> call, OffsetFetchRequestGroup group) {
-    var answer = new OffsetFetchResponseGroup().setGroupId(group.groupId());
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), group.groupId());
-    if (elsewhere.isPresent()) {
-      return answer.setErrorCode(elsewhere.get().code());
+    var response = new OffsetFetchResponseGroup().setGroupId(group.groupId());
+    Optional<Errors> coordinatorError =
+        GroupErrors.checkCoordinator(call.broker(), group.groupId());
+    if (coordinatorError.isPresent()) {
+      return response.setErrorCode(coordinatorError.get().code());
     }
     TopicNames names =
-        new TopicNames(call.seat().cluster(), call.version() >= OffsetCommit.TOPIC_IDS);
-    GroupOffsets offsets = call.useCases().groupOffsets(call.rights());
-    Predicate<String> isShown =
+        new TopicNames(call.broker().cluster(), call.version() >= OffsetCommit.TOPIC_ID_VERSION);
+    GroupOffsets offsets = call.services().groupOffsets(call.permissions());
+    Predicate<String> isAuthorized =
         topic -> offsets.canDescribe(names.cluster(), group.groupId(), topic);
     Optional<Set<NamedTopicPartition>> unstable =
         call.body().requireStable()
             ? offsets.unstablePartitions(names.cluster(), group.groupId())
             : Optional.of(Set.of());
     if (unstable.isEmpty()) {
-      return answer.setErrorCode(Errors.NOT_COORDINATOR.code());
+      return response.setErrorCode(Errors.NOT_COORDINATOR.code());
     }
     return switch (offsets.fetch(names.cluster(), group.groupId())) {
       case ServiceResult.Rejected<SortedMap<NamedTopicPartition, CommittedOffset>>(
-              ServiceError refusal) ->
-          answer.setErrorCode(GroupErrors.of(refusal.code()).code());
-      case ServiceResult.Ok<SortedMap<NamedTopicPartition, CommittedOffset>>(var known) ->
-          answer.setTopics(
-              marked(
+              ServiceError error) ->
+          response.setErrorCode(GroupErrors.of(error.code()).code());
+      case ServiceResult.Ok<SortedMap<NamedTopicPartition, CommittedOffset>>(var committed) ->
+          response.setTopics(
+              markUnstable(
                   group.topics() == null
-                      ? all(known, names)
-                      : some(group.topics(), known, names, isShown),
+                      ? allOffsets(committed, names)
+                      : requestedOffsets(group.topics(), committed, names, isAuthorized),
                   unstable.get(),
                   names));
     };
   }
 
-  /** Has the client ask again for partitions whose commits an open transaction may still change. */
-  private static List<OffsetFetchResponseTopics> marked(
+  /**
+   * Sets a retriable error on partitions that have an offset commit pending in an open transaction.
+   */
+  private static List<OffsetFetchResponseTopics> markUnstable(
       List<OffsetFetchResponseTopics> topics, Set<NamedTopicPartition> unstable, TopicNames names) {
     for (OffsetFetchResponseTopics topic :
         unstable.isEmpty() ? List.<OffsetFetchResponseTopics>of() : topics) {
       String name = names.name(topic.name(), topic.topicId());
       topic.partitions().stream()
           .filter(
-              one ->
-                  one.errorCode() == Errors.NONE.code()
-                      && unstable.contains(new NamedTopicPartition(name, one.partitionIndex())))
+              partition ->
+                  partition.errorCode() == Errors.NONE.code()
+                      && unstable.contains(
+                          new NamedTopicPartition(name, partition.partitionIndex())))
           .forEach(
-              one ->
-                  one.setCommittedOffset(NO_OFFSET)
+              partition ->
+                  partition
+                      .setCommittedOffset(NO_OFFSET)
                       .setErrorCode(Errors.UNSTABLE_OFFSET_COMMIT.code()));
     }
     return topics;
   }
 
-  private static List<OffsetFetchResponseTopics> all(
-      SortedMap<NamedTopicPartition, CommittedOffset> known, TopicNames names) {
+  private static List<OffsetFetchResponseTopics> allOffsets(
+      SortedMap<NamedTopicPartition, CommittedOffset> committed, TopicNames names) {
     Map<String, List<OffsetFetchResponsePartitions>> byTopic = new LinkedHashMap<>();
-    known.forEach(
+    committed.forEach(
         (partition, offset) ->
             byTopic
                 .computeIfAbsent(partition.topic(), _ -> new ArrayList<>())
-                .add(partition(partition.partition(), offset)));
+                .add(partitionResponse(partition.partition(), offset)));
     List<OffsetFetchResponseTopics> topics = new ArrayList<>();
-    byTopic.forEach((name, partitions) -> topics.add(topic(name, names.id(name), partitions)));
+    byTopic.forEach(
+        (name, partitions) -> topics.add(topicResponse(name, names.id(name), partitions)));
     return topics;
   }
 
-  private static List<OffsetFetchResponseTopics> some(
-      List<OffsetFetchRequestTopics> wanted,
-      SortedMap<NamedTopicPartition, CommittedOffset> known,
+  private static List<OffsetFetchResponseTopics> requestedOffsets(
+      List<OffsetFetchRequestTopics> requested,
+      SortedMap<NamedTopicPartition, CommittedOffset> committed,
       TopicNames names,
-      Predicate<String> isShown) {
-    return wanted.stream()
+      Predicate<String> isAuthorized) {
+    return requested.stream()
         .map(
             topic -> {
               String name = names.name(topic.name(), topic.topicId());
               boolean isUnknown = names.byId() && name.equals(TopicNames.UNKNOWN);
-              Errors ofKnown = isShown.test(name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
-              Errors error = isUnknown ? Errors.UNKNOWN_TOPIC_ID : ofKnown;
-              return topic(
+              Errors authorizationError =
+                  isAuthorized.test(name) ? Errors.NONE : Errors.TOPIC_AUTHORIZATION_FAILED;
+              Errors error = isUnknown ? Errors.UNKNOWN_TOPIC_ID : authorizationError;
+              return topicResponse(
                   topic.name(),
                   topic.topicId(),
                   topic.partitionIndexes().stream()
-                      .map(i -> partition(i, known.get(new NamedTopicPartition(name, i))))
+                      .map(
+                          i ->
+                              partitionResponse(i, committed.get(new NamedTopicPartition(name, i))))
                       .map(partition -> partition.setErrorCode(error.code()))
                       .toList());
             })
         .toList();
   }
 
-  private static OffsetFetchResponseTopics topic(
+  private static OffsetFetchResponseTopics topicResponse(
       String name, Uuid id, List<OffsetFetchResponsePartitions> partitions) {
     return new OffsetFetchResponseTopics().setName(name).setTopicId(id).setPartitions(partitions);
   }
 
-  private static OffsetFetchResponsePartitions partition(
+  private static OffsetFetchResponsePartitions partitionResponse(
       int partition, @Nullable CommittedOffset offset) {
     return new OffsetFetchResponsePartitions()
         .setPartitionIndex(partition)
@@ -172,36 +185,41 @@ final class OffsetFetch implements Handler<OffsetFetchRequestData> {
         .setMetadata(offset == null ? "" : offset.metadata());
   }
 
-  /** Returns the answer for one group as older clients know it. */
-  private static OffsetFetchResponseData old(
-      short version, OffsetFetchRequestGroup asked, OffsetFetchResponseGroup found) {
-    OffsetFetchResponseData answer = new OffsetFetchResponseData().setErrorCode(found.errorCode());
-    List<OffsetFetchResponseTopics> topics = found.topics();
-    if (found.errorCode() != Errors.NONE.code() && version < GROUP_ERROR) {
-      answer.setErrorCode(Errors.NONE.code());
+  /** Converts a group's result to the single-group format used before version 8. */
+  private static OffsetFetchResponseData toLegacyResponse(
+      short version, OffsetFetchRequestGroup request, OffsetFetchResponseGroup result) {
+    OffsetFetchResponseData response =
+        new OffsetFetchResponseData().setErrorCode(result.errorCode());
+    List<OffsetFetchResponseTopics> topics = result.topics();
+    if (result.errorCode() != Errors.NONE.code() && version < GROUP_ERROR_VERSION) {
+      response.setErrorCode(Errors.NONE.code());
       topics =
-          asked.topics().stream()
+          request.topics().stream()
               .map(
                   topic ->
-                      topic(
+                      topicResponse(
                           topic.name(),
                           Uuid.ZERO_UUID,
                           topic.partitionIndexes().stream()
-                              .map(i -> partition(i, null).setErrorCode(found.errorCode()))
+                              .map(i -> partitionResponse(i, null).setErrorCode(result.errorCode()))
                               .toList()))
               .toList();
     }
-    return answer.setTopics(
+    return response.setTopics(
         topics.stream()
             .map(
                 topic ->
                     new OffsetFetchResponseTopic()
                         .setName(topic.name())
-                        .setPartitions(topic.partitions().stream().map(OffsetFetch::old).toList()))
+                        .setPartitions(
+                            topic.partitions().stream()
+                                .map(OffsetFetch::toLegacyPartition)
+                                .toList()))
             .toList());
   }
 
-  private static OffsetFetchResponsePartition old(OffsetFetchResponsePartitions partition) {
+  private static OffsetFetchResponsePartition toLegacyPartition(
+      OffsetFetchResponsePartitions partition) {
     return new OffsetFetchResponsePartition()
         .setPartitionIndex(partition.partitionIndex())
         .setCommittedOffset(partition.committedOffset())

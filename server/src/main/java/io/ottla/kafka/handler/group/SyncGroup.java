@@ -17,55 +17,58 @@ import org.apache.kafka.common.message.SyncGroupResponseData;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.SyncGroupResponse;
 
-/** Gives a member its assignment, as soon as the leader of the group has made it. Stateless. */
+/**
+ * Handles SyncGroup. Blocks until the group leader has provided the member's assignment. Stateless.
+ */
 final class SyncGroup implements Handler<SyncGroupRequestData> {
   @Override
   public Response handle(Call<SyncGroupRequestData> call) throws InterruptedException {
-    SyncGroupRequestData asked = call.body();
-    Optional<Errors> elsewhere = GroupErrors.elsewhere(call.seat(), asked.groupId());
-    if (elsewhere.isPresent()) {
+    SyncGroupRequestData body = call.body();
+    Optional<Errors> coordinatorError = GroupErrors.checkCoordinator(call.broker(), body.groupId());
+    if (coordinatorError.isPresent()) {
       return new Response.Ready(
-          new SyncGroupResponse(new SyncGroupResponseData().setErrorCode(elsewhere.get().code())));
+          new SyncGroupResponse(
+              new SyncGroupResponseData().setErrorCode(coordinatorError.get().code())));
     }
     Map<String, Assignment> assignments = new HashMap<>();
-    asked
-        .assignments()
+    body.assignments()
         .forEach(
-            one ->
+            entry ->
                 assignments.put(
-                    one.memberId(),
+                    entry.memberId(),
                     new Assignment(
-                        ByteBuffer.wrap(one.assignment()),
-                        ConsumerBytes.partitions(one.assignment()))));
+                        ByteBuffer.wrap(entry.assignment()),
+                        ConsumerProtocolCodec.decodePartitions(entry.assignment()))));
     var request =
         new ClassicRequest.Sync(
-            asked.groupId(),
-            new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
-            asked.generationId(),
-            Optional.ofNullable(asked.protocolType()),
-            Optional.ofNullable(asked.protocolName()),
+            body.groupId(),
+            new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId())),
+            body.generationId(),
+            Optional.ofNullable(body.protocolType()),
+            Optional.ofNullable(body.protocolName()),
             assignments);
-    var answer =
-        call.useCases().groupMembership(call.rights()).sync(call.seat().cluster(), request);
+    var result =
+        call.services().groupMembership(call.permissions()).sync(call.broker().cluster(), request);
     return new Response.Ready(
         new SyncGroupResponse(
-            GroupErrors.value(answer)
-                .map(SyncGroup::synced)
+            GroupErrors.value(result)
+                .map(SyncGroup::successResponse)
                 .orElseGet(
                     () ->
-                        new SyncGroupResponseData().setErrorCode(GroupErrors.of(answer).code()))));
+                        new SyncGroupResponseData().setErrorCode(GroupErrors.of(result).code()))));
   }
 
-  private static SyncGroupResponseData synced(SyncResult synced) {
-    // Some clients cannot read an assignment of no bytes, which a member without partitions has.
-    boolean isAbsent =
-        !synced.assignment().hasRemaining() && synced.protocolType().equals(ConsumerBytes.CONSUMER);
+  private static SyncGroupResponseData successResponse(SyncResult synced) {
+    // A member without partitions has a zero-length assignment, which some clients cannot parse.
+    boolean isEmpty =
+        !synced.assignment().hasRemaining()
+            && synced.protocolType().equals(ConsumerProtocolCodec.PROTOCOL_TYPE);
     return new SyncGroupResponseData()
         .setProtocolType(synced.protocolType())
         .setProtocolName(synced.protocolName())
         .setAssignment(
-            isAbsent
-                ? ConsumerBytes.assignment(List.of())
-                : ConsumerBytes.copy(synced.assignment()));
+            isEmpty
+                ? ConsumerProtocolCodec.encodeAssignment(List.of())
+                : ConsumerProtocolCodec.toArray(synced.assignment()));
   }
 }

@@ -5,12 +5,16 @@ import io.ottla.state.metadata.Topic;
 import java.util.UUID;
 import org.apache.kafka.common.Uuid;
 
-/** The names and ids of a cluster's topics. Newer clients use ids. Immutable. */
+/**
+ * Translates between a cluster's topic names and topic ids. Immutable.
+ *
+ * @param byId whether the request version identifies topics by id
+ */
 record TopicNames(ServingCluster cluster, boolean byId) {
-  /** A name that no topic has. */
+  /** Placeholder name for an unknown topic id. It is not a valid topic name. */
   static final String UNKNOWN = "";
 
-  /** Returns the name of a topic that a client gives by name or by id. */
+  /** Resolves a topic in a request to its name, or to {@link #UNKNOWN} if its id does not exist. */
   String name(String name, Uuid id) {
     if (!byId) {
       return name;
@@ -22,19 +26,20 @@ record TopicNames(ServingCluster cluster, boolean byId) {
         .orElse(UNKNOWN);
   }
 
-  /** Returns an id as Kafka's messages have it. */
-  static Uuid uuid(UUID id) {
+  static Uuid toKafkaUuid(UUID id) {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  /** Returns the id of a topic; zero if there is none, or if the client uses names. */
+  /**
+   * Returns a topic's id, or the zero UUID if the topic does not exist or the request uses names.
+   */
   Uuid id(String name) {
     return byId
         ? cluster
             .view()
             .topic(name)
             .map(topic -> topic.id())
-            .map(TopicNames::uuid)
+            .map(TopicNames::toKafkaUuid)
             .orElse(Uuid.ZERO_UUID)
         : Uuid.ZERO_UUID;
   }

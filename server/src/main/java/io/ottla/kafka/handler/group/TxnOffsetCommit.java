@@ -29,18 +29,21 @@ import org.apache.kafka.common.message.TxnOffsetCommitResponseData.TxnOffsetComm
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
 
-/** Makes commits of a group a part of a producer's transaction. Stateless. */
+/**
+ * Handles TxnOffsetCommit, which adds a group's offset commits to a producer's transaction.
+ * Stateless.
+ */
 final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
-  /** The first version that may begin a transaction (KIP-890). */
-  private static final short BEGINS = 5;
+  /** The first version that can begin a transaction implicitly (KIP-890). */
+  private static final short IMPLICIT_BEGIN_VERSION = 5;
 
   @Override
   public Response handle(Call<TxnOffsetCommitRequestData> call) {
-    var answer = new TxnOffsetCommitResponseData();
+    var response = new TxnOffsetCommitResponseData();
     List<KafkaCommit> commits = new ArrayList<>();
     List<TxnOffsetCommitResponsePartition> results = new ArrayList<>();
     for (var topic : call.body().topics()) {
-      answer.topics().add(new TxnOffsetCommitResponseTopic().setName(topic.name()));
+      response.topics().add(new TxnOffsetCommitResponseTopic().setName(topic.name()));
       for (var partition : topic.partitions()) {
         commits.add(
             new KafkaCommit(
@@ -50,59 +53,60 @@ final class TxnOffsetCommit implements Handler<TxnOffsetCommitRequestData> {
                 Objects.requireNonNullElse(partition.committedMetadata(), "")));
         results.add(
             new TxnOffsetCommitResponsePartition().setPartitionIndex(partition.partitionIndex()));
-        answer.topics().getLast().partitions().add(results.getLast());
+        response.topics().getLast().partitions().add(results.getLast());
       }
     }
     IntFunction<Errors> errors =
-        GroupErrors.elsewhere(call.seat(), call.body().groupId()).isPresent()
+        GroupErrors.checkCoordinator(call.broker(), call.body().groupId()).isPresent()
             ? _ -> Errors.NOT_COORDINATOR
-            : hold(call, commits);
+            : stageOffsets(call, commits);
     for (int i = 0; i < results.size(); i++) {
       results.get(i).setErrorCode(errors.apply(i).code());
     }
-    return new Response.Ready(new TxnOffsetCommitResponse(answer));
+    return new Response.Ready(new TxnOffsetCommitResponse(response));
   }
 
-  private static IntFunction<Errors> hold(
+  private static IntFunction<Errors> stageOffsets(
       Call<TxnOffsetCommitRequestData> call, List<KafkaCommit> commits) {
-    var asked = call.body();
-    ServingCluster cluster = call.seat().cluster();
-    if (!new AuthorizationContext(call.rights(), Action.CONSUME)
-        .allowsGroup(cluster.name(), asked.groupId())) {
+    var body = call.body();
+    ServingCluster cluster = call.broker().cluster();
+    if (!new AuthorizationContext(call.permissions(), Action.CONSUME)
+        .allowsGroup(cluster.name(), body.groupId())) {
       return _ -> Errors.GROUP_AUTHORIZATION_FAILED;
     }
-    ProducerKey producer = new ProducerKey(asked.producerId(), asked.producerEpoch());
-    ServiceResult<WritePermit> leave =
-        call.useCases()
-            .kafkaTransactions(call.rights())
+    ProducerKey producer = new ProducerKey(body.producerId(), body.producerEpoch());
+    ServiceResult<WritePermit> permitResult =
+        call.services()
+            .kafkaTransactions(call.permissions())
             .acquireWritePermit(
                 cluster,
-                asked.transactionalId(),
+                body.transactionalId(),
                 producer,
-                GroupCoordinators.dataGroupOf(asked.groupId(), cluster.coordinatorCount()),
-                call.version() >= BEGINS);
-    Errors ofWrite = TransactionErrors.ofWrite(leave, Errors.COORDINATOR_LOAD_IN_PROGRESS);
-    if (ofWrite != Errors.NONE) {
-      return _ -> ofWrite;
+                GroupCoordinators.dataGroupOf(body.groupId(), cluster.coordinatorCount()),
+                call.version() >= IMPLICIT_BEGIN_VERSION);
+    Errors writeError =
+        TransactionErrors.ofWrite(permitResult, Errors.COORDINATOR_LOAD_IN_PROGRESS);
+    if (writeError != Errors.NONE) {
+      return _ -> writeError;
     }
     var request =
         new KafkaCommitRequest(
-            asked.groupId(),
-            new RequestingMember(asked.memberId(), Optional.ofNullable(asked.groupInstanceId())),
-            asked.generationIdOrMemberEpoch(),
+            body.groupId(),
+            new RequestingMember(body.memberId(), Optional.ofNullable(body.groupInstanceId())),
+            body.generationIdOrMemberEpoch(),
             commits);
-    return switch (leave.then(
-        given ->
-            call.useCases()
-                .groupOffsets(call.rights())
-                .commitInTransaction(cluster, request, producer, given.transactionNumber()))) {
-      case ServiceResult.Rejected<CommitOutcome>(ServiceError refusal) ->
-          _ -> GroupErrors.of(refusal.code());
-      // Producers know fewer errors of groups than consumers do.
+    return switch (permitResult.then(
+        permit ->
+            call.services()
+                .groupOffsets(call.permissions())
+                .commitInTransaction(cluster, request, producer, permit.transactionNumber()))) {
+      case ServiceResult.Rejected<CommitOutcome>(ServiceError error) ->
+          _ -> GroupErrors.of(error.code());
+      // Producers handle fewer group errors than consumers do.
       case ServiceResult.Ok<CommitOutcome>(CommitOutcome outcome) ->
           i ->
               switch (GroupErrors.ofReply(outcome.reply())) {
-                case NONE -> OffsetCommit.of(outcome.errors().get(i), false);
+                case NONE -> OffsetCommit.partitionError(outcome.errors().get(i), false);
                 case GROUP_ID_NOT_FOUND, STALE_MEMBER_EPOCH, REBALANCE_IN_PROGRESS ->
                     Errors.ILLEGAL_GENERATION;
                 case Errors other -> other;

@@ -1,6 +1,6 @@
 /**
- * Consumer groups: joining, committing, and what tools see of groups. Each class answers the
- * requests of one API.
+ * Handlers for the Kafka consumer group APIs: membership, offset commits and group administration.
+ * There is one handler class per API.
  */
 @NullMarked
 package io.ottla.kafka.handler.group;

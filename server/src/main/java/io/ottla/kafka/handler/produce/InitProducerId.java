@@ -19,60 +19,60 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.InitProducerIdResponse;
 
 /**
- * Gives a producer the id under which it numbers its batches. Each call gives a new id with epoch
- * 0, whatever id the producer had, as Kafka does. With a transactional id, the producer gets the
- * next epoch of that.
+ * Handles InitProducerId. As in Kafka, a producer without a transactional id always gets a new
+ * producer id with epoch 0, regardless of its previous id. A transactional producer gets the next
+ * epoch of its transactional id.
  */
 final class InitProducerId implements Handler<InitProducerIdRequestData> {
-  /** The first version that knows {@code PRODUCER_FENCED}. */
-  private static final short FENCED = 4;
+  /** The first version that supports {@code PRODUCER_FENCED}. */
+  private static final short PRODUCER_FENCED_VERSION = 4;
 
   @Override
   public Response handle(Call<InitProducerIdRequestData> call) {
-    InitProducerIdResponseData answer =
+    InitProducerIdResponseData response =
         new InitProducerIdResponseData().setProducerEpoch((short) -1);
     if (call.body().transactionalId() != null) {
-      return new Response.Ready(new InitProducerIdResponse(enter(call, answer)));
+      return new Response.Ready(new InitProducerIdResponse(initTransactional(call, response)));
     }
 
-    String cluster = call.seat().cluster().name();
+    String cluster = call.broker().cluster().name();
     return new Response.Ready(
         new InitProducerIdResponse(
-            switch (call.useCases().allocateProducerId(call.rights()).allocate(cluster)) {
+            switch (call.services().allocateProducerId(call.permissions()).allocate(cluster)) {
               case ServiceResult.Ok<Long>(Long id) ->
-                  answer.setProducerId(id).setProducerEpoch((short) 0);
-              case ServiceResult.Rejected<Long>(ServiceError refusal) ->
-                  answer.setErrorCode(errorOf(refusal.code()).code());
+                  response.setProducerId(id).setProducerEpoch((short) 0);
+              case ServiceResult.Rejected<Long>(ServiceError error) ->
+                  response.setErrorCode(errorOf(error.code()).code());
             }));
   }
 
-  private static InitProducerIdResponseData enter(
-      Call<InitProducerIdRequestData> call, InitProducerIdResponseData answer) {
-    var asked = call.body();
-    if (asked.transactionTimeoutMs() <= 0
-        || asked.transactionTimeoutMs() > KafkaTransactions.MAX_TIMEOUT_MS) {
-      return answer.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
+  private static InitProducerIdResponseData initTransactional(
+      Call<InitProducerIdRequestData> call, InitProducerIdResponseData response) {
+    var request = call.body();
+    if (request.transactionTimeoutMs() <= 0
+        || request.transactionTimeoutMs() > KafkaTransactions.MAX_TIMEOUT_MS) {
+      return response.setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code());
     }
-    var enter =
+    var command =
         new InitProducer(
-            Optional.of(new ProducerKey(asked.producerId(), asked.producerEpoch()))
-                .filter(had -> had.producerId() >= 0),
-            asked.transactionTimeoutMs());
-    ServiceResult<TransactionOutcome> entered =
-        TransactionErrors.atCoordinator(
-            call.seat(),
-            asked.transactionalId(),
+            Optional.of(new ProducerKey(request.producerId(), request.producerEpoch()))
+                .filter(previous -> previous.producerId() >= 0),
+            request.transactionTimeoutMs());
+    ServiceResult<TransactionOutcome> result =
+        TransactionErrors.runIfCoordinator(
+            call.broker(),
+            request.transactionalId(),
             () ->
-                call.useCases()
-                    .kafkaTransactions(call.rights())
-                    .initProducer(call.seat().cluster(), asked.transactionalId(), enter));
-    Errors error = TransactionErrors.ofStep(entered, call.version() >= FENCED);
+                call.services()
+                    .kafkaTransactions(call.permissions())
+                    .initProducer(call.broker().cluster(), request.transactionalId(), command));
+    Errors error = TransactionErrors.ofCommand(result, call.version() >= PRODUCER_FENCED_VERSION);
     if (error == Errors.NONE
-        && entered instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)) {
-      ProducerKey given = ruled.id().orElseThrow().producer();
-      answer.setProducerId(given.producerId()).setProducerEpoch(given.epoch());
+        && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)) {
+      ProducerKey producer = outcome.id().orElseThrow().producer();
+      response.setProducerId(producer.producerId()).setProducerEpoch(producer.epoch());
     }
-    return answer.setErrorCode(error.code());
+    return response.setErrorCode(error.code());
   }
 
   private static Errors errorOf(ErrorCode code) {

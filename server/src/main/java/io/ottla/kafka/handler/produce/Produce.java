@@ -3,7 +3,7 @@ package io.ottla.kafka.handler.produce;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Client;
 import io.ottla.kafka.request.Handler;
-import io.ottla.kafka.request.OldestBatches;
+import io.ottla.kafka.request.OldestBatchTracker;
 import io.ottla.kafka.request.Response;
 import io.ottla.service.produce.AppendBatches.Batch;
 import io.ottla.service.produce.PendingBatches;
@@ -20,27 +20,27 @@ import org.apache.kafka.common.requests.ProduceResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Appends the batches of a request, each as it came. Every batch is checked before any is queued,
- * and a bad one does not keep the others out. All are answered once a majority has forced them,
- * even if the client asks for less.
+ * Handles Produce, appending each batch as received. All batches are validated before any is
+ * queued, and an invalid batch does not affect the others. Batches are acknowledged only after a
+ * majority of replicas has fsynced them, even if the client requests weaker {@code acks}.
  *
- * <h2>Always true</h2>
+ * <h2>Ordering invariant</h2>
  *
- * The batches of one connection reach each partition in the order of its requests, although the
- * next request begins before the first is answered:
+ * Batches from one connection reach each partition in request order, even though requests are
+ * pipelined:
  *
  * <ol>
- *   <li>One thread reads a connection, and calls {@link #handle} for one request after the other.
- *   <li>{@link #handle} returns only after all batches of its request are queued or refused.
- *   <li>The queue of a data group is first in, first out. A round keeps its order, and the next
- *       round begins after the one before.
- *   <li>A batch that is refused is never queued again by the server. The client sends it again, and
- *       the partition refuses the later ones of an idempotent producer until then.
+ *   <li>A single thread reads the connection and calls {@link #handle} for each request in turn.
+ *   <li>{@link #handle} returns only after every batch of the request is queued or rejected.
+ *   <li>A data group's queue is FIFO. Each proposal preserves queue order, and proposals are
+ *       submitted in order.
+ *   <li>The server never requeues a rejected batch. The client retries it, and until then the
+ *       partition rejects an idempotent producer's later batches.
  * </ol>
  */
 final class Produce implements Handler<ProduceRequestData> {
-  private static final int LEAST_TIMEOUT_MS = 100;
-  private static final int MOST_TIMEOUT_MS = 60_000;
+  private static final int MIN_TIMEOUT_MS = 100;
+  private static final int MAX_TIMEOUT_MS = 60_000;
 
   @Override
   public Response handle(Call<ProduceRequestData> call) throws InterruptedException {
@@ -48,67 +48,69 @@ final class Produce implements Handler<ProduceRequestData> {
     long deadlineNanos =
         System.nanoTime()
             + TimeUnit.MILLISECONDS.toNanos(
-                Math.clamp(request.timeoutMs(), LEAST_TIMEOUT_MS, MOST_TIMEOUT_MS));
-    ProduceResponses answer = new ProduceResponses(call);
-    ProduceCheck check = new ProduceCheck(call);
-    Errors refusal = refusalOfAll(request);
+                Math.clamp(request.timeoutMs(), MIN_TIMEOUT_MS, MAX_TIMEOUT_MS));
+    ProduceResponses response = new ProduceResponses(call);
+    ProduceValidator validator = new ProduceValidator(call);
+    Errors requestError = validateAcks(request);
     List<Batch> batches = new ArrayList<>();
     for (TopicProduceData topic : request.topicData()) {
-      answer.beginTopic(topic);
-      check.beginTopic(topic);
+      response.beginTopic(topic);
+      validator.beginTopic(topic);
       for (PartitionProduceData partition : topic.partitionData()) {
-        var asked =
-            new OldestBatches.PartitionName(topic.name(), topic.topicId(), partition.index());
-        switch (refusal == null ? check.check(partition) : refused(refusal)) {
-          case Checked.Sound(Batch batch) -> batches.add(expect(call, asked, batch, answer));
-          case Checked.Refused refused -> {
-            call.client().batches().forget(asked);
-            answer.refuse(asked, refused);
+        var name =
+            new OldestBatchTracker.PartitionName(topic.name(), topic.topicId(), partition.index());
+        switch (requestError == null ? validator.validate(partition) : reject(requestError)) {
+          case ProduceValidation.Valid(Batch batch) ->
+              batches.add(prepareBatch(call, name, batch, response));
+          case ProduceValidation.Rejected rejection -> {
+            call.client().oldestBatches().reset(name);
+            response.addRejected(name, rejection);
           }
         }
       }
     }
     PendingBatches pending =
-        call.useCases()
-            .appendBatches(call.rights())
-            .begin(call.seat().cluster(), batches, deadlineNanos);
+        call.services()
+            .appendBatches(call.permissions())
+            .begin(call.broker().cluster(), batches, deadlineNanos);
     return new Response.Pending(
         () -> {
-          answer.complete(batches, pending.await());
+          response.complete(batches, pending.await());
           return request.acks() == 0
-              ? answer.toNobody()
-              : new Response.Ready(new ProduceResponse(answer.body()));
+              ? response.acksZeroResponse()
+              : new Response.Ready(new ProduceResponse(response.body()));
         });
   }
 
   /**
-   * Adds a sound batch to the answer, and returns it as it is to be queued. A producer that comes
-   * from a deleted topic is asked to send again, until its oldest batch is known.
+   * Adds a valid batch to the response, and returns the batch to queue. A producer whose sequence
+   * continues from a deleted topic gets a retriable error until its oldest unacknowledged batch has
+   * been identified.
    */
-  private static Batch expect(
-      Call<?> call, OldestBatches.PartitionName asked, Batch batch, ProduceResponses answer) {
+  private static Batch prepareBatch(
+      Call<?> call, OldestBatchTracker.PartitionName name, Batch batch, ProduceResponses response) {
     Client client = call.client();
     Optional<BatchSequence> sequence =
-        call.useCases()
-            .appendBatches(call.rights())
-            .sequenceFromDeletedTopic(call.seat().cluster(), batch);
+        call.services()
+            .appendBatches(call.permissions())
+            .sequenceFromDeletedTopic(call.broker().cluster(), batch);
     if (sequence.isEmpty()) {
-      client.batches().forget(asked);
-      answer.await(asked, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      client.oldestBatches().reset(name);
+      response.addQueued(name, Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
       return batch;
     }
-    answer.await(asked, Errors.NOT_LEADER_OR_FOLLOWER);
-    return client.batches().isOldest(asked, batch.topic().id(), sequence.get())
+    response.addQueued(name, Errors.NOT_LEADER_OR_FOLLOWER);
+    return client.oldestBatches().recordAndCheckOldest(name, batch.topic().id(), sequence.get())
         ? batch.asOldestInFlight()
         : batch;
   }
 
-  private static Checked.Refused refused(Errors error) {
-    return new Checked.Refused(error, error.message());
+  private static ProduceValidation.Rejected reject(Errors error) {
+    return new ProduceValidation.Rejected(error, error.message());
   }
 
-  /** Returns the reason why no batch of the request can be taken; null if there is none. */
-  private static @Nullable Errors refusalOfAll(ProduceRequestData request) {
+  /** Returns the error for all batches if {@code acks} is invalid, and otherwise null. */
+  private static @Nullable Errors validateAcks(ProduceRequestData request) {
     return request.acks() < -1 || request.acks() > 1 ? Errors.INVALID_REQUIRED_ACKS : null;
   }
 }

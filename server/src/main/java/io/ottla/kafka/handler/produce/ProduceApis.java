@@ -4,11 +4,11 @@ import io.ottla.kafka.request.Api;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The APIs that append to partitions. */
+/** The producer APIs. */
 public final class ProduceApis {
   private ProduceApis() {}
 
-  /** Returns the rows of these APIs. */
+  /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
         Api.of(ApiKeys.PRODUCE, 3, 13, Api.LARGE, new Produce()),

@@ -3,8 +3,8 @@ package io.ottla.kafka.handler.produce;
 import io.ottla.cluster.api.BrokerEndpoint;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
-import io.ottla.kafka.request.OldestBatches.PartitionName;
-import io.ottla.kafka.request.RefusedBatches;
+import io.ottla.kafka.request.OldestBatchTracker.PartitionName;
+import io.ottla.kafka.request.RejectedBatchTracker;
 import io.ottla.kafka.request.Response;
 import io.ottla.replication.api.ReplicationGroup.Leadership;
 import io.ottla.service.produce.AppendBatches.Batch;
@@ -38,100 +38,104 @@ import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Writes the answer to a request to produce, with its partitions in the order of the request. The
- * request's thread begins it, and the thread that writes answers completes it.
+ * Builds a Produce response, with partitions in request order. The connection's reader thread adds
+ * the partitions, and its writer thread completes the response.
  */
 final class ProduceResponses {
-  /** The first version that names the leader to a client that has asked another broker. */
-  private static final short LEADERS = 10;
+  /** The first version that returns the current leader with a not-leader error (KIP-951). */
+  private static final short LEADER_HINT_VERSION = 10;
 
-  /** The number of named records in an answer after which each batch names only one. */
-  private static final int MOST_BLAMED = 10_000;
+  /** Once a response has this many record errors, each further batch reports only one. */
+  private static final int MAX_RECORD_ERRORS = 10_000;
 
-  /** The errors of a queued batch after which clients send it again. */
-  private static final Set<Errors> SEND_AGAIN =
+  /** The errors that make clients retry a batch that was queued. */
+  private static final Set<Errors> RETRIABLE_ERRORS =
       Set.of(Errors.NOT_LEADER_OR_FOLLOWER, Errors.REQUEST_TIMED_OUT, Errors.KAFKA_STORAGE_ERROR);
 
-  private final ListenerBroker seat;
+  private final ListenerBroker broker;
   private final short version;
-  private final RefusedBatches refusals;
+  private final RejectedBatchTracker rejectedBatches;
   private final ProduceResponseData body = new ProduceResponseData();
 
-  /** The partitions whose batches are queued, in the order of the batches. */
-  private final List<Awaited> awaited = new ArrayList<>();
+  /** The partitions whose batches are queued, in batch order. */
+  private final List<QueuedPartition> queued = new ArrayList<>();
 
-  /** The partitions that this broker did not lead when their batches came. */
-  private final List<PartitionName> notLed = new ArrayList<>();
+  /** The partitions that were rejected because this broker was not their leader. */
+  private final List<PartitionName> notLeaderPartitions = new ArrayList<>();
 
-  private List<PartitionProduceResponse> ofTopic = new ArrayList<>();
-  private int blamed;
+  private List<PartitionProduceResponse> partitionResponses = new ArrayList<>();
+  private int recordErrorCount;
 
-  private record Awaited(PartitionName asked, PartitionProduceResponse response, Errors ofGap) {}
+  private record QueuedPartition(
+      PartitionName name, PartitionProduceResponse response, Errors gapError) {}
 
   ProduceResponses(Call<ProduceRequestData> call) {
-    this.seat = call.seat();
+    this.broker = call.broker();
     this.version = call.version();
-    this.refusals = call.client().refusals();
+    this.rejectedBatches = call.client().rejectedBatches();
   }
 
   void beginTopic(TopicProduceData topic) {
-    ofTopic = new ArrayList<>();
+    partitionResponses = new ArrayList<>();
     body.responses()
         .add(
             new TopicProduceResponse()
                 .setName(topic.name())
                 .setTopicId(topic.topicId())
-                .setPartitionResponses(ofTopic));
+                .setPartitionResponses(partitionResponses));
   }
 
   /**
    * Adds a partition whose batch is about to be queued.
    *
-   * @param ofGap the error if the batch does not follow its producer's last one
+   * @param gapError the error to return if the batch has a sequence gap
    */
-  void await(PartitionName asked, Errors ofGap) {
-    awaited.add(new Awaited(asked, add(asked.partition()), ofGap));
+  void addQueued(PartitionName name, Errors gapError) {
+    queued.add(new QueuedPartition(name, addPartition(name.partition()), gapError));
   }
 
-  /** Adds a partition whose batch is refused. */
-  void refuse(PartitionName asked, Checked.Refused refused) {
-    PartitionProduceResponse response = add(asked.partition());
-    if (refused.dataGroup().isPresent()) {
-      notLed.add(asked);
+  /** Adds a partition whose batch was rejected before being queued. */
+  void addRejected(PartitionName name, ProduceValidation.Rejected rejection) {
+    PartitionProduceResponse response = addPartition(name.partition());
+    if (rejection.dataGroup().isPresent()) {
+      notLeaderPartitions.add(name);
     }
-    fail(response, refused.error(), refused.detail());
+    setError(response, rejection.error(), rejection.detail());
     response.setRecordErrors(
-        refused.recordIndexes().stream()
-            .limit(Math.max(1, MOST_BLAMED - blamed))
+        rejection.recordIndexes().stream()
+            .limit(Math.max(1, MAX_RECORD_ERRORS - recordErrorCount))
             .map(
                 index ->
                     new BatchIndexAndErrorMessage()
                         .setBatchIndex(index)
-                        .setBatchIndexErrorMessage(refused.detail()))
+                        .setBatchIndexErrorMessage(rejection.detail()))
             .toList());
-    blamed += response.recordErrors().size();
-    refused.dataGroup().flatMap(seat::leaderOf).ifPresent(leader -> name(leader, response));
+    recordErrorCount += response.recordErrors().size();
+    rejection
+        .dataGroup()
+        .flatMap(broker::leaderOf)
+        .ifPresent(leader -> addLeaderHint(leader, response));
   }
 
-  private PartitionProduceResponse add(int partition) {
+  private PartitionProduceResponse addPartition(int partition) {
     PartitionProduceResponse response =
         new PartitionProduceResponse().setIndex(partition).setBaseOffset(-1);
-    ofTopic.add(response);
+    partitionResponses.add(response);
     return response;
   }
 
-  private static void fail(PartitionProduceResponse response, Errors error, String detail) {
+  private static void setError(PartitionProduceResponse response, Errors error, String detail) {
     response.setErrorCode(error.code()).setErrorMessage(detail);
   }
 
-  /** Adds what became of the batches. */
-  void complete(List<Batch> batches, List<CommandResult> outcomes) {
-    notLed.forEach(refusals::refused);
-    for (int i = 0; i < outcomes.size(); i++) {
+  /** Fills in the append results. Both lists are in the order in which the batches were queued. */
+  void complete(List<Batch> batches, List<CommandResult> results) {
+    notLeaderPartitions.forEach(rejectedBatches::onRejected);
+    for (int i = 0; i < results.size(); i++) {
       Batch batch = batches.get(i);
-      PartitionProduceResponse response = awaited.get(i).response();
+      PartitionProduceResponse response = queued.get(i).response();
       startOffset(batch).ifPresent(response::setLogStartOffset);
-      switch (outcomes.get(i)) {
+      switch (results.get(i)) {
         case Appended(long baseOffset, long timeMs) ->
             response.setBaseOffset(baseOffset).setLogAppendTimeMs(timeMs);
         case Duplicate(long baseOffset) ->
@@ -141,53 +145,65 @@ final class ProduceResponses {
             CommandResult.QueueOutcome _,
             CommandResult.TransactionOutcome _,
             CommandResult.Done _ ->
-            throw new IllegalStateException("not the answer to a batch: " + outcomes.get(i));
+            throw new IllegalStateException(
+                "unexpected result for a batch append: " + results.get(i));
         case NotAppended(Reason reason, String detail) ->
-            fail(response, errorOf(reason, batch.topic(), awaited.get(i)), detail);
+            setError(response, errorOf(reason, batch.topic(), queued.get(i)), detail);
         case Unknown(String detail) ->
-            fail(
+            setError(
                 response,
-                seat.leads(group(batch)) ? Errors.REQUEST_TIMED_OUT : Errors.NOT_LEADER_OR_FOLLOWER,
+                broker.isLeaderOf(dataGroup(batch))
+                    ? Errors.REQUEST_TIMED_OUT
+                    : Errors.NOT_LEADER_OR_FOLLOWER,
                 detail);
       }
       if (response.errorCode() == Errors.NOT_LEADER_OR_FOLLOWER.code()) {
-        seat.leaderOf(group(batch)).ifPresent(leader -> name(leader, response));
+        broker.leaderOf(dataGroup(batch)).ifPresent(leader -> addLeaderHint(leader, response));
       }
-      note(awaited.get(i), outcomes.get(i));
+      trackRetry(queued.get(i), results.get(i));
     }
   }
 
-  /** Notes whether the client will send a batch again. A gap explains no further gaps. */
-  private void note(Awaited answered, CommandResult outcome) {
-    Errors error = Errors.forCode(answered.response().errorCode());
-    boolean isGap = outcome instanceof NotAppended not && not.reason() == Reason.SEQUENCE_GAP;
+  /**
+   * Records whether the client will retry the batch. A batch rejected for a sequence gap does not
+   * account for further gaps.
+   */
+  private void trackRetry(QueuedPartition partition, CommandResult result) {
+    Errors error = Errors.forCode(partition.response().errorCode());
+    boolean isGap =
+        result instanceof NotAppended notAppended && notAppended.reason() == Reason.SEQUENCE_GAP;
     if (error == Errors.NONE) {
-      refusals.taken(answered.asked());
-    } else if (!isGap && SEND_AGAIN.contains(error)) {
-      refusals.refused(answered.asked());
+      rejectedBatches.onAccepted(partition.name());
+    } else if (!isGap && RETRIABLE_ERRORS.contains(error)) {
+      rejectedBatches.onRejected(partition.name());
     }
   }
 
-  private static int group(Batch batch) {
+  private static int dataGroup(Batch batch) {
     return batch.topic().groupOfPartition().get(batch.partition());
   }
 
   /**
-   * Returns the partition's first offset, if its leader is in this process. Without it, the Java
-   * client sends a batch of a forgotten producer again, until it learns it.
+   * Returns the log start offset, if the partition's leader is local. After its producer state has
+   * expired, the Java client keeps retrying a batch until it receives this offset.
    */
   private Optional<Long> startOffset(Batch batch) {
-    return seat.cluster()
-        .dataGroup(group(batch))
+    return broker
+        .cluster()
+        .dataGroup(dataGroup(batch))
         .localLeader()
-        .flatMap(led -> led.reader().range(batch.topic().id(), batch.partition()))
+        .flatMap(leader -> leader.reader().range(batch.topic().id(), batch.partition()))
         .map(Range::startOffset);
   }
 
-  /** Returns the time that a repeated batch got when it was appended, if it can still be read. */
+  /** Returns the original log append time of a duplicate batch, if that batch is still readable. */
   private long appendTimeMs(Batch batch, long baseOffset) {
     Optional<PartitionReader> reader =
-        seat.cluster().dataGroup(group(batch)).localLeader().map(LeaderReplica::uncommittedReader);
+        broker
+            .cluster()
+            .dataGroup(dataGroup(batch))
+            .localLeader()
+            .map(LeaderReplica::uncommittedReader);
     if (!batch.topic().config().usesLogAppendTime() || reader.isEmpty()) {
       return RecordBatch.NO_LOG_APPEND_TIME;
     }
@@ -199,16 +215,15 @@ final class ProduceResponses {
       }
       return RecordBatch.NO_LOG_APPEND_TIME;
     } catch (IOException e) {
-      return RecordBatch
-          .NO_LOG_APPEND_TIME; // the batch is appended all the same, and the client must learn that
+      return RecordBatch.NO_LOG_APPEND_TIME; // the append succeeded, and must be reported as such
     }
   }
 
-  private Errors errorOf(Reason reason, Topic topic, Awaited batch) {
+  private Errors errorOf(Reason reason, Topic topic, QueuedPartition partition) {
     return switch (reason) {
       case NO_LEADER, TERM_CHANGED, CLOSED -> Errors.NOT_LEADER_OR_FOLLOWER;
       case NO_SUCH_PARTITION ->
-          seat.cluster().view().topic(topic.id()).isPresent()
+          broker.cluster().view().topic(topic.id()).isPresent()
               ? Errors.NOT_LEADER_OR_FOLLOWER
               : Errors.UNKNOWN_TOPIC_OR_PARTITION;
       case OVERLOADED, TOO_MANY_DELAYED, TOO_MANY_PRODUCERS, TIMED_OUT, FAILED ->
@@ -219,19 +234,23 @@ final class ProduceResponses {
       case PRODUCER_EXPIRED, SEQUENCE_TOO_OLD -> Errors.UNKNOWN_PRODUCER_ID;
       case APPENDED_BEFORE -> Errors.DUPLICATE_SEQUENCE_NUMBER;
       case SEQUENCE_GAP ->
-          refusals.explainsGap(batch.asked()) ? Errors.NOT_LEADER_OR_FOLLOWER : batch.ofGap();
+          rejectedBatches.consumeExpectedGap(partition.name())
+              ? Errors.NOT_LEADER_OR_FOLLOWER
+              : partition.gapError();
       case PRODUCER_FENCED -> Errors.INVALID_PRODUCER_EPOCH;
     };
   }
 
-  /** Tells the client where to send the batch, if that broker can be reached. */
-  private void name(Leadership leader, PartitionProduceResponse response) {
+  /** Adds the current leader and its endpoint to the response, if that broker is reachable. */
+  private void addLeaderHint(Leadership leader, PartitionProduceResponse response) {
     Optional<BrokerEndpoint> endpoint =
-        seat.cluster().endpoints().stream()
-            .filter(each -> each.id() == leader.brokerId() && each.isRunning())
-            .filter(each -> each.port().isPresent())
+        broker.cluster().endpoints().stream()
+            .filter(candidate -> candidate.id() == leader.brokerId() && candidate.isRunning())
+            .filter(candidate -> candidate.port().isPresent())
             .findFirst();
-    if (version < LEADERS || leader.brokerId() == seat.brokerId() || endpoint.isEmpty()) {
+    if (version < LEADER_HINT_VERSION
+        || leader.brokerId() == broker.brokerId()
+        || endpoint.isEmpty()) {
       return;
     }
     response.setCurrentLeader(
@@ -246,24 +265,24 @@ final class ProduceResponses {
     }
   }
 
-  /** Returns the answer, which must be complete. */
+  /** Returns the response. Must be called after {@link #complete}. */
   ProduceResponseData body() {
     return body;
   }
 
   /**
-   * Returns what a client gets that wants no answer. It learns of an error only by the end of its
-   * connection, as in Kafka.
+   * Returns the result for {@code acks=0}. As in Kafka, an error is signaled only by closing the
+   * connection.
    */
-  Response toNobody() {
+  Response acksZeroResponse() {
     for (TopicProduceResponse topic : body.responses()) {
       for (PartitionProduceResponse partition : topic.partitionResponses()) {
         if (partition.errorCode() != Errors.NONE.code()) {
           return new Response.Close(
-              "a batch without answer was not appended: " + partition.errorMessage());
+              "failed to append a batch with acks=0: " + partition.errorMessage());
         }
       }
     }
-    return new Response.Nothing();
+    return new Response.NoResponse();
   }
 }

@@ -1,4 +1,4 @@
-/** The APIs by which Kafka's clients publish: their batches are stored as they come. */
+/** Handlers for the Kafka producer APIs. Record batches are stored as received. */
 @NullMarked
 package io.ottla.kafka.handler.produce;
 

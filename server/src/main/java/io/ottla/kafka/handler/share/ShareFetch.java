@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.share;
 
-import static io.ottla.kafka.handler.topic.Administration.kafkaId;
-import static io.ottla.kafka.handler.topic.Administration.ourId;
+import static io.ottla.kafka.handler.topic.Administration.toJavaUuid;
+import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.request.Call;
@@ -53,16 +53,17 @@ import org.apache.kafka.common.requests.ShareFetchResponse;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One ShareFetch, or one ShareAcknowledge, which is a fetch that takes nothing. The answer has new
- * batches with exactly the acquired records. One owner at a time.
+ * Executes one ShareFetch or ShareAcknowledge request. The latter is treated as a fetch that
+ * acquires no records. Batches are rebuilt for the response, so that they contain exactly the
+ * acquired records. Not thread-safe.
  */
 final class ShareFetch {
-  /** Kafka's types of acknowledgements, by their numbers. The first is a gap. */
-  private static final List<AckType> TYPES =
+  /** Acknowledgement types, indexed by their Kafka protocol code. Code 0 denotes a gap. */
+  private static final List<AckType> ACK_TYPES =
       List.of(AckType.SKIP, AckType.ACCEPT, AckType.RELEASE, AckType.REJECT, AckType.RENEW);
 
   private final Call<?> call;
-  private final Map<PartitionId, PartitionData> answers = new LinkedHashMap<>();
+  private final Map<PartitionId, PartitionData> responses = new LinkedHashMap<>();
   private final Map<PartitionId, List<Ack>> acks = new HashMap<>();
   private @Nullable ServedQueue queue;
   private @Nullable ShareSession session;
@@ -73,80 +74,89 @@ final class ShareFetch {
     this.call = call;
   }
 
-  static Response fetch(Call<ShareFetchRequestData> call, MemoryPool answerMemory) {
-    ShareFetchRequestData asked = call.body();
+  static Response fetch(Call<ShareFetchRequestData> call, MemoryPool responseMemory) {
+    ShareFetchRequestData request = call.body();
     ShareFetch fetch = new ShareFetch(call);
-    Set<PartitionId> wanted = fetch.open(asked.groupId(), asked.shareSessionEpoch());
-    for (var topic : asked.topics()) {
+    Set<PartitionId> subscribed = fetch.openSession(request.groupId(), request.shareSessionEpoch());
+    for (var topic : request.topics()) {
       for (var partition : topic.partitions()) {
-        PartitionId id = new PartitionId(ourId(topic.topicId()), partition.partitionIndex());
-        wanted.add(id);
+        PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
+        subscribed.add(id);
         for (var batch : partition.acknowledgementBatches()) {
-          fetch.add(id, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes());
+          fetch.addAcks(id, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes());
         }
       }
     }
-    for (var topic : asked.forgottenTopicsData()) {
-      topic.partitions().forEach(p -> wanted.remove(new PartitionId(ourId(topic.topicId()), p)));
+    for (var topic : request.forgottenTopicsData()) {
+      topic
+          .partitions()
+          .forEach(p -> subscribed.remove(new PartitionId(toJavaUuid(topic.topicId()), p)));
     }
-    boolean takes = !asked.isRenewAck() && asked.shareSessionEpoch() != ShareSession.LAST_EPOCH;
+    boolean acquires =
+        !request.isRenewAck() && request.shareSessionEpoch() != ShareSession.FINAL_EPOCH;
     var limits =
         new ReadLimits(
-            takes ? Math.clamp(asked.maxRecords(), 0, ServedQueue.PARTITION_CAPACITY) : 0,
-            Math.clamp(asked.maxBytes(), 1, FetchBatches.MAX_PARTITION_BYTES),
-            Duration.ofMillis(Math.clamp(asked.maxWaitMs(), 0, FetchBatches.MAX_WAIT.toMillis())),
-            new MemoryReservation(answerMemory));
-    CompletableFuture<Boolean> ended = new CompletableFuture<>();
+            acquires ? Math.clamp(request.maxRecords(), 0, ServedQueue.PARTITION_CAPACITY) : 0,
+            Math.clamp(request.maxBytes(), 1, FetchBatches.MAX_PARTITION_BYTES),
+            Duration.ofMillis(Math.clamp(request.maxWaitMs(), 0, FetchBatches.MAX_WAIT.toMillis())),
+            new MemoryReservation(responseMemory));
+    CompletableFuture<Boolean> waitEnded = new CompletableFuture<>();
     return new Response.Pending(
         () -> {
           try {
             fetch.run(
                 limits,
-                end -> {
-                  var _ = ended.thenRun(end);
+                endWait -> {
+                  var _ = waitEnded.thenRun(endWait);
                 });
-            return new Response.Ready(fetch.fetched(), limits.memory()::close);
+            return new Response.Ready(fetch.fetchResponse(), limits.memory()::close);
           } catch (InterruptedException | RuntimeException | Error e) {
             limits.memory().close();
             throw e;
           }
         },
-        () -> ended.complete(true));
+        () -> waitEnded.complete(true));
   }
 
   static Response acknowledge(Call<ShareAcknowledgeRequestData> call) throws InterruptedException {
     ShareFetch fetch = new ShareFetch(call);
-    fetch.open(call.body().groupId(), call.body().shareSessionEpoch());
+    fetch.openSession(call.body().groupId(), call.body().shareSessionEpoch());
     for (var topic : call.body().topics()) {
       for (var partition : topic.partitions()) {
-        PartitionId id = new PartitionId(ourId(topic.topicId()), partition.partitionIndex());
-        fetch.answerOf(id);
+        PartitionId id = new PartitionId(toJavaUuid(topic.topicId()), partition.partitionIndex());
+        fetch.responseFor(id);
         for (var batch : partition.acknowledgementBatches()) {
-          fetch.add(id, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes());
+          fetch.addAcks(id, batch.firstOffset(), batch.lastOffset(), batch.acknowledgeTypes());
         }
       }
     }
     fetch.run(new ReadLimits(0, 0, Duration.ZERO), WaitingClient.ALWAYS_CONNECTED);
-    return new Response.Ready(fetch.acknowledged());
+    return new Response.Ready(fetch.acknowledgeResponse());
   }
 
-  /** Finds the queue and the session, or notes an error. Returns the session's partitions. */
-  private Set<PartitionId> open(@Nullable String group, int askedEpoch) {
-    epoch = askedEpoch;
-    switch (ShareGroups.find(call, group == null ? "" : group, Action.CONSUME)
+  /**
+   * Resolves the queue and the share session, or sets {@code error}. Returns the session's mutable
+   * partition set.
+   */
+  private Set<PartitionId> openSession(@Nullable String group, int requestEpoch) {
+    epoch = requestEpoch;
+    switch (ShareGroups.findQueue(call, group == null ? "" : group, Action.CONSUME)
         .then(ServedQueue::requireNotWebhook)) {
-      case ServiceResult.Rejected<ServedQueue>(ServiceError refusal) ->
+      case ServiceResult.Rejected<ServedQueue>(ServiceError failure) ->
           error =
-              refusal.code() == ErrorCode.FORBIDDEN
+              failure.code() == ErrorCode.FORBIDDEN
                   ? Errors.GROUP_AUTHORIZATION_FAILED
                   : Errors.SHARE_SESSION_NOT_FOUND;
-      case ServiceResult.Ok<ServedQueue>(ServedQueue found) -> {
-        queue = found;
-        if (epoch == ShareSession.FIRST_EPOCH) {
-          replaceSession(Optional.of(new ShareSession(found)));
+      case ServiceResult.Ok<ServedQueue>(ServedQueue servedQueue) -> {
+        queue = servedQueue;
+        if (epoch == ShareSession.INITIAL_EPOCH) {
+          replaceSession(Optional.of(new ShareSession(servedQueue)));
         }
         session = (ShareSession) call.client().session().get().orElse(null);
-        error = session == null ? Errors.SHARE_SESSION_NOT_FOUND : session.advance(found, epoch);
+        error =
+            session == null
+                ? Errors.SHARE_SESSION_NOT_FOUND
+                : session.advanceEpoch(servedQueue, epoch);
       }
     }
     return session == null || error != Errors.NONE ? new HashSet<>() : session.partitions;
@@ -157,18 +167,18 @@ final class ShareFetch {
   }
 
   /**
-   * Adds acks for {@code [first, last]}. They must ascend. There is one type for all, or one for
-   * each offset.
+   * Adds acknowledgements for offsets {@code [first, last]}. Ranges must be in ascending order.
+   * {@code types} has either one element for the entire range, or one per offset.
    */
-  private void add(PartitionId id, long first, long last, List<Byte> types) {
-    List<Ack> list = acks.computeIfAbsent(id, _ -> new ArrayList<>());
+  private void addAcks(PartitionId id, long first, long last, List<Byte> types) {
+    List<Ack> partitionAcks = acks.computeIfAbsent(id, _ -> new ArrayList<>());
     boolean isValid =
-        first >= (list.isEmpty() ? 0 : list.getLast().end())
+        first >= (partitionAcks.isEmpty() ? 0 : partitionAcks.getLast().end())
             && first <= last
             && last < Long.MAX_VALUE
             && (types.size() == 1 || types.size() == last - first + 1)
-            && list.size() + types.size() <= 2 * ServedQueue.PARTITION_CAPACITY
-            && types.stream().allMatch(type -> type >= 0 && type < TYPES.size());
+            && partitionAcks.size() + types.size() <= 2 * ServedQueue.PARTITION_CAPACITY
+            && types.stream().allMatch(type -> type >= 0 && type < ACK_TYPES.size());
     if (!isValid) {
       error = Errors.INVALID_REQUEST;
       replaceSession(Optional.empty());
@@ -177,7 +187,8 @@ final class ShareFetch {
     for (int to = 1; isValid && session != null && to <= types.size(); to++) {
       if (to == types.size() || !types.get(to).equals(types.get(from))) {
         long end = to == types.size() ? last + 1 : first + to;
-        list.add(new Ack(TYPES.get(types.get(from)), session.lease, first + from, end));
+        partitionAcks.add(
+            new Ack(ACK_TYPES.get(types.get(from)), session.lease, first + from, end));
         from = to;
       }
     }
@@ -187,97 +198,108 @@ final class ShareFetch {
     if (error != Errors.NONE || queue == null || session == null) {
       return;
     }
-    Set<PartitionId> wanted = session.partitions;
-    // Acks count at any broker of this node, also if the lead has moved since their fetch.
-    ServedQueue here =
+    Set<PartitionId> subscribed = session.partitions;
+    // Any broker on this node accepts acks, even if leadership has moved since the fetch.
+    ServedQueue localQueue =
         queue.filtered(
-            one ->
-                (wanted.contains(one.id()) && call.seat().leads(one.group().number()))
-                    || (acks.containsKey(one.id()) && one.group().localLeader().isPresent()));
-    Map<QueueKey, List<Ack>> byKey = new HashMap<>();
-    Set<PartitionId> absent = new HashSet<>(limits.maxEvents() == 0 ? Set.of() : wanted);
-    for (QueuePartition partition : here.partitions()) {
-      byKey.put(partition.key(), acks.getOrDefault(partition.id(), List.of()));
-      absent.remove(partition.id());
+            candidate ->
+                (subscribed.contains(candidate.id())
+                        && call.broker().isLeaderOf(candidate.group().number()))
+                    || (acks.containsKey(candidate.id())
+                        && candidate.group().localLeader().isPresent()));
+    Map<QueueKey, List<Ack>> acksByKey = new HashMap<>();
+    Set<PartitionId> unavailable = new HashSet<>(limits.maxEvents() == 0 ? Set.of() : subscribed);
+    for (QueuePartition partition : localQueue.partitions()) {
+      acksByKey.put(partition.key(), acks.getOrDefault(partition.id(), List.of()));
+      unavailable.remove(partition.id());
     }
-    absent.forEach(id -> answerOf(id).setErrorCode(absence(id).code()));
-    acks.keySet().forEach(id -> answerOf(id).setAcknowledgeErrorCode(absence(id).code()));
-    wanted.removeIf(id -> absence(id) == Errors.UNKNOWN_TOPIC_ID);
-    // The client hears of a partition that has moved, or of its acks for one that it leaves, soon.
-    boolean takes = wanted.containsAll(acks.keySet());
-    Duration wait = absent.isEmpty() ? limits.maxWait() : limits.maxWait().dividedBy(10);
-    var allowed =
-        new ReadLimits(takes ? limits.maxEvents() : 0, limits.maxBytes(), wait, limits.memory());
+    unavailable.forEach(id -> responseFor(id).setErrorCode(unavailableError(id).code()));
+    acks.keySet()
+        .forEach(id -> responseFor(id).setAcknowledgeErrorCode(unavailableError(id).code()));
+    subscribed.removeIf(id -> unavailableError(id) == Errors.UNKNOWN_TOPIC_ID);
+    // Respond early if a partition has moved, or if the client acknowledges records of a partition
+    // that it no longer fetches.
+    boolean acquires = subscribed.containsAll(acks.keySet());
+    Duration wait = unavailable.isEmpty() ? limits.maxWait() : limits.maxWait().dividedBy(10);
+    var readLimits =
+        new ReadLimits(acquires ? limits.maxEvents() : 0, limits.maxBytes(), wait, limits.memory());
     TakeResult result =
-        call.useCases()
+        call.services()
             .takeEvents()
-            .take(here, new TakeRequest(session.lease, LeaseScope.SESSION, byKey, allowed, client));
+            .take(
+                localQueue,
+                new TakeRequest(session.lease, LeaseScope.SESSION, acksByKey, readLimits, client));
     result
         .ackResults()
         .forEach(
-            (key, done) -> {
+            (key, ackResult) -> {
               PartitionId id = new PartitionId(key.topicId(), key.partition());
-              long named =
+              long ackCount =
                   acks.getOrDefault(id, List.of()).stream()
                       .mapToLong(a -> a.end() - a.first())
                       .sum();
-              boolean hadAll = named == done.settledCounts().stream().reduce(0L, Long::sum);
-              answerOf(id)
+              boolean allSettled =
+                  ackCount == ackResult.settledCounts().stream().reduce(0L, Long::sum);
+              responseFor(id)
                   .setAcknowledgeErrorCode(
-                      (hadAll ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());
+                      (allSettled ? Errors.NONE : Errors.INVALID_RECORD_STATE).code());
             });
     if (!result.events().isEmpty()) {
-      put(result.events(), answerOf(result.events().getFirst().partition().id()));
+      putRecords(result.events(), responseFor(result.events().getFirst().partition().id()));
     }
-    if (epoch == ShareSession.LAST_EPOCH || wanted.size() > ServedQueue.PARTITION_CAPACITY) {
+    if (epoch == ShareSession.FINAL_EPOCH || subscribed.size() > ServedQueue.PARTITION_CAPACITY) {
       replaceSession(Optional.empty());
     }
   }
 
-  private Errors absence(PartitionId id) {
-    ServingCluster cluster = call.seat().cluster();
+  private Errors unavailableError(PartitionId id) {
+    ServingCluster cluster = call.broker().cluster();
     return cluster.canResolve(view -> view.topic(id.topicId()).isPresent())
             && cluster.view().topic(id.topicId()).isEmpty()
         ? Errors.UNKNOWN_TOPIC_ID
         : Errors.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** Writes one batch for each stretch of neighbours with the same number of deliveries. */
-  private static void put(List<QueueEvent> events, PartitionData answer) {
+  /** Writes one batch for each run of consecutive offsets with the same delivery count. */
+  private static void putRecords(List<QueueEvent> events, PartitionData response) {
     List<ByteBuffer> batches = new ArrayList<>();
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE);
     for (int i = 0; i < events.size(); i++) {
-      StoredRecord one = events.get(i).record();
+      StoredRecord record = events.get(i).record();
       int deliveries = events.get(i).range().deliveries();
-      long first =
-          one.offset() - builder.append(one.timestampMs(), one.key(), one.value(), one.headers());
+      long baseOffset =
+          record.offset()
+              - builder.append(
+                  record.timestampMs(), record.key(), record.value(), record.headers());
       QueueEvent next = i + 1 < events.size() ? events.get(i + 1) : null;
       if (next == null
-          || next.offset() != one.offset() + 1
+          || next.offset() != record.offset() + 1
           || next.range().deliveries() != deliveries) {
-        batches.add(builder.build().putLong(0, first)); // no checksum covers the base offset
-        answer
+        // the CRC does not cover the base offset
+        batches.add(builder.build().putLong(0, baseOffset));
+        response
             .acquiredRecords()
             .add(
                 new AcquiredRecords()
-                    .setFirstOffset(first)
-                    .setLastOffset(one.offset())
+                    .setFirstOffset(baseOffset)
+                    .setLastOffset(record.offset())
                     .setDeliveryCount((short) Math.min(deliveries, Short.MAX_VALUE)));
       }
     }
-    ByteBuffer all = ByteBuffer.allocate(batches.stream().mapToInt(ByteBuffer::remaining).sum());
-    batches.forEach(all::put);
-    Records.put(all.flip(), answer);
+    ByteBuffer records =
+        ByteBuffer.allocate(batches.stream().mapToInt(ByteBuffer::remaining).sum());
+    batches.forEach(records::put);
+    Records.put(records.flip(), response);
   }
 
-  private PartitionData answerOf(PartitionId id) {
-    return answers.computeIfAbsent(
+  private PartitionData responseFor(PartitionId id) {
+    return responses.computeIfAbsent(
         id,
         _ -> {
-          PartitionData answer = new PartitionData().setPartitionIndex(id.partition());
-          answer.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
-          Records.put(ByteBuffer.allocate(0), answer);
-          return answer;
+          PartitionData response = new PartitionData().setPartitionIndex(id.partition());
+          response.currentLeader().setLeaderId(-1).setLeaderEpoch(-1);
+          Records.put(ByteBuffer.allocate(0), response);
+          return response;
         });
   }
 
@@ -285,28 +307,30 @@ final class ShareFetch {
     return queue == null ? 0 : queue.queue().settings().leaseMs();
   }
 
-  private ShareFetchResponse fetched() {
+  private ShareFetchResponse fetchResponse() {
     var partitions = new LinkedHashMap<TopicIdPartition, PartitionData>();
-    answers.forEach(
-        (id, one) ->
-            partitions.put(new TopicIdPartition(kafkaId(id.topicId()), id.partition(), ""), one));
+    responses.forEach(
+        (id, data) ->
+            partitions.put(
+                new TopicIdPartition(toKafkaUuid(id.topicId()), id.partition(), ""), data));
     return ShareFetchResponse.of(error, 0, partitions, List.of(), leaseMs());
   }
 
-  private ShareAcknowledgeResponse acknowledged() {
+  private ShareAcknowledgeResponse acknowledgeResponse() {
     var partitions =
         new LinkedHashMap<TopicIdPartition, ShareAcknowledgeResponseData.PartitionData>();
-    answers.forEach(
-        (id, one) -> {
-          var answer =
+    responses.forEach(
+        (id, data) -> {
+          var response =
               new ShareAcknowledgeResponseData.PartitionData()
-                  .setErrorCode(one.acknowledgeErrorCode());
-          answer
+                  .setErrorCode(data.acknowledgeErrorCode());
+          response
               .setPartitionIndex(id.partition())
               .currentLeader()
               .setLeaderId(-1)
               .setLeaderEpoch(-1);
-          partitions.put(new TopicIdPartition(kafkaId(id.topicId()), id.partition(), ""), answer);
+          partitions.put(
+              new TopicIdPartition(toKafkaUuid(id.topicId()), id.partition(), ""), response);
         });
     return ShareAcknowledgeResponse.of(error, 0, partitions, List.of(), leaseMs());
   }

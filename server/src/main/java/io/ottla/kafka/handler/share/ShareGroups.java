@@ -1,6 +1,6 @@
 package io.ottla.kafka.handler.share;
 
-import static io.ottla.kafka.handler.topic.Administration.kafkaId;
+import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 
 import io.ottla.cluster.api.ServingCluster;
 import io.ottla.kafka.handler.group.GroupErrors;
@@ -35,20 +35,23 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ShareGroupDescribeResponse;
 import org.apache.kafka.common.requests.ShareGroupHeartbeatResponse;
 
-/** The APIs of share groups, and their members. Each member gets all partitions of its topics. */
+/**
+ * Defines the share group APIs, and handles group membership. Every member is assigned all
+ * partitions of its subscribed topics.
+ */
 public final class ShareGroups {
-  /** The epoch of all members and groups, as nothing is ever taken from a member. */
+  /** The epoch of all members and groups. It is constant because partitions are never revoked. */
   private static final int EPOCH = 1;
 
-  private static final int HEARTBEAT_MS = 5000;
-  private static final int ANSWER_BYTES = 32 << 20;
+  private static final int HEARTBEAT_INTERVAL_MS = 5000;
+  private static final int RESPONSE_MEMORY_BYTES = 32 << 20;
 
   private ShareGroups() {}
 
-  /** Returns the rows of these APIs. All callers of the result share the memory for answers. */
+  /** Returns the API definitions. All requests that they handle share one response memory pool. */
   public static List<Api<?>> apis() {
-    MemoryPool answers = new MemoryPool(ANSWER_BYTES);
-    Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, answers);
+    MemoryPool responseMemory = new MemoryPool(RESPONSE_MEMORY_BYTES);
+    Handler<ShareFetchRequestData> fetch = call -> ShareFetch.fetch(call, responseMemory);
     return List.of(
         Api.of(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, 1, Api.SMALL, ShareGroups::heartbeat),
         Api.ofRead(ApiKeys.SHARE_GROUP_DESCRIBE, 1, 1, ShareGroups::describe),
@@ -59,83 +62,104 @@ public final class ShareGroups {
         Api.of(ApiKeys.DELETE_SHARE_GROUP_OFFSETS, 0, 0, Api.SMALL, ShareOffsets::delete));
   }
 
-  static ServiceResult<ServedQueue> find(Call<?> call, String group, Action action) {
-    return call.useCases().queues(call.rights(), action).find(call.seat().cluster(), group);
+  static ServiceResult<ServedQueue> findQueue(Call<?> call, String group, Action action) {
+    return call.services().queues(call.permissions(), action).find(call.broker().cluster(), group);
   }
 
-  /** Returns the caller's queues, if this broker coordinates the group. */
-  static ServiceResult<Queues> coordinated(Call<?> call, String group, Action action) {
-    return GroupErrors.elsewhere(call.seat(), group).isPresent()
+  /**
+   * Returns the queue service for the principal, or an error if this broker is not the group's
+   * coordinator.
+   */
+  static ServiceResult<Queues> queuesIfCoordinator(Call<?> call, String group, Action action) {
+    return GroupErrors.checkCoordinator(call.broker(), group).isPresent()
         ? ServiceResult.rejected(
-            ErrorCode.COORDINATOR_CHANGED, "another broker coordinates the group")
-        : ServiceResult.ok(call.useCases().queues(call.rights(), action));
+            ErrorCode.COORDINATOR_CHANGED, "this broker is not the coordinator for the group")
+        : ServiceResult.ok(call.services().queues(call.permissions(), action));
   }
 
-  /** Returns the value of an answer, or hands its refusal to the setters of a message. */
-  static <T> Optional<T> orError(
-      ServiceResult<T> answer, Consumer<Short> code, Consumer<String> message) {
-    if (answer instanceof ServiceResult.Rejected<T>(ServiceError refusal)) {
-      boolean isOfTopic = refusal.code() == ErrorCode.FORBIDDEN && refusal.isInField("topic");
-      code.accept(
-          (isOfTopic ? Errors.TOPIC_AUTHORIZATION_FAILED : GroupErrors.of(refusal.code())).code());
-      message.accept(refusal.detail());
+  /**
+   * Returns the result's value, or passes its error to the given response setters and returns
+   * empty.
+   */
+  static <T> Optional<T> valueOrSetError(
+      ServiceResult<T> result, Consumer<Short> setCode, Consumer<String> setMessage) {
+    if (result instanceof ServiceResult.Rejected<T>(ServiceError error)) {
+      boolean isTopicDenied = error.code() == ErrorCode.FORBIDDEN && error.isInField("topic");
+      setCode.accept(
+          (isTopicDenied ? Errors.TOPIC_AUTHORIZATION_FAILED : GroupErrors.of(error.code()))
+              .code());
+      setMessage.accept(error.detail());
     }
-    return answer instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
+    return result instanceof ServiceResult.Ok<T>(T value) ? Optional.of(value) : Optional.empty();
   }
 
   private static Response heartbeat(Call<ShareGroupHeartbeatRequestData> call) {
-    ShareGroupHeartbeatRequestData asked = call.body();
-    var answer =
+    ShareGroupHeartbeatRequestData request = call.body();
+    var response =
         new ShareGroupHeartbeatResponseData()
-            .setMemberId(asked.memberId())
-            .setHeartbeatIntervalMs(HEARTBEAT_MS);
+            .setMemberId(request.memberId())
+            .setHeartbeatIntervalMs(HEARTBEAT_INTERVAL_MS);
     var assignment = new ShareGroupHeartbeatResponseData.Assignment();
-    var joined = coordinated(call, asked.groupId(), Action.CONSUME).then(all -> join(call, all));
+    var result =
+        queuesIfCoordinator(call, request.groupId(), Action.CONSUME)
+            .then(queues -> updateMembership(call, queues));
     for (Topic topic :
-        orError(joined, answer::setErrorCode, answer::setErrorMessage).orElse(List.of())) {
+        valueOrSetError(result, response::setErrorCode, response::setErrorMessage)
+            .orElse(List.of())) {
       assignment
           .topicPartitions()
           .add(
               new ShareGroupHeartbeatResponseData.TopicPartitions()
-                  .setTopicId(kafkaId(topic.id()))
+                  .setTopicId(toKafkaUuid(topic.id()))
                   .setPartitions(partitions(topic)));
     }
-    boolean stays = asked.memberEpoch() >= 0;
-    answer.setMemberEpoch(stays ? EPOCH : -1).setAssignment(stays ? assignment : null);
-    return new Response.Ready(new ShareGroupHeartbeatResponse(answer));
+    boolean isMember = request.memberEpoch() >= 0;
+    response.setMemberEpoch(isMember ? EPOCH : -1).setAssignment(isMember ? assignment : null);
+    return new Response.Ready(new ShareGroupHeartbeatResponse(response));
   }
 
-  /** Notes a member or its leave, adds its topics to the queue, and returns those that exist. */
-  private static ServiceResult<List<Topic>> join(
+  /**
+   * Registers or removes a member, and adds its subscribed topics to the queue. Returns the
+   * subscribed topics that exist.
+   */
+  private static ServiceResult<List<Topic>> updateMembership(
       Call<ShareGroupHeartbeatRequestData> call, Queues queues) {
-    ServingCluster cluster = call.seat().cluster();
-    ShareMembers members = call.useCases().shareMembers();
+    ServingCluster cluster = call.broker().cluster();
+    ShareMembers members = call.services().shareMembers();
     String group = call.body().groupId();
-    String id = call.body().memberId();
+    String memberId = call.body().memberId();
     if (call.body().memberEpoch() < 0) {
       return queues
           .find(cluster, group)
           .then(
               _ -> {
-                members.put(cluster, group, id, null);
+                members.put(cluster, group, memberId, null);
                 return ServiceResult.ok(List.of());
               });
     }
-    List<String> names =
+    List<String> topicNames =
         Optional.ofNullable(call.body().subscribedTopicNames())
-            .or(() -> members.find(cluster, group, id).map(ShareMember::topics))
+            .or(() -> members.find(cluster, group, memberId).map(ShareMember::topics))
             .orElse(null);
-    if (names == null) {
-      return ServiceResult.rejected(ErrorCode.CONSUMER_NOT_FOUND, "the member has to join again");
+    if (topicNames == null) {
+      return ServiceResult.rejected(
+          ErrorCode.CONSUMER_NOT_FOUND, "unknown member; rejoin the group");
     }
     List<Topic> topics =
-        names.stream().distinct().flatMap(name -> cluster.view().topic(name).stream()).toList();
+        topicNames.stream()
+            .distinct()
+            .flatMap(name -> cluster.view().topic(name).stream())
+            .toList();
     String host = call.client().address().toString();
     return queues
-        .createOrUpdate(cluster, group, names, queue -> queue)
+        .createOrUpdate(cluster, group, topicNames, queue -> queue)
         .then(
             _ -> {
-              members.put(cluster, group, id, new ShareMember(id, call.client().id(), host, names));
+              members.put(
+                  cluster,
+                  group,
+                  memberId,
+                  new ShareMember(memberId, call.client().id(), host, topicNames));
               return ServiceResult.ok(topics);
             });
   }
@@ -145,41 +169,43 @@ public final class ShareGroups {
   }
 
   private static Response describe(Call<ShareGroupDescribeRequestData> call) {
-    var answer = new ShareGroupDescribeResponseData();
+    var response = new ShareGroupDescribeResponseData();
     for (String name : new LinkedHashSet<>(call.body().groupIds())) {
       DescribedGroup group = new DescribedGroup().setGroupId(name);
-      var found =
-          coordinated(call, name, Action.DESCRIBE)
-              .then(all -> all.find(call.seat().cluster(), name));
-      orError(found, group::setErrorCode, group::setErrorMessage)
-          .ifPresent(queue -> fill(group, call, queue));
-      answer.groups().add(group);
+      var result =
+          queuesIfCoordinator(call, name, Action.DESCRIBE)
+              .then(queues -> queues.find(call.broker().cluster(), name));
+      valueOrSetError(result, group::setErrorCode, group::setErrorMessage)
+          .ifPresent(queue -> describeGroup(group, call, queue));
+      response.groups().add(group);
     }
-    return new Response.Ready(new ShareGroupDescribeResponse(answer));
+    return new Response.Ready(new ShareGroupDescribeResponse(response));
   }
 
-  private static void fill(
+  private static void describeGroup(
       DescribedGroup group, Call<ShareGroupDescribeRequestData> call, ServedQueue queue) {
-    for (ShareMember member : call.useCases().shareMembers().membersOf(queue)) {
-      var described = new ShareGroupDescribeResponseData.Member().setMemberId(member.id());
-      described.setMemberEpoch(EPOCH).setClientId(member.clientId()).setClientHost(member.host());
+    for (ShareMember member : call.services().shareMembers().membersOf(queue)) {
+      var description = new ShareGroupDescribeResponseData.Member().setMemberId(member.id());
+      description.setMemberEpoch(EPOCH).setClientId(member.clientId()).setClientHost(member.host());
       for (Topic topic :
-          queue.filtered(one -> member.topics().contains(one.topic().name())).topics()) {
-        var assigned =
+          queue
+              .filtered(partition -> member.topics().contains(partition.topic().name()))
+              .topics()) {
+        var assignment =
             new ShareGroupDescribeResponseData.TopicPartitions().setTopicName(topic.name());
-        assigned.setTopicId(kafkaId(topic.id())).setPartitions(partitions(topic));
-        described.assignment().topicPartitions().add(assigned);
-        described.subscribedTopicNames().add(topic.name());
+        assignment.setTopicId(toKafkaUuid(topic.id())).setPartitions(partitions(topic));
+        description.assignment().topicPartitions().add(assignment);
+        description.subscribedTopicNames().add(topic.name());
       }
-      group.members().add(described);
+      group.members().add(description);
     }
-    boolean asksRights = call.body().includeAuthorizedOperations();
+    boolean includeOperations = call.body().includeAuthorizedOperations();
     group
         .setGroupState(group.members().isEmpty() ? "Empty" : "Stable")
         .setAssignorName("simple")
         .setGroupEpoch(EPOCH)
         .setAssignmentEpoch(EPOCH)
         .setAuthorizedOperations(
-            GroupOperations.of(call.seat(), call.client(), group.groupId(), asksRights));
+            GroupOperations.of(call.broker(), call.client(), group.groupId(), includeOperations));
   }
 }

@@ -1,8 +1,8 @@
 package io.ottla.kafka.handler.share;
 
-import static io.ottla.kafka.handler.share.ShareGroups.coordinated;
-import static io.ottla.kafka.handler.share.ShareGroups.orError;
-import static io.ottla.kafka.handler.topic.Administration.kafkaId;
+import static io.ottla.kafka.handler.share.ShareGroups.queuesIfCoordinator;
+import static io.ottla.kafka.handler.share.ShareGroups.valueOrSetError;
+import static io.ottla.kafka.handler.topic.Administration.toKafkaUuid;
 
 import io.ottla.cluster.api.QueueQuery;
 import io.ottla.cluster.api.ServingCluster;
@@ -37,108 +37,128 @@ import org.apache.kafka.common.requests.AlterShareGroupOffsetsResponse;
 import org.apache.kafka.common.requests.DeleteShareGroupOffsetsResponse;
 import org.apache.kafka.common.requests.DescribeShareGroupOffsetsResponse;
 
-/** Describes, resets and deletes the places of a share group in its partitions. Stateless. */
+/** Describes, resets and deletes the start offsets of a share group. Stateless. */
 final class ShareOffsets {
   private ShareOffsets() {}
 
   static Response describe(Call<DescribeShareGroupOffsetsRequestData> call) {
     var groups = new LinkedHashMap<String, DescribeShareGroupOffsetsResponseGroup>();
-    for (var asked : call.body().groups()) {
-      var group = new DescribeShareGroupOffsetsResponseGroup().setGroupId(asked.groupId());
-      if (groups.putIfAbsent(asked.groupId(), group) != null) {
+    for (var requested : call.body().groups()) {
+      var group = new DescribeShareGroupOffsetsResponseGroup().setGroupId(requested.groupId());
+      if (groups.putIfAbsent(requested.groupId(), group) != null) {
         continue;
       }
-      Predicate<QueuePartition> isAsked =
-          one ->
-              asked.topics() == null
-                  || asked.topics().stream()
-                      .filter(topic -> topic.topicName().equals(one.topic().name()))
-                      .anyMatch(topic -> topic.partitions().contains(one.key().partition()));
-      var found =
-          coordinated(call, asked.groupId(), Action.DESCRIBE)
-              .then(all -> all.find(call.seat().cluster(), asked.groupId()))
+      Predicate<QueuePartition> isRequested =
+          partition ->
+              requested.topics() == null
+                  || requested.topics().stream()
+                      .filter(topic -> topic.topicName().equals(partition.topic().name()))
+                      .anyMatch(topic -> topic.partitions().contains(partition.key().partition()));
+      var lookup =
+          queuesIfCoordinator(call, requested.groupId(), Action.DESCRIBE)
+              .then(queues -> queues.find(call.broker().cluster(), requested.groupId()))
               .then(ServedQueue::awaitReady);
-      orError(found, group::setErrorCode, group::setErrorMessage)
+      valueOrSetError(lookup, group::setErrorCode, group::setErrorMessage)
           .ifPresent(
               queue ->
                   queue
                       .topics()
-                      .forEach(t -> group.topics().add(places(t, queue.filtered(isAsked)))));
+                      .forEach(
+                          t -> group.topics().add(describeTopic(t, queue.filtered(isRequested)))));
     }
-    var answer =
+    var response =
         new DescribeShareGroupOffsetsResponseData().setGroups(List.copyOf(groups.values()));
-    return new Response.Ready(new DescribeShareGroupOffsetsResponse(answer));
+    return new Response.Ready(new DescribeShareGroupOffsetsResponse(response));
   }
 
-  private static DescribeShareGroupOffsetsResponseTopic places(Topic topic, ServedQueue queue) {
-    var places = new DescribeShareGroupOffsetsResponseTopic();
-    for (QueuePartition one : queue.forTopic(topic).partitions()) {
+  private static DescribeShareGroupOffsetsResponseTopic describeTopic(
+      Topic topic, ServedQueue queue) {
+    var topicResponse = new DescribeShareGroupOffsetsResponseTopic();
+    for (QueuePartition partition : queue.forTopic(topic).partitions()) {
       var lag =
-          one.query(new QueueQuery.CountEvents()).map(n -> n.ready() + n.inFlight() + n.waiting());
-      var place = new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
-      place.setStartOffset(one.query(new QueueQuery.FirstUnfinished()).orElse(-1L));
-      places.partitions().add(place.setPartitionIndex(one.key().partition()).setLeaderEpoch(-1));
+          partition
+              .query(new QueueQuery.CountEvents())
+              .map(counts -> counts.ready() + counts.inFlight() + counts.waiting());
+      var partitionResponse =
+          new DescribeShareGroupOffsetsResponsePartition().setLag(lag.orElse(-1L));
+      partitionResponse.setStartOffset(
+          partition.query(new QueueQuery.FirstUnfinished()).orElse(-1L));
+      topicResponse
+          .partitions()
+          .add(partitionResponse.setPartitionIndex(partition.key().partition()).setLeaderEpoch(-1));
     }
-    return places.setTopicName(topic.name()).setTopicId(kafkaId(topic.id()));
+    return topicResponse.setTopicName(topic.name()).setTopicId(toKafkaUuid(topic.id()));
   }
 
   static Response alter(Call<AlterShareGroupOffsetsRequestData> call) {
-    var answer = new AlterShareGroupOffsetsResponseData();
+    var response = new AlterShareGroupOffsetsResponseData();
     String group = call.body().groupId();
-    List<String> names = call.body().topics().stream().map(topic -> topic.topicName()).toList();
-    var found =
-        coordinated(call, group, Action.OPERATE)
-            .then(queues -> addTopicsIfEmpty(call, queues, group, names))
+    List<String> topicNames =
+        call.body().topics().stream().map(topic -> topic.topicName()).toList();
+    var lookup =
+        queuesIfCoordinator(call, group, Action.OPERATE)
+            .then(queues -> addTopicsIfEmpty(call, queues, group, topicNames))
             .then(ServedQueue::awaitReady);
-    Optional<ServedQueue> queue = orError(found, answer::setErrorCode, answer::setErrorMessage);
+    Optional<ServedQueue> queue =
+        valueOrSetError(lookup, response::setErrorCode, response::setErrorMessage);
     for (var topic : call.body().topics()) {
-      var results = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
-      for (var asked : topic.partitions()) {
+      var topicResult = new AlterShareGroupOffsetsResponseTopic().setTopicName(topic.topicName());
+      for (var requested : topic.partitions()) {
         Errors error =
             queue
-                .flatMap(all -> all.partition(topic.topicName(), asked.partitionIndex()))
-                .map(one -> one.reset(asked.startOffset()) ? Errors.NONE : Errors.REQUEST_TIMED_OUT)
+                .flatMap(queues -> queues.partition(topic.topicName(), requested.partitionIndex()))
+                .map(
+                    partition ->
+                        partition.reset(requested.startOffset())
+                            ? Errors.NONE
+                            : Errors.REQUEST_TIMED_OUT)
                 .orElse(Errors.UNKNOWN_TOPIC_OR_PARTITION);
         var result = new AlterShareGroupOffsetsResponsePartition().setErrorCode(error.code());
-        results.partitions().add(result.setPartitionIndex(asked.partitionIndex()));
+        topicResult.partitions().add(result.setPartitionIndex(requested.partitionIndex()));
       }
-      queue.ifPresent(_ -> answer.responses().add(results));
+      queue.ifPresent(_ -> response.responses().add(topicResult));
     }
-    return new Response.Ready(new AlterShareGroupOffsetsResponse(answer));
+    return new Response.Ready(new AlterShareGroupOffsetsResponse(response));
   }
 
   private static ServiceResult<ServedQueue> addTopicsIfEmpty(
       Call<?> call, Queues queues, String group, List<String> topics) {
-    ServingCluster cluster = call.seat().cluster();
+    ServingCluster cluster = call.broker().cluster();
     return queues
-        .createOrUpdate(cluster, group, List.of(), same -> same)
-        .then(call.useCases().shareMembers()::requireNoMembers)
-        .then(_ -> queues.createOrUpdate(cluster, group, topics, same -> same));
+        .createOrUpdate(cluster, group, List.of(), unchanged -> unchanged)
+        .then(call.services().shareMembers()::requireNoMembers)
+        .then(_ -> queues.createOrUpdate(cluster, group, topics, unchanged -> unchanged));
   }
 
-  /** Takes topics from the queue. A member that subscribes to one again begins anew. */
+  /**
+   * Removes topics from the queue. If a member subscribes to one again, it starts with no prior
+   * state.
+   */
   static Response delete(Call<DeleteShareGroupOffsetsRequestData> call) {
-    var answer = new DeleteShareGroupOffsetsResponseData();
+    var response = new DeleteShareGroupOffsetsResponseData();
     String group = call.body().groupId();
-    List<String> names = call.body().topics().stream().map(topic -> topic.topicName()).toList();
-    UnaryOperator<Queue> without =
-        old -> old.with(old.sources().stream().filter(s -> !names.contains(s.topic())).toList());
-    var altered =
-        coordinated(call, group, Action.OPERATE)
-            .then(queues -> alterIfEmpty(call, queues, group, without));
-    if (orError(altered, answer::setErrorCode, answer::setErrorMessage).isPresent()) {
-      for (String name : names) {
-        answer.responses().add(new DeleteShareGroupOffsetsResponseTopic().setTopicName(name));
+    List<String> topicNames =
+        call.body().topics().stream().map(topic -> topic.topicName()).toList();
+    UnaryOperator<Queue> removeTopics =
+        current ->
+            current.with(
+                current.sources().stream().filter(s -> !topicNames.contains(s.topic())).toList());
+    var result =
+        queuesIfCoordinator(call, group, Action.OPERATE)
+            .then(queues -> alterIfEmpty(call, queues, group, removeTopics));
+    if (valueOrSetError(result, response::setErrorCode, response::setErrorMessage).isPresent()) {
+      for (String name : topicNames) {
+        response.responses().add(new DeleteShareGroupOffsetsResponseTopic().setTopicName(name));
       }
     }
-    return new Response.Ready(new DeleteShareGroupOffsetsResponse(answer));
+    return new Response.Ready(new DeleteShareGroupOffsetsResponse(response));
   }
 
   private static ServiceResult<ServedQueue> alterIfEmpty(
       Call<?> call, Queues queues, String group, UnaryOperator<Queue> change) {
     return queues
-        .find(call.seat().cluster(), group)
-        .then(call.useCases().shareMembers()::requireNoMembers)
+        .find(call.broker().cluster(), group)
+        .then(call.services().shareMembers()::requireNoMembers)
         .then(queue -> queues.alter(queue, change));
   }
 }

@@ -13,29 +13,32 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * The share session of a connection. Its events are due at once when it ends, and their deliveries
- * count. Each session has a lease of its own, so the late end of one releases nothing of the next.
- * Used by one request at a time.
+ * The share session of a connection. When it ends, its acquired events become available for
+ * immediate redelivery, and the attempt counts towards their delivery limit. Each session has its
+ * own lease, so a session that ends late cannot release its successor's events. Used by one request
+ * at a time.
  */
 final class ShareSession implements Client.ConnectionSession {
-  static final int FIRST_EPOCH = 0;
-  static final int LAST_EPOCH = -1;
+  static final int INITIAL_EPOCH = 0;
+  static final int FINAL_EPOCH = -1;
 
   final long lease = Lease.randomId();
   final Set<PartitionId> partitions = new HashSet<>();
   private final ServedQueue queue;
-  private int epoch = FIRST_EPOCH;
+  private int epoch = INITIAL_EPOCH;
 
   ShareSession(ServedQueue queue) {
     this.queue = queue;
   }
 
-  /** Counts a request of the session, unless it is out of turn or belongs to another group. */
-  Errors advance(ServedQueue asked, int askedEpoch) {
-    if (!asked.queue().id().equals(queue.queue().id())) {
+  /**
+   * Advances the session epoch, or returns an error if the request has the wrong group or epoch.
+   */
+  Errors advanceEpoch(ServedQueue requestQueue, int requestEpoch) {
+    if (!requestQueue.queue().id().equals(queue.queue().id())) {
       return Errors.SHARE_SESSION_NOT_FOUND;
     }
-    if (askedEpoch != epoch && askedEpoch != LAST_EPOCH) {
+    if (requestEpoch != epoch && requestEpoch != FINAL_EPOCH) {
       return Errors.INVALID_SHARE_SESSION_EPOCH;
     }
     epoch = epoch == Integer.MAX_VALUE ? 1 : epoch + 1;
@@ -44,10 +47,12 @@ final class ShareSession implements Client.ConnectionSession {
 
   @Override
   public void end() {
-    Ack all = new Ack(AckType.RELEASE, lease, 0, Long.MAX_VALUE, 0, "its worker has left");
-    for (QueuePartition one : queue.refresh().map(ServedQueue::partitions).orElse(List.of())) {
-      if (one.hasLeasedEvents(lease)) {
-        var _ = one.ack(List.of(all)); // if this fails, they come again when the lease ends
+    Ack releaseAll =
+        new Ack(AckType.RELEASE, lease, 0, Long.MAX_VALUE, 0, "the worker's share session ended");
+    for (QueuePartition partition :
+        queue.refresh().map(ServedQueue::partitions).orElse(List.of())) {
+      if (partition.hasLeasedEvents(lease)) {
+        var _ = partition.ack(List.of(releaseAll)); // on failure, lease expiry releases them
       }
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Kafka's share groups (KIP-932), which are queues. The handlers run on the threads of their
- * connection.
+ * Handlers for Kafka share groups (KIP-932), which are backed by queues. They run on the
+ * connection's threads.
  */
 @NullMarked
 package io.ottla.kafka.handler.share;

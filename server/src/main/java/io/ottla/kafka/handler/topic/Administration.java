@@ -19,100 +19,103 @@ import java.util.stream.Gatherers;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.protocol.Errors;
 
-/** What all requests of administrators need: rights, time limits and errors. Stateless. */
+/** Authorization, timeouts and error mapping shared by the admin API handlers. Stateless. */
 public final class Administration {
   /**
-   * The shortest time for a request. Kafka begins a change also if the client does not wait for it.
+   * Lower bound on the request timeout. Kafka starts a change even if the client does not wait for
+   * it.
    */
-  private static final int SHORTEST_MS = 10_000;
+  private static final int MIN_TIMEOUT_MS = 10_000;
 
-  private static final int LONGEST_MS = 60_000;
+  private static final int MAX_TIMEOUT_MS = 60_000;
 
-  /** The most changes of one request that are under way at a time. */
-  private static final int AT_ONCE = 100;
+  /** Maximum number of in-flight changes per request. */
+  private static final int MAX_CONCURRENT_CHANGES = 100;
 
   private Administration() {}
 
   /**
-   * Makes the changes of a request at the same time, so that they share entries and forces of the
-   * journals. Returns the results in the order of the request.
+   * Applies a request's changes concurrently, so that they share journal entries and fsyncs.
+   * Returns the results in request order.
    */
-  static <T, R> List<R> together(Collection<T> asked, Function<T, R> change) {
-    return asked.stream().gather(Gatherers.mapConcurrent(AT_ONCE, change)).toList();
+  static <T, R> List<R> applyConcurrently(Collection<T> items, Function<T, R> change) {
+    return items.stream().gather(Gatherers.mapConcurrent(MAX_CONCURRENT_CHANGES, change)).toList();
+  }
+
+  /** Like {@link #authorize}, but also rejects the request if the controller is on another node. */
+  static ServiceResult<String> authorizeOnController(Call<?> call, String topic) {
+    return call.broker().isControllerRemote()
+        ? ServiceResult.rejected(ErrorCode.COORDINATOR_CHANGED, "the controller is on another node")
+        : authorize(call, topic);
   }
 
   /**
-   * Returns the name of a topic if the caller may create, change and delete it, and can do so at
-   * this broker.
+   * Returns the topic name if the principal may create, alter and delete the topic, or else an
+   * error.
    */
-  static ServiceResult<String> operable(Call<?> call, String topic) {
-    return call.seat().isLedElsewhere()
-        ? ServiceResult.rejected(ErrorCode.COORDINATOR_CHANGED, "another node leads the cluster")
-        : permitted(call, topic);
-  }
-
-  /** Returns the name of a topic if the caller may create, change and delete it. */
-  static ServiceResult<String> permitted(Call<?> call, String topic) {
-    AuthorizationContext permit =
+  static ServiceResult<String> authorize(Call<?> call, String topic) {
+    AuthorizationContext authorization =
         new AuthorizationContext(call.client().principal().permissions(), Action.OPERATE);
-    return permit
-        .checkTopic(call.seat().cluster().name(), topic, Optional.empty())
+    return authorization
+        .checkTopic(call.broker().cluster().name(), topic, Optional.empty())
         .<ServiceResult<String>>map(ServiceResult::rejected)
         .orElseGet(() -> ServiceResult.ok(topic));
   }
 
-  /** Returns the name of the cluster to which the port belongs, as use cases take it. */
+  /** Returns the name of the listener's cluster, as the optional argument that services expect. */
   static Optional<String> clusterName(Call<?> call) {
-    return Optional.of(call.seat().cluster().name());
+    return Optional.of(call.broker().cluster().name());
   }
 
-  /** Describes the cluster to which the port belongs, if the caller may see anything in it. */
-  static ServiceResult<ClusterDescription> cluster(Call<?> call) {
-    UUID id = call.seat().cluster().id();
-    return call.useCases().describeClusters(call.rights()).describeAll().stream()
+  /** Describes the listener's cluster, or returns an error if the principal has no access to it. */
+  static ServiceResult<ClusterDescription> describeCluster(Call<?> call) {
+    UUID id = call.broker().cluster().id();
+    return call.services().describeClusters(call.permissions()).describeAll().stream()
         .filter(cluster -> cluster.clusterId().equals(id))
         .findAny()
         .map(ServiceResult::ok)
         .orElseGet(
             () ->
                 ServiceResult.rejected(
-                    ErrorCode.FORBIDDEN, "your rights do not include this cluster"));
-  }
-
-  /** Returns the time after which a request begins no further change, by the process's clock. */
-  static long deadlineNanos(int timeoutMs) {
-    return System.nanoTime()
-        + TimeUnit.MILLISECONDS.toNanos(Math.clamp(timeoutMs, SHORTEST_MS, LONGEST_MS));
-  }
-
-  /** Returns the refusal of the rest of a request whose time is over, of which nothing is done. */
-  static <T> ServiceResult<T> timedOut() {
-    return ServiceResult.rejected(
-        ErrorCode.NOT_READY, "the time was over before it was this one's turn");
-  }
-
-  /** Returns the refusal of something that a request has more than once. */
-  static <T> ServiceResult<T> twice() {
-    return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "the request has this more than once");
+                    ErrorCode.FORBIDDEN, "not authorized to access this cluster"));
   }
 
   /**
-   * Returns Kafka's error for the refusal of a change, which any broker of the leading node carries
-   * out.
+   * Returns the {@link System#nanoTime} deadline after which a request starts no further changes.
    */
-  static Errors errorOf(ServiceError refusal) {
-    return switch (refusal.code()) {
-      case INVALID_REQUEST -> errorOfField(refusal);
+  static long deadlineNanos(int timeoutMs) {
+    return System.nanoTime()
+        + TimeUnit.MILLISECONDS.toNanos(Math.clamp(timeoutMs, MIN_TIMEOUT_MS, MAX_TIMEOUT_MS));
+  }
+
+  /** Returns the error for a change that was not attempted because the deadline had passed. */
+  static <T> ServiceResult<T> timedOut() {
+    return ServiceResult.rejected(
+        ErrorCode.NOT_READY, "the request timed out before this change was started");
+  }
+
+  /** Returns the error for an item that appears more than once in a request. */
+  static <T> ServiceResult<T> duplicateEntry() {
+    return ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "duplicate entry in the request");
+  }
+
+  /**
+   * Returns the Kafka error for a rejected metadata change. Any broker on the controller's node can
+   * apply such a change.
+   */
+  static Errors errorOf(ServiceError error) {
+    return switch (error.code()) {
+      case INVALID_REQUEST -> errorOfField(error);
       case NO_LEADER -> Errors.REQUEST_TIMED_OUT;
       case COORDINATOR_CHANGED -> Errors.NOT_CONTROLLER;
-      default -> ErrorCodes.of(refusal.code());
+      default -> ErrorCodes.of(error.code());
     };
   }
 
-  private static Errors errorOfField(ServiceError refusal) {
-    return refusal.attributes().stream()
+  private static Errors errorOfField(ServiceError error) {
+    return error.attributes().stream()
         .filter(ErrorDetail.Field.class::isInstance)
-        .map(fact -> ((ErrorDetail.Field) fact).name())
+        .map(attribute -> ((ErrorDetail.Field) attribute).name())
         .findAny()
         .map(
             field ->
@@ -124,11 +127,11 @@ public final class Administration {
         .orElse(Errors.INVALID_REQUEST);
   }
 
-  public static Uuid kafkaId(UUID id) {
+  public static Uuid toKafkaUuid(UUID id) {
     return new Uuid(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 
-  public static UUID ourId(Uuid id) {
+  public static UUID toJavaUuid(Uuid id) {
     return new UUID(id.getMostSignificantBits(), id.getLeastSignificantBits());
   }
 }

@@ -15,18 +15,18 @@ import org.apache.kafka.common.message.AlterConfigsResponseData.AlterConfigsReso
 import org.apache.kafka.common.requests.AlterConfigsResponse;
 
 /**
- * Replaces the settings of topics, as older clients do. A setting that is not given gets its usual
- * value, but the cleanup policy stays: otherwise retention would empty a table whose owner left it
- * out. Stateless.
+ * Handles AlterConfigs, with which older clients replace a topic's entire config. Omitted configs
+ * revert to their defaults, except for the cleanup policy: resetting it by accident would let
+ * retention empty a compacted topic. Stateless.
  */
 final class AlterConfigs implements Handler<AlterConfigsRequestData> {
   @Override
   public Response handle(Call<AlterConfigsRequestData> call) {
-    if (call.seat().isLedElsewhere()) {
-      // Clients send this to any broker, and try another one only if the connection ends.
-      return new Response.Close("another node leads the cluster");
+    if (call.broker().isControllerRemote()) {
+      // Clients send this request to any broker, and try another only after a disconnect.
+      return new Response.Close("the controller is on another node");
     }
-    var answer = new AlterConfigsResponseData();
+    var response = new AlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
       ResourceOutcome outcome =
           SettingChanges.alter(
@@ -34,8 +34,8 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
               resource.resourceType(),
               resource.resourceName(),
               call.body().validateOnly(),
-              (present, cluster) -> replaced(resource, present, cluster));
-      answer
+              (current, cluster) -> replaceConfig(resource, current, cluster));
+      response
           .responses()
           .add(
               new AlterConfigsResourceResponse()
@@ -44,13 +44,14 @@ final class AlterConfigs implements Handler<AlterConfigsRequestData> {
                   .setErrorCode(outcome.error().code())
                   .setErrorMessage(outcome.message()));
     }
-    return new Response.Ready(new AlterConfigsResponse(answer));
+    return new Response.Ready(new AlterConfigsResponse(response));
   }
 
-  private static ServiceResult<TopicConfig> replaced(
-      AlterConfigsResource resource, TopicConfig present, ClusterDescription cluster) {
+  private static ServiceResult<TopicConfig> replaceConfig(
+      AlterConfigsResource resource, TopicConfig current, ClusterDescription cluster) {
     ServiceResult<TopicConfig> config =
-        ServiceResult.ok(SettingValue.usualOf(cluster).withCleanupPolicy(present.cleanupPolicy()));
+        ServiceResult.ok(
+            SettingValue.defaultConfig(cluster).withCleanupPolicy(current.cleanupPolicy()));
     for (AlterableConfig setting : resource.configs()) {
       if (setting.value() != null) {
         config = config.then(before -> TopicSettings.set(before, setting.name(), setting.value()));

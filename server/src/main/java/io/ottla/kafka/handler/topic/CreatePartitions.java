@@ -16,8 +16,8 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.CreatePartitionsResponse;
 
 /**
- * Gives topics more partitions, and answers once these can be written. Assignments of replicas are
- * only counted. Stateless.
+ * Handles CreatePartitions, and responds once the new partitions are writable. Replica assignments
+ * are ignored, except that their number is validated. Stateless.
  */
 final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
   @Override
@@ -27,7 +27,7 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
         new CreatePartitionsResponse(
             new CreatePartitionsResponseData()
                 .setResults(
-                    Administration.together(
+                    Administration.applyConcurrently(
                         call.body().topics(), topic -> create(call, topic, deadlineNanos)))));
   }
 
@@ -35,32 +35,36 @@ final class CreatePartitions implements Handler<CreatePartitionsRequestData> {
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic, long deadlineNanos) {
     var result = new CreatePartitionsTopicResult().setName(topic.name());
 
-    int present = call.seat().cluster().view().topic(topic.name()).map(Topic::partitions).orElse(0);
-    if (topic.count() <= present) {
+    int currentCount =
+        call.broker().cluster().view().topic(topic.name()).map(Topic::partitions).orElse(0);
+    if (topic.count() <= currentCount) {
       return result
           .setErrorCode(Errors.INVALID_PARTITIONS.code())
-          .setErrorMessage("the topic has %d partitions; it can only get more".formatted(present));
+          .setErrorMessage(
+              "the topic already has %d partitions; the count can only be increased"
+                  .formatted(currentCount));
     }
-    int assigned = topic.assignments() == null ? 0 : topic.assignments().size();
-    if (present > 0 && assigned > 0 && assigned != topic.count() - present) {
+    int assignmentCount = topic.assignments() == null ? 0 : topic.assignments().size();
+    if (currentCount > 0
+        && assignmentCount > 0
+        && assignmentCount != topic.count() - currentCount) {
       return result
           .setErrorCode(Errors.INVALID_REPLICA_ASSIGNMENT.code())
-          .setErrorMessage("each new partition needs one assignment, or none does");
+          .setErrorMessage("the number of assignments must match the number of new partitions");
     }
-    ServiceResult<Done> made =
+    ServiceResult<Done> outcome =
         System.nanoTime() > deadlineNanos
             ? Administration.timedOut()
-            : Administration.operable(call, topic.name()).then(name -> alter(call, topic));
-    return made instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
-        ? result
-            .setErrorCode(Administration.errorOf(refusal).code())
-            .setErrorMessage(refusal.detail())
+            : Administration.authorizeOnController(call, topic.name())
+                .then(name -> alter(call, topic));
+    return outcome instanceof ServiceResult.Rejected<Done>(ServiceError error)
+        ? result.setErrorCode(Administration.errorOf(error).code()).setErrorMessage(error.detail())
         : result;
   }
 
   private static ServiceResult<Done> alter(
       Call<CreatePartitionsRequestData> call, CreatePartitionsTopic topic) {
-    Topics topics = call.useCases().topics();
+    Topics topics = call.services().topics();
     var request =
         Topics.TopicRequest.increasePartitions(
             Administration.clusterName(call), topic.name(), topic.count());

@@ -30,108 +30,110 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.CreateTopicsResponse;
 
 /**
- * Creates topics, and answers once they can be written. The number of replicas is the cluster's,
- * whatever smaller or larger number is asked for. Of an assignment of replicas, only the number of
- * partitions counts. Stateless.
+ * Handles CreateTopics, and responds once the topics are writable. Topics always use the cluster's
+ * replication factor, whichever valid one is requested. A replica assignment determines only the
+ * partition count. Stateless.
  */
 final class CreateTopics implements Handler<CreateTopicsRequestData> {
-  /** What clients write to leave a number to the cluster. */
+  /** The partition count or replication factor that selects the cluster default. */
   private static final int UNSPECIFIED = -1;
 
   @Override
   public Response handle(Call<CreateTopicsRequestData> call) {
-    CreateTopicsRequestData asked = call.body();
-    long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
-    ServiceResult<ClusterDescription> cluster = Administration.cluster(call);
+    CreateTopicsRequestData request = call.body();
+    long deadlineNanos = Administration.deadlineNanos(request.timeoutMs());
+    ServiceResult<ClusterDescription> cluster = Administration.describeCluster(call);
     Map<String, List<CreatableTopic>> byName =
-        asked.topics().stream()
+        request.topics().stream()
             .collect(groupingBy(CreatableTopic::name, LinkedHashMap::new, toList()));
     List<CreatableTopicResult> results =
-        Administration.together(
+        Administration.applyConcurrently(
             byName.values(),
-            same ->
+            entries ->
                 resultOf(
-                    same.size() > 1
-                        ? Administration.twice()
+                    entries.size() > 1
+                        ? Administration.duplicateEntry()
                         : System.nanoTime() > deadlineNanos
                             ? Administration.timedOut()
-                            : make(call, cluster, same.getFirst()),
-                    same.getFirst()));
-    var answer = new CreateTopicsResponseData();
-    answer.topics().addAll(results);
-    return new Response.Ready(new CreateTopicsResponse(answer));
+                            : create(call, cluster, entries.getFirst()),
+                    entries.getFirst()));
+    var response = new CreateTopicsResponseData();
+    response.topics().addAll(results);
+    return new Response.Ready(new CreateTopicsResponse(response));
   }
 
   private static CreatableTopicResult resultOf(
-      ServiceResult<CreatableTopicResult> made, CreatableTopic topic) {
-    return switch (made) {
+      ServiceResult<CreatableTopicResult> outcome, CreatableTopic topic) {
+    return switch (outcome) {
       case ServiceResult.Ok<CreatableTopicResult>(CreatableTopicResult result) -> result;
-      case ServiceResult.Rejected<CreatableTopicResult>(ServiceError refusal) ->
-          refused(topic, Administration.errorOf(refusal), refusal.detail());
+      case ServiceResult.Rejected<CreatableTopicResult>(ServiceError error) ->
+          errorResult(topic, Administration.errorOf(error), error.detail());
     };
   }
 
-  private static CreatableTopicResult refused(CreatableTopic topic, Errors error, String message) {
+  private static CreatableTopicResult errorResult(
+      CreatableTopic topic, Errors error, String message) {
     return new CreatableTopicResult()
         .setName(topic.name())
         .setErrorCode(error.code())
         .setErrorMessage(message);
   }
 
-  private static ServiceResult<CreatableTopicResult> make(
+  private static ServiceResult<CreatableTopicResult> create(
       Call<CreateTopicsRequestData> call,
-      ServiceResult<ClusterDescription> described,
+      ServiceResult<ClusterDescription> clusterResult,
       CreatableTopic topic) {
-    return Administration.operable(call, topic.name())
-        .then(_ -> described)
+    return Administration.authorizeOnController(call, topic.name())
+        .then(_ -> clusterResult)
         .then(cluster -> validateAndCreate(call, cluster, topic));
   }
 
   private static ServiceResult<CreatableTopicResult> validateAndCreate(
       Call<CreateTopicsRequestData> call, ClusterDescription cluster, CreatableTopic topic) {
-    Optional<CreatableTopicResult> rejected = impossible(cluster, topic);
+    Optional<CreatableTopicResult> rejected = validateLayout(cluster, topic);
     if (rejected.isPresent()) {
       return ServiceResult.ok(rejected.get());
     }
-    return settings(cluster, topic).then(config -> make(call, cluster, topic, config));
+    return parseConfig(cluster, topic).then(config -> create(call, cluster, topic, config));
   }
 
-  /** Returns the answer to a request that wants replicas or partitions as they cannot be. */
-  private static Optional<CreatableTopicResult> impossible(
+  /** Returns an error result if the replica assignment or replication factor is invalid. */
+  private static Optional<CreatableTopicResult> validateLayout(
       ClusterDescription cluster, CreatableTopic topic) {
     int brokers = cluster.brokers().size();
     int replicas = topic.replicationFactor();
-    int assigned = topic.assignments().size();
-    if (assigned > 0 && (replicas != UNSPECIFIED || topic.numPartitions() != UNSPECIFIED)) {
+    int assignmentCount = topic.assignments().size();
+    if (assignmentCount > 0 && (replicas != UNSPECIFIED || topic.numPartitions() != UNSPECIFIED)) {
       return Optional.of(
-          refused(
+          errorResult(
               topic,
               Errors.INVALID_REQUEST,
-              "with an assignment, the numbers of partitions and replicas must be -1"));
+              "the partition count and replication factor must be -1 if a replica assignment is"
+                  + " given"));
     }
-    if (!IntStream.range(0, assigned).allMatch(p -> topic.assignments().find(p) != null)) {
+    if (!IntStream.range(0, assignmentCount).allMatch(p -> topic.assignments().find(p) != null)) {
       return Optional.of(
-          refused(
+          errorResult(
               topic,
               Errors.INVALID_REPLICA_ASSIGNMENT,
-              "the partitions must be numbered from 0 without a gap"));
+              "partitions must be numbered consecutively from 0"));
     }
     if (replicas != UNSPECIFIED && (replicas < 1 || replicas > brokers)) {
       return Optional.of(
-          refused(
+          errorResult(
               topic,
               Errors.INVALID_REPLICATION_FACTOR,
-              "the replication factor must be 1 to %d, the number of brokers, or -1"
+              "the replication factor must be between 1 and %d (the number of brokers), or -1"
                   .formatted(brokers)));
     }
     return Optional.empty();
   }
 
-  private static ServiceResult<TopicConfig> settings(
+  private static ServiceResult<TopicConfig> parseConfig(
       ClusterDescription cluster, CreatableTopic topic) {
-    ServiceResult<TopicConfig> config = ServiceResult.ok(SettingValue.usualOf(cluster));
+    ServiceResult<TopicConfig> config = ServiceResult.ok(SettingValue.defaultConfig(cluster));
     for (CreatableTopicConfig setting : topic.configs()) {
-      // Kafka's clients write null for a value that the cluster is to choose.
+      // A null value selects the default.
       if (setting.value() != null) {
         config = config.then(before -> TopicSettings.set(before, setting.name(), setting.value()));
       }
@@ -139,12 +141,12 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     return config;
   }
 
-  private static ServiceResult<CreatableTopicResult> make(
+  private static ServiceResult<CreatableTopicResult> create(
       Call<CreateTopicsRequestData> call,
       ClusterDescription cluster,
       CreatableTopic topic,
       TopicConfig config) {
-    Topics topics = call.useCases().topics();
+    Topics topics = call.services().topics();
     int partitions =
         topic.assignments().isEmpty() ? topic.numPartitions() : topic.assignments().size();
     var request =
@@ -162,18 +164,18 @@ final class CreateTopics implements Handler<CreateTopicsRequestData> {
     if (call.body().validateOnly()) {
       return topics
           .validateCreate(request)
-          .map(plan -> made(cluster, topic, plan.partitions(), plan.config()));
+          .map(plan -> successResult(cluster, topic, plan.partitions(), plan.config()));
     }
     return topics
         .create(request)
         .then(
             (TopicDescription created) ->
                 ServiceResult.ok(
-                    made(cluster, topic, created.partitions().size(), created.config())
-                        .setTopicId(Administration.kafkaId(created.topicId()))));
+                    successResult(cluster, topic, created.partitions().size(), created.config())
+                        .setTopicId(Administration.toKafkaUuid(created.topicId()))));
   }
 
-  private static CreatableTopicResult made(
+  private static CreatableTopicResult successResult(
       ClusterDescription cluster, CreatableTopic topic, int partitions, TopicConfig config) {
     return new CreatableTopicResult()
         .setName(topic.name())

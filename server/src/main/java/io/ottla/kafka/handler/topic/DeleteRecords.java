@@ -22,73 +22,81 @@ import org.apache.kafka.common.message.DeleteRecordsResponseData.DeleteRecordsTo
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DeleteRecordsResponse;
 
-/** Removes the oldest records of partitions that the asked broker leads. Stateless. */
+/**
+ * Handles DeleteRecords, which advances the log start offset. The listener's broker must be the
+ * partition's leader. Stateless.
+ */
 final class DeleteRecords implements Handler<DeleteRecordsRequestData> {
-  /** The offset that stands for the end of a partition. */
-  private static final long TO_END = -1;
+  /** The offset that requests deletion up to the end of the partition. */
+  private static final long HIGH_WATERMARK = -1;
 
-  /** The start offset in answers that have none. */
-  private static final long NONE = -1;
+  /** The low watermark in error responses. */
+  private static final long INVALID_LOW_WATERMARK = -1;
 
   @Override
   public Response handle(Call<DeleteRecordsRequestData> call) {
     long deadlineNanos = Administration.deadlineNanos(call.body().timeoutMs());
-    var answer = new DeleteRecordsResponseData();
+    var response = new DeleteRecordsResponseData();
     for (DeleteRecordsTopic topic : call.body().topics()) {
-      var results = new DeleteRecordsTopicResult().setName(topic.name());
+      var topicResult = new DeleteRecordsTopicResult().setName(topic.name());
       for (DeleteRecordsPartition partition : topic.partitions()) {
-        results.partitions().add(delete(call, topic.name(), partition, deadlineNanos));
+        topicResult.partitions().add(delete(call, topic.name(), partition, deadlineNanos));
       }
-      answer.topics().add(results);
+      response.topics().add(topicResult);
     }
-    return new Response.Ready(new DeleteRecordsResponse(answer));
+    return new Response.Ready(new DeleteRecordsResponse(response));
   }
 
   private static DeleteRecordsPartitionResult delete(
       Call<DeleteRecordsRequestData> call,
-      String name,
+      String topicName,
       DeleteRecordsPartition partition,
       long deadlineNanos) {
     var result = new DeleteRecordsPartitionResult().setPartitionIndex(partition.partitionIndex());
-    Errors error = errorBefore(call, name, partition);
+    Errors error = validate(call, topicName, partition);
     if (error != Errors.NONE) {
-      return result.setLowWatermark(NONE).setErrorCode(error.code());
+      return result.setLowWatermark(INVALID_LOW_WATERMARK).setErrorCode(error.code());
     }
-    ServiceResult<List<TrimmedPartition>> trimmed =
+    ServiceResult<List<TrimmedPartition>> trimResult =
         System.nanoTime() > deadlineNanos
             ? Administration.timedOut()
-            : Administration.permitted(call, name).then(_ -> trim(call, name, partition));
-    return switch (trimmed) {
-      case ServiceResult.Ok<List<TrimmedPartition>>(List<TrimmedPartition> one) ->
-          result.setLowWatermark(one.getFirst().startOffset());
-      case ServiceResult.Rejected<List<TrimmedPartition>>(ServiceError refusal) ->
-          result.setLowWatermark(NONE).setErrorCode(ErrorCodes.of(refusal.code()).code());
+            : Administration.authorize(call, topicName).then(_ -> trim(call, topicName, partition));
+    return switch (trimResult) {
+      case ServiceResult.Ok<List<TrimmedPartition>>(List<TrimmedPartition> partitions) ->
+          result.setLowWatermark(partitions.getFirst().startOffset());
+      case ServiceResult.Rejected<List<TrimmedPartition>>(ServiceError failure) ->
+          result
+              .setLowWatermark(INVALID_LOW_WATERMARK)
+              .setErrorCode(ErrorCodes.of(failure.code()).code());
     };
   }
 
-  /** Returns the error if another broker is to be asked, or if the offset is none. */
-  private static Errors errorBefore(
-      Call<DeleteRecordsRequestData> call, String name, DeleteRecordsPartition partition) {
-    Optional<Topic> topic = call.seat().cluster().view().topic(name);
+  /**
+   * Returns an error if this broker is not the leader or the offset is invalid, and otherwise
+   * {@code NONE}.
+   */
+  private static Errors validate(
+      Call<DeleteRecordsRequestData> call, String topicName, DeleteRecordsPartition partition) {
+    Optional<Topic> topic = call.broker().cluster().view().topic(topicName);
     if (topic.isPresent() && topic.get().hasPartition(partition.partitionIndex())) {
       int group = topic.get().groupOfPartition().get(partition.partitionIndex());
-      if (!call.seat().leads(group)) {
+      if (!call.broker().isLeaderOf(group)) {
         return Errors.NOT_LEADER_OR_FOLLOWER;
       }
     }
-    return partition.offset() < TO_END ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
+    return partition.offset() < HIGH_WATERMARK ? Errors.OFFSET_OUT_OF_RANGE : Errors.NONE;
   }
 
   private static ServiceResult<List<TrimmedPartition>> trim(
-      Call<DeleteRecordsRequestData> call, String name, DeleteRecordsPartition partition) {
-    return call.useCases()
+      Call<DeleteRecordsRequestData> call, String topicName, DeleteRecordsPartition partition) {
+    return call.services()
         .trimTopic()
         .trim(
             new TrimTopic.TrimRequest(
                 Administration.clusterName(call),
-                name,
+                topicName,
                 OptionalInt.of(partition.partitionIndex()),
-                partition.offset() == TO_END
+                partition.offset() == HIGH_WATERMARK
                     ? OptionalLong.empty()
                     : OptionalLong.of(partition.offset())));
   }

@@ -18,28 +18,28 @@ import org.apache.kafka.common.message.DeleteTopicsResponseData.DeletableTopicRe
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DeleteTopicsResponse;
 
-/** Deletes topics and their records. Stateless. */
+/** Handles DeleteTopics, which deletes topics and their records. Stateless. */
 final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
-  /** The first version in which topics may be named by their ids. */
-  private static final short BY_ID = 6;
+  /** The first version that can identify topics by id. */
+  private static final short TOPIC_ID_VERSION = 6;
 
   @Override
   public Response handle(Call<DeleteTopicsRequestData> call) {
-    DeleteTopicsRequestData asked = call.body();
+    DeleteTopicsRequestData request = call.body();
     List<DeleteTopicState> topics =
-        call.version() >= BY_ID
-            ? asked.topics()
-            : asked.topicNames().stream()
+        call.version() >= TOPIC_ID_VERSION
+            ? request.topics()
+            : request.topicNames().stream()
                 .map(name -> new DeleteTopicState().setName(name))
                 .toList();
-    long deadlineNanos = Administration.deadlineNanos(asked.timeoutMs());
-    var answer = new DeleteTopicsResponseData();
-    answer
+    long deadlineNanos = Administration.deadlineNanos(request.timeoutMs());
+    var response = new DeleteTopicsResponseData();
+    response
         .responses()
         .addAll(
-            Administration.together(
+            Administration.applyConcurrently(
                 new LinkedHashSet<>(topics), topic -> delete(call, topic, deadlineNanos)));
-    return new Response.Ready(new DeleteTopicsResponse(answer));
+    return new Response.Ready(new DeleteTopicsResponse(response));
   }
 
   private static DeletableTopicResult delete(
@@ -49,34 +49,32 @@ final class DeleteTopics implements Handler<DeleteTopicsRequestData> {
     if (isById == (topic.name() != null)) {
       return result
           .setErrorCode(Errors.INVALID_REQUEST.code())
-          .setErrorMessage("a topic is named either by its name or by its id");
+          .setErrorMessage("specify exactly one of topic name and topic id");
     }
     if (System.nanoTime() > deadlineNanos) {
-      return refused(result, Administration.<Done>timedOut());
+      return withOutcome(result, Administration.<Done>timedOut());
     }
     if (isById) {
-      Optional<Topic> found =
-          call.seat().cluster().view().topic(Administration.ourId(topic.topicId()));
-      if (found.isEmpty()) {
+      Optional<Topic> existing =
+          call.broker().cluster().view().topic(Administration.toJavaUuid(topic.topicId()));
+      if (existing.isEmpty()) {
         return result
             .setErrorCode(Errors.UNKNOWN_TOPIC_ID.code())
-            .setErrorMessage("no topic has this id");
+            .setErrorMessage("unknown topic id");
       }
-      result.setName(found.get().name());
+      result.setName(existing.get().name());
     }
-    return refused(
+    return withOutcome(
         result,
-        Administration.operable(call, result.name())
-            .then(name -> call.useCases().topics().delete(Administration.clusterName(call), name)));
+        Administration.authorizeOnController(call, result.name())
+            .then(name -> call.services().topics().delete(Administration.clusterName(call), name)));
   }
 
-  /** Adds the refusal to a result, if it is one. */
-  private static DeletableTopicResult refused(
-      DeletableTopicResult result, ServiceResult<Done> answer) {
-    return answer instanceof ServiceResult.Rejected<Done>(ServiceError refusal)
-        ? result
-            .setErrorCode(Administration.errorOf(refusal).code())
-            .setErrorMessage(refusal.detail())
+  /** Copies the outcome's error, if any, into the result. */
+  private static DeletableTopicResult withOutcome(
+      DeletableTopicResult result, ServiceResult<Done> outcome) {
+    return outcome instanceof ServiceResult.Rejected<Done>(ServiceError error)
+        ? result.setErrorCode(Administration.errorOf(error).code()).setErrorMessage(error.detail())
         : result;
   }
 }

@@ -21,57 +21,57 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.DescribeConfigsResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Describes the settings of topics and queues, and those of the asked broker. Immutable. */
+/** Handles DescribeConfigs for topics, queues and the listener's broker. Immutable. */
 final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
-  /** Kafka's code for a topic, as the kind of resource that has settings. */
+  /** Kafka's config resource type for topics. */
   static final byte TOPIC = 2;
 
   private static final byte BROKER = 4;
 
-  /** Kafka's codes for loggers and clients' metrics, which have no settings here. */
-  private static final List<Byte> WITHOUT_SETTINGS = List.of((byte) 8, (byte) 16);
+  /** The resource types for broker loggers and client metrics, which have no configs in Ottla. */
+  private static final List<Byte> TYPES_WITHOUT_CONFIGS = List.of((byte) 8, (byte) 16);
 
-  private final boolean createsOnFirstUse;
+  private final boolean autoCreateTopics;
 
-  DescribeConfigs(boolean createsOnFirstUse) {
-    this.createsOnFirstUse = createsOnFirstUse;
+  DescribeConfigs(boolean autoCreateTopics) {
+    this.autoCreateTopics = autoCreateTopics;
   }
 
   @Override
   public Response handle(Call<DescribeConfigsRequestData> call) {
-    var answer = new DescribeConfigsResponseData();
-    // A resource that is named again has no second answer, so that a small request has no huge one.
+    var response = new DescribeConfigsResponseData();
+    // Deduplicate resources, so that a small request cannot produce a huge response.
     for (DescribeConfigsResource resource : new LinkedHashSet<>(call.body().resources())) {
       var result =
           new DescribeConfigsResult()
               .setResourceType(resource.resourceType())
               .setResourceName(resource.resourceName())
               .setErrorMessage(null);
-      answer
+      response
           .results()
           .add(
               switch (describe(call, resource)) {
                 case ServiceResult.Ok<List<DescribeConfigsResourceResult>>(
                         List<DescribeConfigsResourceResult> settings) ->
-                    result.setConfigs(chosen(settings, resource.configurationKeys()));
+                    result.setConfigs(filterByName(settings, resource.configurationKeys()));
                 case ServiceResult.Rejected<List<DescribeConfigsResourceResult>>(
-                        ServiceError refusal) ->
+                        ServiceError error) ->
                     result
-                        .setErrorCode(errorOf(resource, refusal).code())
-                        .setErrorMessage(refusal.detail());
+                        .setErrorCode(errorOf(resource, error).code())
+                        .setErrorMessage(error.detail());
               });
     }
-    return new Response.Ready(new DescribeConfigsResponse(answer));
+    return new Response.Ready(new DescribeConfigsResponse(response));
   }
 
-  private static Errors errorOf(DescribeConfigsResource resource, ServiceError refusal) {
-    return refusal.code() == ErrorCode.FORBIDDEN && resource.resourceType() != TOPIC
+  private static Errors errorOf(DescribeConfigsResource resource, ServiceError error) {
+    return error.code() == ErrorCode.FORBIDDEN && resource.resourceType() != TOPIC
         ? Errors.CLUSTER_AUTHORIZATION_FAILED
-        : Administration.errorOf(refusal);
+        : Administration.errorOf(error);
   }
 
-  /** Returns the settings of these names. Null, or no name at all, asks for all settings. */
-  private static List<DescribeConfigsResourceResult> chosen(
+  /** Returns the configs with the given names, or all configs if the list is null or empty. */
+  private static List<DescribeConfigsResourceResult> filterByName(
       List<DescribeConfigsResourceResult> settings, @Nullable List<String> names) {
     return names == null || names.isEmpty()
         ? settings
@@ -81,36 +81,36 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
   private ServiceResult<List<DescribeConfigsResourceResult>> describe(
       Call<DescribeConfigsRequestData> call, DescribeConfigsResource resource) {
     if (resource.resourceType() == TOPIC) {
-      return ofTopic(call, resource.resourceName());
+      return describeTopic(call, resource.resourceName());
     }
     if (resource.resourceType() == GroupSettings.GROUP) {
       return ServiceResult.ok(GroupSettings.describe(call, resource.resourceName()));
     }
     if (resource.resourceType() == BROKER) {
-      return ofBroker(call, resource.resourceName());
+      return describeBroker(call, resource.resourceName());
     }
-    return WITHOUT_SETTINGS.contains(resource.resourceType())
+    return TYPES_WITHOUT_CONFIGS.contains(resource.resourceType())
         ? ServiceResult.ok(List.of())
-        : ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "there are no resources of this type");
+        : ServiceResult.rejected(ErrorCode.INVALID_REQUEST, "unsupported resource type");
   }
 
-  private static ServiceResult<List<DescribeConfigsResourceResult>> ofTopic(
+  private static ServiceResult<List<DescribeConfigsResourceResult>> describeTopic(
       Call<DescribeConfigsRequestData> call, String name) {
-    return call.useCases()
-        .describeTopics(call.rights())
+    return call.services()
+        .describeTopics(call.permissions())
         .describe(Administration.clusterName(call), name)
         .then(topic -> describeSettings(call, topic.config()));
   }
 
   private static ServiceResult<List<DescribeConfigsResourceResult>> describeSettings(
       Call<DescribeConfigsRequestData> call, TopicConfig config) {
-    return Administration.cluster(call)
+    return Administration.describeCluster(call)
         .map(cluster -> SettingValue.of(config, cluster))
-        .map(values -> values.stream().map(value -> ofTopic(call.body(), value)).toList());
+        .map(values -> values.stream().map(value -> topicConfigEntry(call.body(), value)).toList());
   }
 
-  private static DescribeConfigsResourceResult ofTopic(
-      DescribeConfigsRequestData asked, SettingValue value) {
+  private static DescribeConfigsResourceResult topicConfigEntry(
+      DescribeConfigsRequestData request, SettingValue value) {
     TopicSetting setting = value.setting();
     var result =
         new DescribeConfigsResourceResult()
@@ -119,13 +119,13 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
             .setReadOnly(!setting.isAlterable())
             .setConfigSource(value.source())
             .setConfigType(setting.type().code())
-            .setDocumentation(asked.includeDocumentation() ? setting.documentation() : null);
-    if (asked.includeSynonyms()) {
+            .setDocumentation(request.includeDocumentation() ? setting.documentation() : null);
+    if (request.includeSynonyms()) {
       List<DescribeConfigsSynonym> synonyms = new ArrayList<>();
-      if (value.source() == SettingValue.CHOSEN) {
-        synonyms.add(synonym(setting.name(), value.value(), SettingValue.CHOSEN));
+      if (value.source() == SettingValue.DYNAMIC_TOPIC_CONFIG) {
+        synonyms.add(synonym(setting.name(), value.value(), SettingValue.DYNAMIC_TOPIC_CONFIG));
       }
-      synonyms.add(synonym(setting.name(), value.usual(), SettingValue.USUAL));
+      synonyms.add(synonym(setting.name(), value.defaultValue(), SettingValue.DEFAULT_CONFIG));
       result.setSynonyms(synonyms);
     }
     return result;
@@ -135,72 +135,75 @@ final class DescribeConfigs implements Handler<DescribeConfigsRequestData> {
     return new DescribeConfigsSynonym().setName(name).setValue(value).setSource(source);
   }
 
-  /** Describes the settings of the asked broker, or those that hold for all, which are none. */
-  private ServiceResult<List<DescribeConfigsResourceResult>> ofBroker(
+  /**
+   * Describes the listener's broker. An empty name selects the cluster-wide dynamic defaults, of
+   * which there are none.
+   */
+  private ServiceResult<List<DescribeConfigsResourceResult>> describeBroker(
       Call<DescribeConfigsRequestData> call, String name) {
-    int brokerId = call.seat().brokerId();
+    int brokerId = call.broker().brokerId();
     if (!name.isEmpty() && !name.equals(Integer.toString(brokerId))) {
       return ServiceResult.rejected(
-          ErrorCode.INVALID_REQUEST, "this is broker %d: ask the other one".formatted(brokerId));
+          ErrorCode.INVALID_REQUEST,
+          "this is broker %d; send the request to the broker being described".formatted(brokerId));
     }
-    return Administration.cluster(call)
+    return Administration.describeCluster(call)
         .map(
             cluster ->
                 name.isEmpty()
                     ? List.of()
-                    : BrokerConfigs.of(cluster, brokerId, createsOnFirstUse).stream()
-                        .map(DescribeConfigs::ofBroker)
+                    : BrokerConfigs.of(cluster, brokerId, autoCreateTopics).stream()
+                        .map(DescribeConfigs::brokerConfigEntry)
                         .toList());
   }
 
-  private static DescribeConfigsResourceResult ofBroker(BrokerConfigs.BrokerConfig setting) {
+  private static DescribeConfigsResourceResult brokerConfigEntry(
+      BrokerConfigs.BrokerConfig setting) {
     return new DescribeConfigsResourceResult()
         .setName(setting.name())
         .setValue(setting.value())
         .setReadOnly(true)
-        .setConfigSource(SettingValue.USUAL)
+        .setConfigSource(SettingValue.DEFAULT_CONFIG)
         .setConfigType(setting.type().code());
   }
 
-  /** What holds for a broker, by the names of Kafka's settings. None can be changed. Stateless. */
+  /** Describes a broker's behavior as read-only Kafka broker configs. Stateless. */
   private static final class BrokerConfigs {
     private BrokerConfigs() {}
 
-    /** The value of a setting. */
+    /** A config entry. */
     record BrokerConfig(String name, SettingType type, String value) {}
 
-    /** Returns the settings of a broker. */
+    /** Returns all configs of a broker. */
     static List<BrokerConfig> of(
-        ClusterDescription cluster, int brokerId, boolean createsOnFirstUse) {
-      TopicConfig usual = SettingValue.usualOf(cluster);
+        ClusterDescription cluster, int brokerId, boolean autoCreateTopics) {
+      TopicConfig defaults = SettingValue.defaultConfig(cluster);
       int replicas = cluster.replicationFactor();
       return List.of(
-          number("broker.id", brokerId),
-          number("node.id", brokerId),
-          number("num.partitions", cluster.partitions()),
-          number("default.replication.factor", replicas),
-          number("offsets.topic.replication.factor", replicas),
-          number("min.insync.replicas", replicas / 2 + 1),
-          number("message.max.bytes", usual.maxRecordBytes()),
-          number("log.segment.bytes", usual.segmentBytes()),
+          intConfig("broker.id", brokerId),
+          intConfig("node.id", brokerId),
+          intConfig("num.partitions", cluster.partitions()),
+          intConfig("default.replication.factor", replicas),
+          intConfig("offsets.topic.replication.factor", replicas),
+          intConfig("min.insync.replicas", replicas / 2 + 1),
+          intConfig("message.max.bytes", defaults.maxRecordBytes()),
+          intConfig("log.segment.bytes", defaults.segmentBytes()),
           new BrokerConfig(
-              "log.retention.ms", SettingType.LONG, Long.toString(usual.retentionMs())),
+              "log.retention.ms", SettingType.LONG, Long.toString(defaults.retentionMs())),
           new BrokerConfig(
-              "log.retention.bytes", SettingType.LONG, Long.toString(usual.retentionBytes())),
-          new BrokerConfig("log.cleanup.policy", SettingType.LIST, usual.cleanupPolicy().text()),
+              "log.retention.bytes", SettingType.LONG, Long.toString(defaults.retentionBytes())),
+          new BrokerConfig("log.cleanup.policy", SettingType.LIST, defaults.cleanupPolicy().text()),
           new BrokerConfig("log.message.timestamp.type", SettingType.STRING, "CreateTime"),
           new BrokerConfig(
-              "auto.create.topics.enable",
-              SettingType.BOOLEAN,
-              Boolean.toString(createsOnFirstUse)),
+              "auto.create.topics.enable", SettingType.BOOLEAN, Boolean.toString(autoCreateTopics)),
           new BrokerConfig("delete.topic.enable", SettingType.BOOLEAN, "true"),
           new BrokerConfig("unclean.leader.election.enable", SettingType.BOOLEAN, "false"),
-          number("group.min.session.timeout.ms", 6_000),
-          number("group.max.session.timeout.ms", 1_800_000),
-          number("group.max.size", 1_000));
+          intConfig("group.min.session.timeout.ms", 6_000),
+          intConfig("group.max.session.timeout.ms", 1_800_000),
+          intConfig("group.max.size", 1_000));
     }
 
-    private static BrokerConfig number(String name, long value) {
+    private static BrokerConfig intConfig(String name, long value) {
       return new BrokerConfig(name, SettingType.INT, Long.toString(value));
     }
   }

@@ -22,33 +22,38 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDi
 import org.apache.kafka.common.requests.DescribeLogDirsResponse;
 import org.jspecify.annotations.Nullable;
 
-/** Describes what the asked broker has on its disk. A broker has one directory. Stateless. */
+/**
+ * Handles DescribeLogDirs for the listener's broker. Each broker has one log directory. Stateless.
+ */
 final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
   @Override
   public Response handle(Call<DescribeLogDirsRequestData> call) {
-    ServiceResult<DescribeLogDirsResult> described =
-        Administration.cluster(call).then(cluster -> describe(call, cluster));
+    ServiceResult<DescribeLogDirsResult> result =
+        Administration.describeCluster(call).then(cluster -> describe(call, cluster));
     return new Response.Ready(
         new DescribeLogDirsResponse(
-            switch (described) {
+            switch (result) {
               case ServiceResult.Ok<DescribeLogDirsResult>(DescribeLogDirsResult directory) ->
                   new DescribeLogDirsResponseData().setResults(List.of(directory));
-              case ServiceResult.Rejected<DescribeLogDirsResult>(ServiceError refusal) ->
+              case ServiceResult.Rejected<DescribeLogDirsResult>(ServiceError error) ->
                   new DescribeLogDirsResponseData()
-                      .setErrorCode(Administration.errorOf(refusal).code());
+                      .setErrorCode(Administration.errorOf(error).code());
             }));
   }
 
   private static ServiceResult<DescribeLogDirsResult> describe(
       Call<DescribeLogDirsRequestData> call, ClusterDescription cluster) {
-    return call.useCases()
-        .describeTopics(call.rights())
+    return call.services()
+        .describeTopics(call.permissions())
         .describeAll(Administration.clusterName(call))
-        .map(topics -> directory(call, cluster.brokers()).setTopics(held(call, topics)));
+        .map(
+            topics ->
+                describeDirectory(call, cluster.brokers()).setTopics(hostedTopics(call, topics)));
   }
 
-  private static DescribeLogDirsResult directory(Call<?> call, List<BrokerDescription> brokers) {
-    BrokerDescription broker = brokers.get(call.seat().brokerId() - 1);
+  private static DescribeLogDirsResult describeDirectory(
+      Call<?> call, List<BrokerDescription> brokers) {
+    BrokerDescription broker = brokers.get(call.broker().brokerId() - 1);
     var directory = new DescribeLogDirsResult().setLogDir(broker.directory());
     broker
         .space()
@@ -58,39 +63,40 @@ final class DescribeLogDirs implements Handler<DescribeLogDirsRequestData> {
     return directory;
   }
 
-  private static List<DescribeLogDirsTopic> held(
+  private static List<DescribeLogDirsTopic> hostedTopics(
       Call<DescribeLogDirsRequestData> call, List<TopicDescription> topics) {
-    List<DescribeLogDirsTopic> held = new ArrayList<>();
+    List<DescribeLogDirsTopic> hosted = new ArrayList<>();
     for (TopicDescription topic : topics) {
       List<DescribeLogDirsPartition> partitions = new ArrayList<>();
       for (PartitionDescription partition : topic.partitions()) {
-        if (isAsked(call.body().topics(), topic.name(), partition.partition())) {
+        if (isRequested(call.body().topics(), topic.name(), partition.partition())) {
           for (ReplicaDescription replica : partition.replicaDetails()) {
-            if (call.seat().cluster().advertisedId(replica.broker()) == call.seat().brokerId()) {
+            if (call.broker().cluster().advertisedId(replica.broker())
+                == call.broker().brokerId()) {
               partitions.add(
                   new DescribeLogDirsPartition()
                       .setPartitionIndex(partition.partition())
                       .setPartitionSize(replica.sizeBytes())
                       .setOffsetLag(partition.endOffset() - replica.endOffset()));
-              break; // one port may stand for several replicas
+              break; // one listener may represent several replicas
             }
           }
         }
       }
       if (!partitions.isEmpty()) {
-        held.add(new DescribeLogDirsTopic().setName(topic.name()).setPartitions(partitions));
+        hosted.add(new DescribeLogDirsTopic().setName(topic.name()).setPartitions(partitions));
       }
     }
-    return held;
+    return hosted;
   }
 
-  /** Returns whether a partition is asked for. Null asks for all. */
-  private static boolean isAsked(
-      @Nullable DescribableLogDirTopicCollection asked, String topic, int partition) {
-    if (asked == null) {
+  /** Returns whether the request includes a partition. A null topic collection selects all. */
+  private static boolean isRequested(
+      @Nullable DescribableLogDirTopicCollection requestedTopics, String topic, int partition) {
+    if (requestedTopics == null) {
       return true;
     }
-    DescribableLogDirTopic found = asked.find(topic);
-    return found != null && found.partitions().contains(partition);
+    DescribableLogDirTopic requestedTopic = requestedTopics.find(topic);
+    return requestedTopic != null && requestedTopic.partitions().contains(partition);
   }
 }

@@ -17,107 +17,121 @@ import java.util.TreeMap;
 import org.apache.kafka.common.message.DescribeConfigsResponseData.DescribeConfigsResourceResult;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData.AlterConfigsResource;
 
-/** The settings of a queue, by the names that Kafka's share groups have for them. Stateless. */
+/** Exposes the settings of a queue as Kafka share group configs. Stateless. */
 final class GroupSettings {
-  /** Kafka's code for a group, as the kind of resource that has settings. */
+  /** Kafka's config resource type for groups. */
   static final byte GROUP = 32;
 
-  private static final byte CHOSEN_FOR_GROUP = 8;
-  private static final String FROM = "share.auto.offset.reset";
-  private static final String LEASE = "share.record.lock.duration.ms";
-  private static final String DELIVERIES = "share.delivery.count.limit";
-  private static final String AGO = "by_duration:";
-  private static final QueueSettings USUAL = QueueSettings.defaults(QueueSettings.LATEST);
+  private static final byte DYNAMIC_GROUP_CONFIG = 8;
+  private static final String AUTO_OFFSET_RESET = "share.auto.offset.reset";
+  private static final String LOCK_DURATION = "share.record.lock.duration.ms";
+  private static final String DELIVERY_LIMIT = "share.delivery.count.limit";
+  private static final String BY_DURATION = "by_duration:";
+  private static final QueueSettings DEFAULTS = QueueSettings.defaults(QueueSettings.LATEST);
 
   private GroupSettings() {}
 
-  private static Map<String, String> texts(QueueSettings settings) {
+  private static Map<String, String> toConfigs(QueueSettings settings) {
     long fromMs = settings.fromMs();
-    String ago = AGO + Duration.ofMillis(System.currentTimeMillis() - fromMs);
-    Map<String, String> texts = new TreeMap<>();
-    texts.put(FROM, fromMs >= 0 ? ago : fromMs == QueueSettings.LATEST ? "latest" : "earliest");
-    texts.put(LEASE, Integer.toString(settings.leaseMs()));
-    texts.put(DELIVERIES, Integer.toString(settings.maxDeliveries()));
-    texts.put("share.heartbeat.interval.ms", "5000");
-    texts.put("share.isolation.level", "read_uncommitted");
-    texts.put("share.renew.acknowledge.enable", "true");
-    texts.put("share.session.timeout.ms", "45000");
-    return texts;
+    String byDuration = BY_DURATION + Duration.ofMillis(System.currentTimeMillis() - fromMs);
+    Map<String, String> configs = new TreeMap<>();
+    configs.put(
+        AUTO_OFFSET_RESET,
+        fromMs >= 0 ? byDuration : fromMs == QueueSettings.LATEST ? "latest" : "earliest");
+    configs.put(LOCK_DURATION, Integer.toString(settings.leaseMs()));
+    configs.put(DELIVERY_LIMIT, Integer.toString(settings.maxDeliveries()));
+    configs.put("share.heartbeat.interval.ms", "5000");
+    configs.put("share.isolation.level", "read_uncommitted");
+    configs.put("share.renew.acknowledge.enable", "true");
+    configs.put("share.session.timeout.ms", "45000");
+    return configs;
   }
 
-  /** Returns the settings of a queue. Other groups have none. */
+  /** Returns the configs of a queue, or an empty list for any other group. */
   static List<DescribeConfigsResourceResult> describe(Call<?> call, String name) {
-    List<DescribeConfigsResourceResult> all = new ArrayList<>();
-    Queues queues = call.useCases().queues(call.rights(), Action.DESCRIBE);
-    if (queues.find(call.seat().cluster(), name)
-        instanceof ServiceResult.Ok<ServedQueue>(var found)) {
-      for (var text : texts(found.queue().settings()).entrySet()) {
-        var one =
-            new DescribeConfigsResourceResult().setName(text.getKey()).setValue(text.getValue());
-        boolean isUsual = texts(USUAL).entrySet().contains(text);
-        all.add(one.setConfigSource(isUsual ? SettingValue.USUAL : CHOSEN_FOR_GROUP));
+    List<DescribeConfigsResourceResult> results = new ArrayList<>();
+    Queues queues = call.services().queues(call.permissions(), Action.DESCRIBE);
+    if (queues.find(call.broker().cluster(), name)
+        instanceof ServiceResult.Ok<ServedQueue>(var queue)) {
+      for (var config : toConfigs(queue.queue().settings()).entrySet()) {
+        var result =
+            new DescribeConfigsResourceResult()
+                .setName(config.getKey())
+                .setValue(config.getValue());
+        boolean isDefault = toConfigs(DEFAULTS).entrySet().contains(config);
+        results.add(
+            result.setConfigSource(isDefault ? SettingValue.DEFAULT_CONFIG : DYNAMIC_GROUP_CONFIG));
       }
     }
-    return all;
+    return results;
   }
 
-  /** Changes settings. Kafka lets them precede their group, so this may create an empty queue. */
-  static ServiceResult<?> alter(Call<?> call, AlterConfigsResource asked, boolean isTrial) {
+  /**
+   * Alters a queue's configs. Kafka allows configuring a group before it exists, so this may create
+   * an empty queue.
+   */
+  static ServiceResult<?> alter(Call<?> call, AlterConfigsResource resource, boolean validateOnly) {
     try {
-      var _ = changed(USUAL, asked);
+      var _ = applyChanges(DEFAULTS, resource);
     } catch (IllegalArgumentException | DateTimeParseException | ArithmeticException e) {
       return ServiceResult.rejected(
           ServiceError.invalid("settings", ServiceError.abbreviate(e.getMessage())));
     }
-    Queues queues = call.useCases().queues(call.rights(), Action.OPERATE);
-    return isTrial
+    Queues queues = call.services().queues(call.permissions(), Action.OPERATE);
+    return validateOnly
         ? ServiceResult.ok(Done.DONE)
         : queues.createOrUpdate(
-            call.seat().cluster(),
-            asked.resourceName(),
+            call.broker().cluster(),
+            resource.resourceName(),
             List.of(),
-            old -> old.with(changed(old.settings(), asked)));
+            current -> current.with(applyChanges(current.settings(), resource)));
   }
 
-  private static QueueSettings changed(QueueSettings old, AlterConfigsResource asked) {
-    long fromMs = old.fromMs();
-    int leaseMs = old.leaseMs();
-    int deliveries = old.maxDeliveries();
-    for (var setting : asked.configs()) {
+  private static QueueSettings applyChanges(QueueSettings current, AlterConfigsResource resource) {
+    long fromMs = current.fromMs();
+    int leaseMs = current.leaseMs();
+    int maxDeliveries = current.maxDeliveries();
+    for (var setting : resource.configs()) {
       String name = setting.name();
-      String usual = texts(USUAL).get(name);
-      require(usual != null, "groups have no setting " + name);
+      String defaultValue = toConfigs(DEFAULTS).get(name);
+      require(defaultValue != null, "unknown group config " + name);
       boolean isDeleted = setting.configOperation() == IncrementalAlterConfigs.DELETE;
-      String text = String.valueOf(isDeleted ? usual : setting.value());
+      String value = String.valueOf(isDeleted ? defaultValue : setting.value());
       switch (name) {
-        case FROM -> fromMs = fromMs(text);
-        case LEASE ->
-            leaseMs = number(name, text, QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
-        case DELIVERIES -> deliveries = number(name, text, 1, QueueSettings.MAX_DELIVERIES_LIMIT);
-        default -> require(text.equals(usual), name + " is always " + usual);
+        case AUTO_OFFSET_RESET -> fromMs = parseOffsetReset(value);
+        case LOCK_DURATION ->
+            leaseMs = parseInt(name, value, QueueSettings.MIN_LEASE_MS, QueueSettings.MAX_LEASE_MS);
+        case DELIVERY_LIMIT ->
+            maxDeliveries = parseInt(name, value, 1, QueueSettings.MAX_DELIVERIES_LIMIT);
+        default -> require(value.equals(defaultValue), name + " can only be " + defaultValue);
       }
     }
-    return new QueueSettings(fromMs, leaseMs, deliveries, old.ordered(), old.paused());
+    return new QueueSettings(fromMs, leaseMs, maxDeliveries, current.ordered(), current.paused());
   }
 
-  private static long fromMs(String text) {
-    if (text.startsWith(AGO)) {
-      long agoMs = Duration.parse(text.substring(AGO.length())).toMillis();
+  private static long parseOffsetReset(String value) {
+    if (value.startsWith(BY_DURATION)) {
+      long agoMs = Duration.parse(value.substring(BY_DURATION.length())).toMillis();
       return Math.max(0, System.currentTimeMillis() - agoMs);
     }
-    require(text.matches("earliest|latest"), FROM + " is earliest, latest or " + AGO + "PT1H");
-    return text.equals("latest") ? QueueSettings.LATEST : QueueSettings.EARLIEST;
+    require(
+        value.matches("earliest|latest"),
+        AUTO_OFFSET_RESET
+            + " must be earliest, latest or a duration such as "
+            + BY_DURATION
+            + "PT1H");
+    return value.equals("latest") ? QueueSettings.LATEST : QueueSettings.EARLIEST;
   }
 
-  private static int number(String name, String text, int lowest, int highest) {
-    int number = text.matches("\\d{1,9}") ? Integer.parseInt(text) : -1;
-    require(number >= lowest && number <= highest, name + " is from " + lowest + " to " + highest);
+  private static int parseInt(String name, String value, int min, int max) {
+    int number = value.matches("\\d{1,9}") ? Integer.parseInt(value) : -1;
+    require(number >= min && number <= max, name + " must be between " + min + " and " + max);
     return number;
   }
 
-  private static void require(boolean holds, String rule) {
-    if (!holds) {
-      throw new IllegalArgumentException(rule);
+  private static void require(boolean condition, String message) {
+    if (!condition) {
+      throw new IllegalArgumentException(message);
     }
   }
 }

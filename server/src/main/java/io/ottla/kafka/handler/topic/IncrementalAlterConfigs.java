@@ -1,7 +1,7 @@
 package io.ottla.kafka.handler.topic;
 
 import io.ottla.kafka.handler.topic.SettingChanges.ResourceOutcome;
-import io.ottla.kafka.handler.topic.TopicSetting.Shown;
+import io.ottla.kafka.handler.topic.TopicSetting.TopicView;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.Handler;
 import io.ottla.kafka.request.Response;
@@ -20,7 +20,10 @@ import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse;
 import org.apache.kafka.common.requests.IncrementalAlterConfigsResponse;
 
-/** Changes single settings of topics and of queues. The others stay as they are. Stateless. */
+/**
+ * Handles IncrementalAlterConfigs for topics and queues. Configs that are not listed keep their
+ * values. Stateless.
+ */
 final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRequestData> {
   private static final byte SET = 0;
   static final byte DELETE = 1;
@@ -29,23 +32,23 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
 
   @Override
   public Response handle(Call<IncrementalAlterConfigsRequestData> call) {
-    if (call.seat().isLedElsewhere()) {
-      // Clients send this to any broker, and try another one only if the connection ends.
-      return new Response.Close("another node leads the cluster");
+    if (call.broker().isControllerRemote()) {
+      // Clients send this request to any broker, and try another only after a disconnect.
+      return new Response.Close("the controller is on another node");
     }
-    var answer = new IncrementalAlterConfigsResponseData();
+    var response = new IncrementalAlterConfigsResponseData();
     for (AlterConfigsResource resource : call.body().resources()) {
       ResourceOutcome outcome =
           resource.resourceType() == GroupSettings.GROUP
-              ? SettingChanges.outcome(
+              ? SettingChanges.toOutcome(
                   GroupSettings.alter(call, resource, call.body().validateOnly()))
               : SettingChanges.alter(
                   call,
                   resource.resourceType(),
                   resource.resourceName(),
                   call.body().validateOnly(),
-                  (present, cluster) -> changed(resource, present, cluster));
-      answer
+                  (current, cluster) -> applyChanges(resource, current, cluster));
+      response
           .responses()
           .add(
               new AlterConfigsResourceResponse()
@@ -54,22 +57,22 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
                   .setErrorCode(outcome.error().code())
                   .setErrorMessage(outcome.message()));
     }
-    return new Response.Ready(new IncrementalAlterConfigsResponse(answer));
+    return new Response.Ready(new IncrementalAlterConfigsResponse(response));
   }
 
-  private static ServiceResult<TopicConfig> changed(
-      AlterConfigsResource resource, TopicConfig present, ClusterDescription cluster) {
-    ServiceResult<TopicConfig> config = ServiceResult.ok(present);
+  private static ServiceResult<TopicConfig> applyChanges(
+      AlterConfigsResource resource, TopicConfig current, ClusterDescription cluster) {
+    ServiceResult<TopicConfig> config = ServiceResult.ok(current);
     Set<String> names = new HashSet<>();
-    for (AlterableConfig setting : resource.configs()) {
-      if (!names.add(setting.name())) {
-        return Administration.twice();
+    for (AlterableConfig change : resource.configs()) {
+      if (!names.add(change.name())) {
+        return Administration.duplicateEntry();
       }
-      if (setting.configOperation() == DELETE
-          && TopicSettings.find(setting.name()) instanceof ServiceResult.Rejected) {
-        continue; // no topic has it. MirrorMaker deletes all that its source has not chosen
+      if (change.configOperation() == DELETE
+          && TopicSettings.find(change.name()) instanceof ServiceResult.Rejected) {
+        continue; // unknown config; MirrorMaker deletes all configs not set on its source
       }
-      config = config.then(before -> applySetting(setting, before, cluster));
+      config = config.then(before -> applySetting(change, before, cluster));
     }
     return config;
   }
@@ -77,35 +80,41 @@ final class IncrementalAlterConfigs implements Handler<IncrementalAlterConfigsRe
   private static ServiceResult<TopicConfig> applySetting(
       AlterableConfig setting, TopicConfig before, ClusterDescription cluster) {
     return TopicSettings.find(setting.name())
-        .then(known -> changed(known, setting, before, cluster));
+        .then(definition -> applyChange(definition, setting, before, cluster));
   }
 
-  private static ServiceResult<TopicConfig> changed(
-      TopicSetting known, AlterableConfig asked, TopicConfig before, ClusterDescription cluster) {
-    byte operation = asked.configOperation();
+  private static ServiceResult<TopicConfig> applyChange(
+      TopicSetting setting,
+      AlterableConfig change,
+      TopicConfig before,
+      ClusterDescription cluster) {
+    byte operation = change.configOperation();
     if (operation == DELETE) {
-      Shown usual = new Shown(SettingValue.usualOf(cluster), cluster.replicationFactor());
-      return known.set(before, known.value().apply(usual));
+      TopicView defaults =
+          new TopicView(SettingValue.defaultConfig(cluster), cluster.replicationFactor());
+      return setting.set(before, setting.getter().apply(defaults));
     }
-    String given = asked.value();
-    if (given == null || operation < SET || operation > SUBTRACT) {
+    String value = change.value();
+    if (value == null || operation < SET || operation > SUBTRACT) {
       return ServiceResult.rejected(
-          ErrorCode.INVALID_REQUEST, "setting " + known.name() + " needs a value, and a change");
+          ErrorCode.INVALID_REQUEST,
+          "config " + setting.name() + " requires a value and a valid operation");
     }
     if (operation == SET) {
-      return known.set(before, given);
+      return setting.set(before, value);
     }
-    if (known.type() != SettingType.LIST) {
+    if (setting.type() != SettingType.LIST) {
       return ServiceResult.rejected(
-          TopicSetting.bad(known.name(), "is no list, to which values can be added"));
+          TopicSetting.invalidValue(
+              setting.name(), "is not a list, so it does not support APPEND or SUBTRACT"));
     }
-    String present = known.value().apply(new Shown(before, cluster.replicationFactor()));
-    Set<String> values = new LinkedHashSet<>(Arrays.asList(present.split(",", -1)));
+    String current = setting.getter().apply(new TopicView(before, cluster.replicationFactor()));
+    Set<String> values = new LinkedHashSet<>(Arrays.asList(current.split(",", -1)));
     if (operation == APPEND) {
-      values.addAll(Arrays.asList(given.split(",", -1)));
+      values.addAll(Arrays.asList(value.split(",", -1)));
     } else {
-      values.removeAll(Arrays.asList(given.split(",", -1)));
+      values.removeAll(Arrays.asList(value.split(",", -1)));
     }
-    return known.set(before, String.join(",", values));
+    return setting.set(before, String.join(",", values));
   }
 }

@@ -15,63 +15,66 @@ import java.util.OptionalLong;
 import org.apache.kafka.common.protocol.Errors;
 import org.jspecify.annotations.Nullable;
 
-/** Changes the settings of topics, for both requests that do so. Stateless. */
+/** Applies topic config changes for AlterConfigs and IncrementalAlterConfigs. Stateless. */
 final class SettingChanges {
-  private static final ResourceOutcome DONE = new ResourceOutcome(Errors.NONE, null);
+  private static final ResourceOutcome SUCCESS = new ResourceOutcome(Errors.NONE, null);
 
   private SettingChanges() {}
 
   /**
-   * The outcome of the changes of one resource. Immutable.
+   * The outcome of altering one resource. Immutable.
    *
-   * @param message what is wrong, for people; null if nothing is
+   * @param message a human-readable error message; null on success
    */
   record ResourceOutcome(Errors error, @Nullable String message) {}
 
-  /** Makes the new settings of a topic from the present ones. */
+  /** Computes a topic's new config from its current config. */
   @FunctionalInterface
   interface ConfigChange {
     /**
-     * Returns the new settings, or a refusal.
+     * Returns the new config, or an error.
      *
-     * @param cluster the topic's cluster, which has the usual settings
+     * @param cluster the topic's cluster, which supplies the defaults
      */
-    ServiceResult<TopicConfig> apply(TopicConfig present, ClusterDescription cluster);
+    ServiceResult<TopicConfig> apply(TopicConfig current, ClusterDescription cluster);
   }
 
   /**
-   * Changes the settings of a resource.
+   * Alters the config of a resource, which is rejected unless it is a topic.
    *
-   * @param type Kafka's code for the kind of resource
-   * @param isTrial whether nothing is to be changed
+   * @param type the Kafka config resource type
+   * @param validateOnly whether to validate the change without applying it
    */
   static ResourceOutcome alter(
-      Call<?> call, byte type, String name, boolean isTrial, ConfigChange change) {
+      Call<?> call, byte type, String name, boolean validateOnly, ConfigChange change) {
     if (type != DescribeConfigs.TOPIC) {
-      return new ResourceOutcome(
-          Errors.INVALID_CONFIG, "only the settings of topics can be changed");
+      return new ResourceOutcome(Errors.INVALID_CONFIG, "only topic configs can be altered");
     }
-    ServiceResult<Done> done =
-        Administration.operable(call, name)
-            .then(_ -> Administration.cluster(call))
-            .then(cluster -> alter(call, cluster, name, isTrial, change));
-    return outcome(done);
+    ServiceResult<Done> result =
+        Administration.authorizeOnController(call, name)
+            .then(_ -> Administration.describeCluster(call))
+            .then(cluster -> alter(call, cluster, name, validateOnly, change));
+    return toOutcome(result);
   }
 
-  static <T> ResourceOutcome outcome(ServiceResult<T> done) {
-    return switch (done) {
-      case ServiceResult.Ok<T> _ -> DONE;
-      case ServiceResult.Rejected<T>(ServiceError refusal) ->
-          new ResourceOutcome(Administration.errorOf(refusal), refusal.detail());
+  static <T> ResourceOutcome toOutcome(ServiceResult<T> result) {
+    return switch (result) {
+      case ServiceResult.Ok<T> _ -> SUCCESS;
+      case ServiceResult.Rejected<T>(ServiceError error) ->
+          new ResourceOutcome(Administration.errorOf(error), error.detail());
     };
   }
 
   private static ServiceResult<Done> alter(
-      Call<?> call, ClusterDescription cluster, String name, boolean isTrial, ConfigChange change) {
-    return call.useCases()
-        .describeTopics(call.rights())
+      Call<?> call,
+      ClusterDescription cluster,
+      String name,
+      boolean validateOnly,
+      ConfigChange change) {
+    return call.services()
+        .describeTopics(call.permissions())
         .describe(Administration.clusterName(call), name)
-        .then(topic -> applyChange(call, cluster, topic, isTrial, change));
+        .then(topic -> applyChange(call, cluster, topic, validateOnly, change));
   }
 
   private static ServiceResult<Done> applyChange(
@@ -86,31 +89,31 @@ final class SettingChanges {
   }
 
   private static ServiceResult<Done> alter(
-      Call<?> call, TopicDescription topic, TopicConfig wanted, boolean isTrial) {
-    TopicConfig present = topic.config();
-    Topics topics = call.useCases().topics();
+      Call<?> call, TopicDescription topic, TopicConfig desired, boolean validateOnly) {
+    TopicConfig current = topic.config();
+    Topics topics = call.services().topics();
     var request =
         new Topics.TopicRequest(
             Administration.clusterName(call),
             topic.name(),
             OptionalInt.empty(),
-            wanted.retentionHours() == present.retentionHours()
+            desired.retentionHours() == current.retentionHours()
                 ? OptionalDouble.empty()
-                : OptionalDouble.of(wanted.retentionHours()),
-            changed(wanted.retentionBytes(), present.retentionBytes()),
-            changed(wanted.segmentBytes(), present.segmentBytes()),
-            Optional.of(wanted.compression()).filter(codec -> codec != present.compression()),
-            Optional.of(wanted.cleanupPolicy()).filter(p -> p != present.cleanupPolicy()),
-            wanted.maxRecordBytes() == present.maxRecordBytes()
+                : OptionalDouble.of(desired.retentionHours()),
+            ifChanged(desired.retentionBytes(), current.retentionBytes()),
+            ifChanged(desired.segmentBytes(), current.segmentBytes()),
+            Optional.of(desired.compression()).filter(codec -> codec != current.compression()),
+            Optional.of(desired.cleanupPolicy()).filter(p -> p != current.cleanupPolicy()),
+            desired.maxRecordBytes() == current.maxRecordBytes()
                 ? OptionalInt.empty()
-                : OptionalInt.of(wanted.maxRecordBytes()),
-            Optional.of(wanted.timestampType()).filter(type -> type != present.timestampType()));
-    return isTrial || wanted.equals(present)
+                : OptionalInt.of(desired.maxRecordBytes()),
+            Optional.of(desired.timestampType()).filter(type -> type != current.timestampType()));
+    return validateOnly || desired.equals(current)
         ? topics.validateAlter(request)
         : topics.alter(request).map(altered -> Done.DONE);
   }
 
-  private static OptionalLong changed(long wanted, long present) {
-    return wanted == present ? OptionalLong.empty() : OptionalLong.of(wanted);
+  private static OptionalLong ifChanged(long desired, long current) {
+    return desired == current ? OptionalLong.empty() : OptionalLong.of(desired);
   }
 }

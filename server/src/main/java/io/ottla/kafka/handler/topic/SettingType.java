@@ -2,34 +2,34 @@ package io.ottla.kafka.handler.topic;
 
 import java.util.function.Function;
 
-/** The types of Kafka's settings, with the codes that clients know. */
+/** Kafka config types and their protocol codes. */
 enum SettingType {
   BOOLEAN(1, "true or false"),
-  STRING(2, "a text"),
-  INT(3, "a whole number"),
-  LONG(5, "a whole number"),
+  STRING(2, "a string"),
+  INT(3, "an integer"),
+  LONG(5, "an integer"),
   DOUBLE(6, "a number"),
-  LIST(7, "a list with commas");
+  LIST(7, "a comma-separated list");
 
   private final byte code;
-  private final String form;
+  private final String description;
 
-  SettingType(int code, String form) {
+  SettingType(int code, String description) {
     this.code = (byte) code;
-    this.form = form;
+    this.description = description;
   }
 
-  /** Returns the code in descriptions of settings. */
+  /** Returns the type code used in DescribeConfigs responses. */
   byte code() {
     return code;
   }
 
-  /** Returns what a value of this type looks like, for messages. */
-  String form() {
-    return form;
+  /** Describes the valid values, for use in error messages. */
+  String description() {
+    return description;
   }
 
-  /** Returns whether a text is a value of this type. */
+  /** Returns whether the string can be parsed as this type. */
   boolean accepts(String value) {
     return switch (this) {
       case BOOLEAN -> value.equalsIgnoreCase("true") || value.equalsIgnoreCase("false");
@@ -40,9 +40,9 @@ enum SettingType {
     };
   }
 
-  private static boolean isNumber(String value, Function<String, Number> read) {
+  private static boolean isNumber(String value, Function<String, Number> parser) {
     try {
-      return read.apply(value) != null;
+      return parser.apply(value) != null;
     } catch (NumberFormatException e) {
       return false;
     }

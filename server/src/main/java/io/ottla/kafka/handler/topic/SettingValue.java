@@ -1,41 +1,41 @@
 package io.ottla.kafka.handler.topic;
 
-import io.ottla.kafka.handler.topic.TopicSetting.Shown;
+import io.ottla.kafka.handler.topic.TopicSetting.TopicView;
 import io.ottla.service.admin.ClusterDescription;
 import io.ottla.state.metadata.TopicConfig;
 import java.util.List;
 
 /**
- * The value of a setting as clients see it. Immutable.
+ * The value of a topic config, as reported to Kafka clients. Immutable.
  *
- * @param usual the value that a topic has if its creator does not choose one
+ * @param defaultValue the value that applies if none is specified at topic creation
  */
-record SettingValue(TopicSetting setting, String value, String usual) {
-  /** Kafka's code for a value that somebody has chosen for the topic. */
-  static final byte CHOSEN = 1;
+record SettingValue(TopicSetting setting, String value, String defaultValue) {
+  /** Kafka's config source for a per-topic override. */
+  static final byte DYNAMIC_TOPIC_CONFIG = 1;
 
-  /** Kafka's code for a default value. */
-  static final byte USUAL = 5;
+  /** Kafka's config source for a default value. */
+  static final byte DEFAULT_CONFIG = 5;
 
-  /** Returns the values of all settings of a topic. */
+  /** Returns the values of all configs of a topic. */
   static List<SettingValue> of(TopicConfig config, ClusterDescription cluster) {
-    Shown shown = new Shown(config, cluster.replicationFactor());
-    Shown usual = new Shown(usualOf(cluster), cluster.replicationFactor());
+    TopicView actual = new TopicView(config, cluster.replicationFactor());
+    TopicView defaults = new TopicView(defaultConfig(cluster), cluster.replicationFactor());
     return TopicSettings.all().stream()
         .map(
             setting ->
                 new SettingValue(
-                    setting, setting.value().apply(shown), setting.value().apply(usual)))
+                    setting, setting.getter().apply(actual), setting.getter().apply(defaults)))
         .toList();
   }
 
-  /** Returns the settings of a topic that is created without any. */
-  static TopicConfig usualOf(ClusterDescription cluster) {
+  /** Returns the cluster's default topic config. */
+  static TopicConfig defaultConfig(ClusterDescription cluster) {
     return TopicConfig.defaults(cluster.retentionHours());
   }
 
-  /** Returns Kafka's code for where the value comes from. */
+  /** Returns the Kafka config source. A value equal to the default is reported as a default. */
   byte source() {
-    return value.equals(usual) ? USUAL : CHOSEN;
+    return value.equals(defaultValue) ? DEFAULT_CONFIG : DYNAMIC_TOPIC_CONFIG;
   }
 }

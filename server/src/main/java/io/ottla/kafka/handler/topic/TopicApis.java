@@ -4,21 +4,21 @@ import io.ottla.kafka.request.Api;
 import java.util.List;
 import org.apache.kafka.common.protocol.ApiKeys;
 
-/** The rows of the table of APIs with which administrators manage topics. */
+/** The topic administration APIs. */
 public final class TopicApis {
   private TopicApis() {}
 
   /**
-   * Returns the rows.
+   * Returns the API definitions.
    *
-   * @param createsOnFirstUse whether the server creates the topics that clients want to use
+   * @param autoCreateTopics the value to report for {@code auto.create.topics.enable}
    */
-  public static List<Api<?>> all(boolean createsOnFirstUse) {
+  public static List<Api<?>> all(boolean autoCreateTopics) {
     return List.of(
         Api.of(ApiKeys.CREATE_TOPICS, 2, 7, Api.MEDIUM, new CreateTopics()),
         Api.of(ApiKeys.DELETE_TOPICS, 1, 6, Api.SMALL, new DeleteTopics()),
         Api.of(ApiKeys.CREATE_PARTITIONS, 0, 3, Api.SMALL, new CreatePartitions()),
-        Api.ofRead(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigs(createsOnFirstUse)),
+        Api.ofRead(ApiKeys.DESCRIBE_CONFIGS, 1, 4, new DescribeConfigs(autoCreateTopics)),
         Api.of(ApiKeys.ALTER_CONFIGS, 0, 2, Api.SMALL, new AlterConfigs()),
         Api.of(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, Api.SMALL, new IncrementalAlterConfigs()),
         Api.of(ApiKeys.DELETE_RECORDS, 0, 2, Api.SMALL, new DeleteRecords()),

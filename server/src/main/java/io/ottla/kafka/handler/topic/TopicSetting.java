@@ -6,43 +6,41 @@ import io.ottla.state.metadata.TopicConfig;
 import java.util.function.Function;
 
 /**
- * One of the settings that topics have in Kafka. Immutable.
+ * The definition of one Kafka topic config. Immutable.
  *
- * @param value returns the value that a topic has, as Kafka writes it
- * @param change gives a topic another value
- * @param isAlterable whether the value of an existing topic can be changed
- * @param documentation what the setting does here, for people
+ * @param getter returns a topic's value in Kafka's string format
+ * @param setter validates and applies a new value
+ * @param isAlterable whether the value can be changed on an existing topic
+ * @param documentation a human-readable description of the config's effect in Ottla
  */
 record TopicSetting(
     String name,
     SettingType type,
-    Function<Shown, String> value,
-    Setter change,
+    Function<TopicView, String> getter,
+    Setter setter,
     boolean isAlterable,
     String documentation) {
 
-  /** A topic whose settings are shown: its own settings, and the number of its replicas. */
-  record Shown(TopicConfig config, int replicas) {}
+  /** The properties of a topic from which config values are derived. */
+  record TopicView(TopicConfig config, int replicationFactor) {}
 
-  /** A change of a topic's settings to a text that has the right type. */
+  /** Applies a value that has already passed the type check. */
   @FunctionalInterface
   interface Setter {
-    /** Returns the changed settings, or a refusal that begins with the setting's name. */
-    ServiceResult<TopicConfig> apply(TopicConfig before, String value);
+    /** Returns the updated config, or an error whose message starts with the config name. */
+    ServiceResult<TopicConfig> apply(TopicConfig config, String value);
   }
 
-  /**
-   * Returns the settings with another value for this one, or a refusal if there is no such value.
-   */
-  ServiceResult<TopicConfig> set(TopicConfig before, String value) {
-    String given = value.strip();
-    return type.accepts(given)
-        ? change.apply(before, given)
-        : ServiceResult.rejected(bad(name, "must be " + type.form()));
+  /** Returns the topic config with the given value applied, or an error if the value is invalid. */
+  ServiceResult<TopicConfig> set(TopicConfig config, String value) {
+    String stripped = value.strip();
+    return type.accepts(stripped)
+        ? setter.apply(config, stripped)
+        : ServiceResult.rejected(invalidValue(name, "must be " + type.description()));
   }
 
-  /** Returns the refusal of a value, with the rule that it breaks. */
-  static ServiceError bad(String name, String rule) {
+  /** Returns an error whose message is the config name followed by the violated rule. */
+  static ServiceError invalidValue(String name, String rule) {
     return ServiceError.invalid(name, name + " " + rule);
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Kafka's requests of administrators: creating, changing and deleting topics, their settings, and
- * what brokers store of them. The table of APIs uses this package.
+ * Handlers for the Kafka admin APIs that create, alter and delete topics, manage configs and
+ * describe log directories. Called through the server's API table.
  */
 @NullMarked
 package io.ottla.kafka.handler.topic;

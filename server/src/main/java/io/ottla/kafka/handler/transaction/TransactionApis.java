@@ -32,118 +32,122 @@ import org.apache.kafka.common.requests.AddPartitionsToTxnResponse;
 import org.apache.kafka.common.requests.EndTxnResponse;
 
 /**
- * The APIs by which producers begin and end transactions. Clients of KIP-890 need only the last
- * one. Stateless.
+ * The APIs that extend, end and inspect transactions. Producers that support KIP-890 add partitions
+ * and offsets implicitly, and need only EndTxn. Stateless.
  */
 public final class TransactionApis {
-  /** The first version of each API that knows {@code PRODUCER_FENCED}. */
-  private static final short FENCED = 2;
+  /** The first version of each API that supports {@code PRODUCER_FENCED}. */
+  private static final short PRODUCER_FENCED_VERSION = 2;
 
-  /** The first version of EndTxn whose answer has the next epoch. */
-  private static final short NEXT_EPOCH = 5;
+  /** The first EndTxn version that returns the bumped producer epoch. */
+  private static final short EPOCH_BUMP_VERSION = 5;
 
   private TransactionApis() {}
 
+  /** Returns the API definitions. */
   public static List<Api<?>> all() {
     return List.of(
         Api.of(ApiKeys.ADD_PARTITIONS_TO_TXN, 0, 3, Api.SMALL, TransactionApis::addPartitions),
         Api.of(ApiKeys.ADD_OFFSETS_TO_TXN, 0, 4, Api.SMALL, TransactionApis::addOffsets),
-        Api.of(ApiKeys.END_TXN, 0, 5, Api.SMALL, TransactionApis::end),
+        Api.of(ApiKeys.END_TXN, 0, 5, Api.SMALL, TransactionApis::endTxn),
         Api.ofRead(ApiKeys.LIST_TRANSACTIONS, 0, 1, TransactionLists::list),
         Api.ofRead(ApiKeys.DESCRIBE_TRANSACTIONS, 0, 0, TransactionLists::describe));
   }
 
   private static Response addPartitions(Call<AddPartitionsToTxnRequestData> call) {
-    var asked = call.body();
-    var answer = new AddPartitionsToTxnResponseData();
-    SortedSet<Integer> groups = new TreeSet<>();
-    List<AddPartitionsToTxnPartitionResult> all = new ArrayList<>();
-    for (var topic : asked.v3AndBelowTopics()) {
-      var ofTopic = new AddPartitionsToTxnTopicResult().setName(topic.name());
-      ServiceResult<Topic> found =
-          call.useCases()
-              .appendBatches(call.rights())
-              .writableTopic(call.seat().cluster(), topic.name());
+    var request = call.body();
+    var response = new AddPartitionsToTxnResponseData();
+    SortedSet<Integer> dataGroups = new TreeSet<>();
+    List<AddPartitionsToTxnPartitionResult> partitionResults = new ArrayList<>();
+    for (var topic : request.v3AndBelowTopics()) {
+      var topicResult = new AddPartitionsToTxnTopicResult().setName(topic.name());
+      ServiceResult<Topic> lookup =
+          call.services()
+              .appendBatches(call.permissions())
+              .writableTopic(call.broker().cluster(), topic.name());
       for (int partition : topic.partitions()) {
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(partition);
-        switch (found) {
-          case ServiceResult.Ok<Topic>(Topic known) when known.hasPartition(partition) ->
-              groups.add(known.groupOfPartition().get(partition));
-          case ServiceResult.Rejected<Topic>(ServiceError refusal)
-              when !refusal.code().retriable() ->
-              result.setPartitionErrorCode(ErrorCodes.of(refusal.code()).code());
+        switch (lookup) {
+          case ServiceResult.Ok<Topic>(Topic metadata) when metadata.hasPartition(partition) ->
+              dataGroups.add(metadata.groupOfPartition().get(partition));
+          case ServiceResult.Rejected<Topic>(ServiceError failure)
+              when !failure.code().retriable() ->
+              result.setPartitionErrorCode(ErrorCodes.of(failure.code()).code());
           default -> result.setPartitionErrorCode(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
         }
-        ofTopic.resultsByPartition().add(result);
-        all.add(result);
+        topicResult.resultsByPartition().add(result);
+        partitionResults.add(result);
       }
-      answer.resultsByTopicV3AndBelow().add(ofTopic);
+      response.resultsByTopicV3AndBelow().add(topicResult);
     }
-    boolean someAreRefused =
-        all.removeIf(result -> result.partitionErrorCode() != Errors.NONE.code());
+    boolean anyRejected =
+        partitionResults.removeIf(result -> result.partitionErrorCode() != Errors.NONE.code());
     Errors error =
-        someAreRefused
+        anyRejected
             ? Errors.OPERATION_NOT_ATTEMPTED
-            : join(
+            : addParticipants(
                 call,
-                asked.v3AndBelowTransactionalId(),
-                new ProducerKey(asked.v3AndBelowProducerId(), asked.v3AndBelowProducerEpoch()),
-                groups);
-    all.forEach(result -> result.setPartitionErrorCode(error.code()));
-    return new Response.Ready(new AddPartitionsToTxnResponse(answer));
+                request.v3AndBelowTransactionalId(),
+                new ProducerKey(request.v3AndBelowProducerId(), request.v3AndBelowProducerEpoch()),
+                dataGroups);
+    partitionResults.forEach(result -> result.setPartitionErrorCode(error.code()));
+    return new Response.Ready(new AddPartitionsToTxnResponse(response));
   }
 
   private static Response addOffsets(Call<AddOffsetsToTxnRequestData> call) {
-    var asked = call.body();
-    int group =
-        GroupCoordinators.dataGroupOf(asked.groupId(), call.seat().cluster().coordinatorCount());
+    var request = call.body();
+    int dataGroup =
+        GroupCoordinators.dataGroupOf(
+            request.groupId(), call.broker().cluster().coordinatorCount());
     Errors error =
-        join(
+        addParticipants(
             call,
-            asked.transactionalId(),
-            new ProducerKey(asked.producerId(), asked.producerEpoch()),
-            new TreeSet<>(Set.of(group)));
+            request.transactionalId(),
+            new ProducerKey(request.producerId(), request.producerEpoch()),
+            new TreeSet<>(Set.of(dataGroup)));
     return new Response.Ready(
         new AddOffsetsToTxnResponse(new AddOffsetsToTxnResponseData().setErrorCode(error.code())));
   }
 
-  private static Errors join(
-      Call<?> call, String id, ProducerKey producer, SortedSet<Integer> groups) {
-    return TransactionErrors.ofStep(
-        TransactionErrors.atCoordinator(
-            call.seat(),
-            id,
+  private static Errors addParticipants(
+      Call<?> call, String transactionalId, ProducerKey producer, SortedSet<Integer> dataGroups) {
+    return TransactionErrors.ofCommand(
+        TransactionErrors.runIfCoordinator(
+            call.broker(),
+            transactionalId,
             () ->
-                call.useCases()
-                    .kafkaTransactions(call.rights())
+                call.services()
+                    .kafkaTransactions(call.permissions())
                     .addParticipants(
-                        call.seat().cluster(), id, new AddParticipants(producer, groups, true))),
-        call.version() >= FENCED);
+                        call.broker().cluster(),
+                        transactionalId,
+                        new AddParticipants(producer, dataGroups, true))),
+        call.version() >= PRODUCER_FENCED_VERSION);
   }
 
-  private static Response end(Call<EndTxnRequestData> call) {
-    var asked = call.body();
-    var finish =
+  private static Response endTxn(Call<EndTxnRequestData> call) {
+    var request = call.body();
+    var command =
         new EndTxn(
-            new ProducerKey(asked.producerId(), asked.producerEpoch()),
-            asked.committed(),
-            call.version() >= NEXT_EPOCH);
-    ServiceResult<TransactionOutcome> ended =
-        TransactionErrors.atCoordinator(
-            call.seat(),
-            asked.transactionalId(),
+            new ProducerKey(request.producerId(), request.producerEpoch()),
+            request.committed(),
+            call.version() >= EPOCH_BUMP_VERSION);
+    ServiceResult<TransactionOutcome> result =
+        TransactionErrors.runIfCoordinator(
+            call.broker(),
+            request.transactionalId(),
             () ->
-                call.useCases()
-                    .kafkaTransactions(call.rights())
-                    .endTransaction(call.seat().cluster(), asked.transactionalId(), finish));
-    Errors error = TransactionErrors.ofStep(ended, call.version() >= FENCED);
-    var answer = new EndTxnResponseData().setErrorCode(error.code());
+                call.services()
+                    .kafkaTransactions(call.permissions())
+                    .endTransaction(call.broker().cluster(), request.transactionalId(), command));
+    Errors error = TransactionErrors.ofCommand(result, call.version() >= PRODUCER_FENCED_VERSION);
+    var response = new EndTxnResponseData().setErrorCode(error.code());
     if (error == Errors.NONE
-        && finish.bumpEpoch()
-        && ended instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled)) {
-      ProducerKey next = ruled.id().orElseThrow().producer();
-      answer.setProducerId(next.producerId()).setProducerEpoch(next.epoch());
+        && command.bumpEpoch()
+        && result instanceof ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome)) {
+      ProducerKey nextProducer = outcome.id().orElseThrow().producer();
+      response.setProducerId(nextProducer.producerId()).setProducerEpoch(nextProducer.epoch());
     }
-    return new Response.Ready(new EndTxnResponse(answer));
+    return new Response.Ready(new EndTxnResponse(response));
   }
 }

@@ -12,58 +12,67 @@ import io.ottla.state.transaction.TransactionResult;
 import java.util.function.Supplier;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Kafka's errors for the verdicts on transactions. Stateless. */
+/** Maps transaction results to Kafka errors. Stateless. */
 public final class TransactionErrors {
   private TransactionErrors() {}
 
-  /** Takes a step if this broker coordinates the id. */
-  public static ServiceResult<TransactionOutcome> atCoordinator(
-      ListenerBroker seat, String id, Supplier<ServiceResult<TransactionOutcome>> step) {
-    return seat.leads(GroupCoordinators.dataGroupOf(id, seat.cluster().coordinatorCount()))
-        ? step.get()
-        : ServiceResult.rejected(ErrorCode.NO_LEADER, "another broker coordinates the id");
+  /**
+   * Runs the command if this broker coordinates the transactional id, and otherwise rejects it with
+   * {@code NO_LEADER}.
+   */
+  public static ServiceResult<TransactionOutcome> runIfCoordinator(
+      ListenerBroker broker,
+      String transactionalId,
+      Supplier<ServiceResult<TransactionOutcome>> command) {
+    return broker.isLeaderOf(
+            GroupCoordinators.dataGroupOf(transactionalId, broker.cluster().coordinatorCount()))
+        ? command.get()
+        : ServiceResult.rejected(
+            ErrorCode.NO_LEADER, "this broker is not the coordinator for the transactional id");
   }
 
   /**
-   * Returns the error of a step.
+   * Returns the error for a coordinator command, or {@code NONE} on success.
    *
-   * @param knowsFenced whether the client's version has {@code PRODUCER_FENCED} (KIP-588)
+   * @param supportsFenced whether the request version supports {@code PRODUCER_FENCED} (KIP-588)
    */
-  public static Errors ofStep(ServiceResult<TransactionOutcome> answer, boolean knowsFenced) {
-    return switch (answer) {
-      case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome ruled) ->
-          ruled.result() == TransactionResult.FENCED && knowsFenced
+  public static Errors ofCommand(ServiceResult<TransactionOutcome> result, boolean supportsFenced) {
+    return switch (result) {
+      case ServiceResult.Ok<TransactionOutcome>(TransactionOutcome outcome) ->
+          outcome.result() == TransactionResult.FENCED && supportsFenced
               ? Errors.PRODUCER_FENCED
-              : of(ruled.result());
-      case ServiceResult.Rejected<TransactionOutcome>(ServiceError refusal) ->
+              : of(outcome.result());
+      case ServiceResult.Rejected<TransactionOutcome>(ServiceError error) ->
           of(
-              refusal,
-              refusal.code() == ErrorCode.NO_LEADER
+              error,
+              error.code() == ErrorCode.NO_LEADER
                   ? Errors.NOT_COORDINATOR
                   : Errors.COORDINATOR_LOAD_IN_PROGRESS);
     };
   }
 
   /**
-   * Returns the error of a write of batches or offsets.
+   * Returns the error for a transactional write of batches or offsets, or {@code NONE} if the write
+   * may proceed.
    *
-   * @param passing the error after which clients send this kind of write again
+   * @param retriableError the error for transient failures, which must make clients retry this type
+   *     of write
    */
-  public static Errors ofWrite(ServiceResult<WritePermit> answer, Errors passing) {
-    return switch (answer) {
-      case ServiceResult.Ok<WritePermit>(WritePermit leave) -> of(leave.result());
-      case ServiceResult.Rejected<WritePermit>(ServiceError refusal) -> of(refusal, passing);
+  public static Errors ofWrite(ServiceResult<WritePermit> result, Errors retriableError) {
+    return switch (result) {
+      case ServiceResult.Ok<WritePermit>(WritePermit permit) -> of(permit.result());
+      case ServiceResult.Rejected<WritePermit>(ServiceError error) -> of(error, retriableError);
     };
   }
 
-  private static Errors of(ServiceError refusal, Errors passing) {
-    return refusal.code() == ErrorCode.FORBIDDEN
+  private static Errors of(ServiceError error, Errors retriableError) {
+    return error.code() == ErrorCode.FORBIDDEN
         ? Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED
-        : refusal.code().retriable() ? passing : ErrorCodes.of(refusal.code());
+        : error.code().retriable() ? retriableError : ErrorCodes.of(error.code());
   }
 
-  private static Errors of(TransactionResult verdict) {
-    return switch (verdict) {
+  private static Errors of(TransactionResult result) {
+    return switch (result) {
       case DONE, DUPLICATE -> Errors.NONE;
       case BUSY, NEEDS_PRODUCER_ID -> Errors.CONCURRENT_TRANSACTIONS;
       case FENCED -> Errors.INVALID_PRODUCER_EPOCH;

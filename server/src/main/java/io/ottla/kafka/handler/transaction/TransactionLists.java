@@ -24,39 +24,41 @@ import org.apache.kafka.common.requests.DescribeTransactionsResponse;
 import org.apache.kafka.common.requests.ListTransactionsResponse;
 
 /**
- * Lists and describes the transactional ids that a broker coordinates, for {@code
- * kafka-transactions.sh} and Flink. Stateless.
+ * Handles ListTransactions and DescribeTransactions for the transactional ids that a broker
+ * coordinates. Used by {@code kafka-transactions.sh} and Flink. Stateless.
  */
 final class TransactionLists {
   private TransactionLists() {}
 
   static Response list(Call<ListTransactionsRequestData> call) {
-    var asked = call.body();
-    ServingCluster cluster = call.seat().cluster();
-    DescribeTransactions describe = call.useCases().describeTransactions(call.rights());
+    var request = call.body();
+    ServingCluster cluster = call.broker().cluster();
+    DescribeTransactions service = call.services().describeTransactions(call.permissions());
     var states =
         cluster.dataGroups().stream()
-            .flatMap(group -> table(call, group).stream())
+            .flatMap(group -> tableIfLeader(call, group).stream())
             .flatMap(table -> table.all().stream())
-            .filter(id -> describe.canDescribe(cluster, id.name()))
-            .filter(
-                id -> asked.stateFilters().isEmpty() || asked.stateFilters().contains(state(id)))
+            .filter(id -> service.canDescribe(cluster, id.name()))
             .filter(
                 id ->
-                    asked.producerIdFilters().isEmpty()
-                        || asked.producerIdFilters().contains(id.producer().producerId()))
+                    request.stateFilters().isEmpty()
+                        || request.stateFilters().contains(stateName(id)))
             .filter(
                 id ->
-                    asked.durationFilter() < 0
+                    request.producerIdFilters().isEmpty()
+                        || request.producerIdFilters().contains(id.producer().producerId()))
+            .filter(
+                id ->
+                    request.durationFilter() < 0
                         || (id.hasOpenTransaction()
                             && cluster.clock().millis() - id.phaseStartMs()
-                                > asked.durationFilter()))
+                                > request.durationFilter()))
             .map(
                 id ->
                     new ListTransactionsResponseData.TransactionState()
                         .setTransactionalId(id.name())
                         .setProducerId(id.producer().producerId())
-                        .setTransactionState(state(id)))
+                        .setTransactionState(stateName(id)))
             .toList();
     return new Response.Ready(
         new ListTransactionsResponse(
@@ -64,24 +66,27 @@ final class TransactionLists {
   }
 
   static Response describe(Call<DescribeTransactionsRequestData> call) {
-    ServingCluster cluster = call.seat().cluster();
-    DescribeTransactions describe = call.useCases().describeTransactions(call.rights());
+    ServingCluster cluster = call.broker().cluster();
+    DescribeTransactions service = call.services().describeTransactions(call.permissions());
     Map<String, List<BlockedPartition>> partitions = new HashMap<>();
-    describe.listOpen(cluster).forEach(one -> partitions.put(one.id().name(), one.partitions()));
-    var answer = new DescribeTransactionsResponseData();
+    service
+        .listOpen(cluster)
+        .forEach(transaction -> partitions.put(transaction.id().name(), transaction.partitions()));
+    var response = new DescribeTransactionsResponseData();
     for (String name : new LinkedHashSet<>(call.body().transactionalIds())) {
       var state = new DescribeTransactionsResponseData.TransactionState().setTransactionalId(name);
-      answer.transactionStates().add(state);
-      Optional<TransactionTable> table = table(call, GroupCoordinators.dataGroupOf(cluster, name));
-      TransactionalId id = table.flatMap(known -> known.find(name)).orElse(null);
-      if (!describe.canDescribe(cluster, name)) {
+      response.transactionStates().add(state);
+      Optional<TransactionTable> table =
+          tableIfLeader(call, GroupCoordinators.dataGroupOf(cluster, name));
+      TransactionalId id = table.flatMap(transactions -> transactions.find(name)).orElse(null);
+      if (!service.canDescribe(cluster, name)) {
         state.setErrorCode(Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED.code());
       } else if (id == null) {
         state.setErrorCode(
             (table.isEmpty() ? Errors.NOT_COORDINATOR : Errors.TRANSACTIONAL_ID_NOT_FOUND).code());
       } else {
         state
-            .setTransactionState(state(id))
+            .setTransactionState(stateName(id))
             .setTransactionTimeoutMs(id.timeoutMs())
             .setTransactionStartTimeMs(id.hasOpenTransaction() ? id.phaseStartMs() : -1)
             .setProducerId(id.producer().producerId())
@@ -92,26 +97,26 @@ final class TransactionLists {
                     BlockedPartition::topic,
                     Collectors.mapping(BlockedPartition::partition, Collectors.toList())))
             .forEach(
-                (topic, numbers) ->
+                (topic, indexes) ->
                     state
                         .topics()
                         .add(
                             new DescribeTransactionsResponseData.TopicData()
                                 .setTopic(topic)
-                                .setPartitions(numbers)));
+                                .setPartitions(indexes)));
       }
     }
-    return new Response.Ready(new DescribeTransactionsResponse(answer));
+    return new Response.Ready(new DescribeTransactionsResponse(response));
   }
 
-  private static Optional<TransactionTable> table(Call<?> call, DataGroup group) {
+  private static Optional<TransactionTable> tableIfLeader(Call<?> call, DataGroup group) {
     return group
         .localLeader()
-        .filter(_ -> call.seat().leads(group.number()))
-        .map(led -> led.transactions().table());
+        .filter(_ -> call.broker().isLeaderOf(group.number()))
+        .map(leader -> leader.transactions().table());
   }
 
-  private static String state(TransactionalId id) {
+  private static String stateName(TransactionalId id) {
     return switch (id.phase()) {
       case EMPTY -> "Empty";
       case OPEN -> "Ongoing";

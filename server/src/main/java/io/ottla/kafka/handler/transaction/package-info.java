@@ -1,4 +1,4 @@
-/** The APIs of Kafka's transaction coordinator, and their errors. */
+/** Handlers and error mapping for the Kafka transaction coordinator APIs. */
 @NullMarked
 package io.ottla.kafka.handler.transaction;
 

@@ -3,7 +3,7 @@ package io.ottla.kafka.handler.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.kafka.handler.fetch.ServedTopics;
+import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.security.authorization.Permissions;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -25,59 +25,62 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Topics that clients want to use before anybody has created them. */
+/** Tests the automatic creation of topics on first use. */
 class AutoTopicCreationTest {
   @TempDir private static Path directory;
-  private static ServedTopics served;
-  private static Map<String, Object> settings;
+  private static SingleBrokerFixture broker;
+  private static Map<String, Object> clientConfig;
 
-  private final List<String> created = new ArrayList<>();
-  private final AutoTopicCreation creating =
-      new AutoTopicCreation(true, (_, topic) -> created.add(topic));
+  private final List<String> createdTopics = new ArrayList<>();
+  private final AutoTopicCreation enabled =
+      new AutoTopicCreation(true, (_, topic) -> createdTopics.add(topic));
 
   @BeforeAll
   static void open() throws IOException {
-    served = new ServedTopics(directory);
-    settings = Map.of("bootstrap.servers", served.listen(true));
+    broker = new SingleBrokerFixture(directory);
+    clientConfig = Map.of("bootstrap.servers", broker.listen(true));
   }
 
   @AfterAll
   static void close() throws IOException {
-    served.close();
+    broker.close();
   }
 
   private static boolean exists(String topic) {
-    return served.cluster().view().topic(topic).isPresent();
+    return broker.cluster().view().topic(topic).isPresent();
   }
 
-  private static Errors use(
-      AutoTopicCreation rule, String topic, boolean isWanted, Permissions rights) {
+  private static Errors metadataError(
+      AutoTopicCreation autoCreation,
+      String topic,
+      boolean allowCreation,
+      Permissions permissions) {
     var request =
         new MetadataRequestData()
-            .setAllowAutoTopicCreation(isWanted)
+            .setAllowAutoTopicCreation(allowCreation)
             .setTopics(List.of(new MetadataRequestTopic().setName(topic)));
-    var answer =
-        ServedTopics.body(
-            new Metadata(rule).handle(served.call(12, request, 1, rights)),
+    var response =
+        SingleBrokerFixture.body(
+            new Metadata(autoCreation).handle(broker.call(12, request, 1, permissions)),
             MetadataResponseData.class);
-    return Errors.forCode(answer.topics().find(topic).errorCode());
+    return Errors.forCode(response.topics().find(topic).errorCode());
   }
 
   @Test
-  void aProducersFirstRecordCreatesItsTopic() throws Exception {
+  void firstProducedRecordCreatesTopic() throws Exception {
     try (var producer =
-        new KafkaProducer<>(settings, new StringSerializer(), new StringSerializer())) {
+        new KafkaProducer<>(clientConfig, new StringSerializer(), new StringSerializer())) {
       assertThat(producer.send(new ProducerRecord<>("written", "x")).get().offset()).isZero();
     }
   }
 
   @Test
-  void administratorsSeeTheSettingAndCreateNothingByLooking() throws Exception {
-    try (Admin admin = Admin.create(settings)) {
-      var broker = new ConfigResource(ConfigResource.Type.BROKER, "1");
-      var described = admin.describeConfigs(List.of(broker)).all().get().get(broker);
+  void adminClientSeesSettingAndDescribeCreatesNoTopic() throws Exception {
+    try (Admin admin = Admin.create(clientConfig)) {
+      var resource = new ConfigResource(ConfigResource.Type.BROKER, "1");
+      var config = admin.describeConfigs(List.of(resource)).all().get().get(resource);
 
-      assertThat(described.get("auto.create.topics.enable").value()).isEqualTo("true");
+      assertThat(config.get("auto.create.topics.enable").value()).isEqualTo("true");
       assertThatThrownBy(() -> admin.describeTopics(List.of("looked-at")).allTopicNames().get())
           .hasCauseInstanceOf(UnknownTopicOrPartitionException.class);
       assertThat(exists("looked-at")).isFalse();
@@ -85,36 +88,36 @@ class AutoTopicCreationTest {
   }
 
   @Test
-  void bothTheServerAndTheClientHaveToWantIt() {
-    assertThat(use(AutoTopicCreation.createsNothing(), "wanted", true, Permissions.ALL))
+  void createsTopicOnlyIfServerAndClientBothAllowIt() {
+    assertThat(metadataError(AutoTopicCreation.disabled(), "wanted", true, Permissions.ALL))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    assertThat(use(creating, "wanted", false, Permissions.ALL))
+    assertThat(metadataError(enabled, "wanted", false, Permissions.ALL))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     assertThat(exists("wanted")).isFalse();
 
-    assertThat(use(creating, "wanted", true, Permissions.ALL)).isEqualTo(Errors.NONE);
-    assertThat(use(creating, "wanted", true, Permissions.ALL)).isEqualTo(Errors.NONE);
-    assertThat(created).containsExactly("wanted");
+    assertThat(metadataError(enabled, "wanted", true, Permissions.ALL)).isEqualTo(Errors.NONE);
+    assertThat(metadataError(enabled, "wanted", true, Permissions.ALL)).isEqualTo(Errors.NONE);
+    assertThat(createdTopics).containsExactly("wanted");
   }
 
   @Test
-  void whoMayOnlyProduceCreatesNothing() {
-    assertThat(use(creating, "guarded", true, Permissions.parse("produce:*")))
+  void producePermissionIsNotEnoughToCreateTopic() {
+    assertThat(metadataError(enabled, "guarded", true, Permissions.parse("produce:*")))
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
     assertThat(exists("guarded")).isFalse();
 
-    assertThat(use(creating, "guarded", true, Permissions.parse("operator")))
+    assertThat(metadataError(enabled, "guarded", true, Permissions.parse("operator")))
         .isEqualTo(Errors.NONE);
-    assertThat(use(creating, "guarded", true, Permissions.parse("produce:*")))
+    assertThat(metadataError(enabled, "guarded", true, Permissions.parse("produce:*")))
         .isEqualTo(Errors.NONE);
   }
 
   @Test
-  void namesThatNoTopicMayHaveAreNotCreated() {
-    assertThat(use(creating, "__own", true, Permissions.ALL))
+  void doesNotCreateTopicWithReservedOrInvalidName() {
+    assertThat(metadataError(enabled, "__own", true, Permissions.ALL))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    assertThat(use(creating, "a b", true, Permissions.ALL))
+    assertThat(metadataError(enabled, "a b", true, Permissions.ALL))
         .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
-    assertThat(created).isEmpty();
+    assertThat(createdTopics).isEmpty();
   }
 }

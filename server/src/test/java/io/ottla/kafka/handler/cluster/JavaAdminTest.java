@@ -3,7 +3,7 @@ package io.ottla.kafka.handler.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.kafka.handler.fetch.ServedTopics;
+import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -25,38 +25,38 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What Kafka's own client for administrators learns about a cluster. */
+/** Tests cluster-level requests with the Kafka Java admin client. */
 class JavaAdminTest {
   @TempDir private static Path directory;
-  private static ServedTopics served;
+  private static SingleBrokerFixture broker;
   private static Admin admin;
 
   @BeforeAll
   static void open() throws IOException {
-    served = new ServedTopics(directory);
-    admin = Admin.create(Map.of("bootstrap.servers", served.listen()));
+    broker = new SingleBrokerFixture(directory);
+    admin = Admin.create(Map.of("bootstrap.servers", broker.listen()));
   }
 
   @AfterAll
   static void close() throws IOException {
     admin.close();
-    served.close();
+    broker.close();
   }
 
-  /** MirrorMaker goes on quietly after this error, and after no other. */
+  /** SECURITY_DISABLED is the only error that MirrorMaker silently ignores. */
   @Test
-  void aclsAreRefusedAsByAKafkaWithoutAnAuthorizer() {
+  void aclRequestsFailAsInKafkaWithoutAuthorizer() {
     var acl =
         new AclBinding(
             new ResourcePattern(ResourceType.TOPIC, "orders", PatternType.LITERAL),
             new AccessControlEntry("User:app", "*", AclOperation.READ, AclPermissionType.ALLOW));
 
-    for (KafkaFuture<?> answer :
+    for (KafkaFuture<?> future :
         List.of(
             admin.describeAcls(acl.toFilter()).values(),
             admin.createAcls(List.of(acl)).all(),
             admin.deleteAcls(List.of(acl.toFilter())).all())) {
-      assertThatThrownBy(answer::get)
+      assertThatThrownBy(future::get)
           .cause()
           .isInstanceOf(SecurityDisabledException.class)
           .hasMessageContaining("tokens");
@@ -64,12 +64,12 @@ class JavaAdminTest {
   }
 
   @Test
-  void noPartitionIsBeingMoved() throws Exception {
+  void listsNoPartitionReassignments() throws Exception {
     assertThat(admin.listPartitionReassignments().reassignments().get()).isEmpty();
   }
 
   @Test
-  void anAdministratorMayDoAllThatKafkaKnowsOfAClusterAsAWhole() throws Exception {
+  void adminIsAuthorizedForAllClusterOperations() throws Exception {
     var options = new DescribeClusterOptions().includeAuthorizedOperations(true);
 
     assertThat(admin.describeCluster(options).authorizedOperations().get())
@@ -84,13 +84,13 @@ class JavaAdminTest {
   }
 
   @Test
-  void aBrokersDirectoryHasTheSizeOfItsDisk() throws Exception {
+  void logDirReportsDiskCapacity() throws Exception {
     long totalBytes = directory.toFile().getTotalSpace();
 
-    LogDirDescription described =
+    LogDirDescription logDir =
         admin.describeLogDirs(List.of(1)).allDescriptions().get().get(1).get("c1/broker-1");
 
-    assertThat(described.totalBytes()).hasValue(totalBytes);
-    assertThat(described.usableBytes().orElseThrow()).isStrictlyBetween(0L, totalBytes);
+    assertThat(logDir.totalBytes()).hasValue(totalBytes);
+    assertThat(logDir.usableBytes().orElseThrow()).isStrictlyBetween(0L, totalBytes);
   }
 }

@@ -34,36 +34,36 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class FetchTest {
-  private static final int NEWEST = 18;
+  private static final int LATEST_VERSION = 18;
 
   @TempDir private static Path directory;
-  private static ServedTopics topics;
+  private static SingleBrokerFixture broker;
   private final Fetch fetch = new Fetch(new ReadBufferPool(32, 64));
 
   @BeforeAll
   static void open() throws IOException {
-    topics = new ServedTopics(directory);
+    broker = new SingleBrokerFixture(directory);
   }
 
   @AfterAll
   static void close() throws IOException {
-    topics.close();
+    broker.close();
   }
 
   @Test
-  void everyVersionAnswersWithTheBatchesAsTheyAreStored() throws Exception {
-    Topic topic = topics.createTopic("versions", 1);
-    topics.append("versions", 0, 100, 1, 2, 3);
-    topics.append("versions", 0, 100, 4);
+  void everyVersionReturnsBatchesAsStored() throws Exception {
+    Topic topic = broker.createTopic("versions", 1);
+    broker.append("versions", 0, 100, 1, 2, 3);
+    broker.append("versions", 0, 100, 4);
 
-    for (int version = 4; version <= NEWEST; version++) {
+    for (int version = 4; version <= LATEST_VERSION; version++) {
       FetchRequestData request = request(0, 0, topic, partition(0, 1));
 
-      FetchResponseData answer = read(version, ask(version, request, topic));
+      FetchResponseData response = roundTrip(version, fetchFromLeader(version, request, topic));
 
-      PartitionData data = answer.responses().getFirst().partitions().getFirst();
+      PartitionData data = response.responses().getFirst().partitions().getFirst();
       assertThat(data.errorCode()).as("version %d", version).isZero();
-      assertThat(offsets(data)).as("version %d", version).containsExactly(0L, 3L);
+      assertThat(baseOffsets(data)).as("version %d", version).containsExactly(0L, 3L);
       assertThat(data.highWatermark()).isEqualTo(4);
       assertThat(data.lastStableOffset()).isEqualTo(4);
       assertThat(data.preferredReadReplica()).isEqualTo(-1);
@@ -71,100 +71,110 @@ class FetchTest {
   }
 
   @Test
-  void theAnswerComesWhenThereAreEnoughBytes() throws Exception {
-    Topic topic = topics.createTopic("trickle", 1);
-    topics.leader(topic, 0);
+  void respondsOnceMinBytesAreAvailable() throws Exception {
+    Topic topic = broker.createTopic("trickle", 1);
+    broker.awaitLeader(topic, 0);
     Thread writer =
         Thread.ofVirtual()
             .start(
                 () -> {
                   for (int i = 0; i < 12; i++) {
-                    topics.append("trickle", 0, 10_000, i);
+                    broker.append("trickle", 0, 10_000, i);
                   }
                 });
     FetchRequestData request = request(60_000, 100_000, topic, partition(0, 0));
 
-    PartitionData data = only(ask(NEWEST, request, topic));
+    PartitionData data = firstPartition(fetchFromLeader(LATEST_VERSION, request, topic));
 
     assertThat(Records.sizeBytes(data)).isGreaterThanOrEqualTo(100_000);
     writer.join();
   }
 
   @Test
-  void theAnswerComesWithLessWhenTheWaitIsOver() throws Exception {
-    Topic topic = topics.createTopic("slow", 1);
-    topics.append("slow", 0, 10, 1);
+  void respondsWithLessThanMinBytesAfterMaxWait() throws Exception {
+    Topic topic = broker.createTopic("slow", 1);
+    broker.append("slow", 0, 10, 1);
     long startNanos = System.nanoTime();
 
-    PartitionData data = only(ask(NEWEST, request(300, 100_000, topic, partition(0, 0)), topic));
+    PartitionData data =
+        firstPartition(
+            fetchFromLeader(LATEST_VERSION, request(300, 100_000, topic, partition(0, 0)), topic));
 
     assertThat(System.nanoTime() - startNanos).isGreaterThan(Duration.ofMillis(290).toNanos());
-    assertThat(offsets(data)).containsExactly(0L);
-    assertThat(only(ask(NEWEST, request(1, 1, topic, partition(0, 1)), topic)).records())
-        .as("never null")
+    assertThat(baseOffsets(data)).containsExactly(0L);
+    assertThat(
+            firstPartition(
+                    fetchFromLeader(LATEST_VERSION, request(1, 1, topic, partition(0, 1)), topic))
+                .records())
+        .as("records of an empty response")
         .isNotNull();
   }
 
   @Test
-  void aBatchLargerThanEveryLimitIsAnsweredAlone() throws Exception {
-    Topic topic = topics.createTopic("large", 1);
+  void returnsSingleBatchIfItExceedsAllLimits() throws Exception {
+    Topic topic = broker.createTopic("large", 1);
     for (int i = 0; i < 3; i++) {
-      topics.append("large", 0, 1_000_000, i, i);
+      broker.append("large", 0, 1_000_000, i, i);
     }
     FetchRequestData request = request(0, 1, topic, partition(0, 2).setPartitionMaxBytes(1));
     request.setMaxBytes(1);
 
-    assertThat(offsets(only(ask(NEWEST, request, topic)))).containsExactly(2L);
+    assertThat(baseOffsets(firstPartition(fetchFromLeader(LATEST_VERSION, request, topic))))
+        .containsExactly(2L);
   }
 
   @Test
-  void anOffsetOutsideIsAnErrorAtOnce() throws Exception {
-    Topic topic = topics.createTopic("range", 1);
-    topics.append("range", 0, 10, 1, 2);
-    topics.append("range", 0, 10, 3);
-    topics.trim(topic, 0, 2);
+  void offsetOutOfRangeFailsImmediately() throws Exception {
+    Topic topic = broker.createTopic("range", 1);
+    broker.append("range", 0, 10, 1, 2);
+    broker.append("range", 0, 10, 3);
+    broker.deleteRecordsBefore(topic, 0, 2);
 
     for (long offset : new long[] {-1, 1, 4, Long.MAX_VALUE}) {
       PartitionData data =
-          only(ask(NEWEST, request(60_000, 1, topic, partition(0, offset)), topic));
+          firstPartition(
+              fetchFromLeader(
+                  LATEST_VERSION, request(60_000, 1, topic, partition(0, offset)), topic));
       assertThat(Errors.forCode(data.errorCode())).isEqualTo(Errors.OFFSET_OUT_OF_RANGE);
       assertThat(Records.sizeBytes(data)).isZero();
     }
-    PartitionData data = only(ask(NEWEST, request(0, 1, topic, partition(0, 2)), topic));
+    PartitionData data =
+        firstPartition(
+            fetchFromLeader(LATEST_VERSION, request(0, 1, topic, partition(0, 2)), topic));
     assertThat(data.logStartOffset()).isEqualTo(2);
   }
 
   @Test
-  void onlyTheLeaderOfTheSameEpochAnswers() throws Exception {
-    Topic topic = topics.createTopic("epochs", 1);
-    Leadership leader = topics.leader(topic, 0);
+  void fetchRequiresLeaderAndCurrentEpoch() throws Exception {
+    Topic topic = broker.createTopic("epochs", 1);
+    Leadership leader = broker.awaitLeader(topic, 0);
     int epoch = (int) leader.term();
-    int other = leader.brokerId() + 1;
+    int otherBroker = leader.brokerId() + 1;
 
     assertThat(error(topic, leader.brokerId(), epoch)).isEqualTo(Errors.NONE);
     assertThat(error(topic, leader.brokerId(), -1)).isEqualTo(Errors.NONE);
     assertThat(error(topic, leader.brokerId(), epoch - 1)).isEqualTo(Errors.FENCED_LEADER_EPOCH);
     assertThat(error(topic, leader.brokerId(), epoch + 1)).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH);
-    assertThat(error(topic, other, -1)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(topic, otherBroker, -1)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
   }
 
   @Test
-  void unknownTopicsAndMissingRightsAreErrorsOfTheirPartitions() throws Exception {
-    Topic topic = topics.createTopic("known", 1);
+  void reportsUnknownTopicsAndAuthorizationFailuresPerPartition() throws Exception {
+    Topic topic = broker.createTopic("known", 1);
     FetchRequestData request = request(60_000, 1, topic, partition(0, 0), partition(5, 0));
     request.topics().add(new FetchTopic().setTopic("none").setPartitions(List.of(partition(0, 0))));
-    int leader = topics.leader(topic, 0).brokerId();
+    int leader = broker.awaitLeader(topic, 0).brokerId();
 
-    assertThat(errors(fetch.handle(topics.call(12, request, leader))))
+    assertThat(errors(fetch.handle(broker.call(12, request, leader))))
         .containsExactly(
             Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     request.topics().getLast().setTopicId(Uuid.randomUuid());
-    assertThat(errors(fetch.handle(topics.call(13, request, leader))))
+    assertThat(errors(fetch.handle(broker.call(13, request, leader))))
         .containsExactly(Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.UNKNOWN_TOPIC_ID);
-    Permissions others = Permissions.parse("consume:other-*");
-    assertThat(errors(fetch.handle(topics.call(12, request, leader, others))))
+    Permissions unrelated = Permissions.parse("consume:other-*");
+    assertThat(errors(fetch.handle(broker.call(12, request, leader, unrelated))))
         .containsOnly(Errors.TOPIC_AUTHORIZATION_FAILED);
-    assertThat(errors(fetch.handle(topics.call(13, request, leader, others))))
+    assertThat(errors(fetch.handle(broker.call(13, request, leader, unrelated))))
         .containsExactly(
             Errors.TOPIC_AUTHORIZATION_FAILED,
             Errors.TOPIC_AUTHORIZATION_FAILED,
@@ -172,66 +182,70 @@ class FetchTest {
   }
 
   @Test
-  void thereAreNoSessions() throws Exception {
+  void incrementalFetchSessionsAreNotSupported() throws Exception {
     FetchRequestData request = new FetchRequestData().setSessionId(7).setSessionEpoch(3);
 
-    FetchResponseData answer =
-        ServedTopics.body(fetch.handle(topics.call(NEWEST, request, 1)), FetchResponseData.class);
+    FetchResponseData response =
+        SingleBrokerFixture.body(
+            fetch.handle(broker.call(LATEST_VERSION, request, 1)), FetchResponseData.class);
 
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.FETCH_SESSION_ID_NOT_FOUND);
   }
 
-  /** kafka-go writes -1 for the session that it does not have. */
+  /** kafka-go sends session id -1 when it has no session. */
   @Test
-  void theEpochsThatBeginAndEndASessionAskForEverythingWhateverItsId() throws Exception {
-    Topic topic = topics.createTopic("sessionless", 1);
-    topics.append("sessionless", 0, 10, 1);
+  void initialAndFinalSessionEpochsAreFullFetchesForAnySessionId() throws Exception {
+    Topic topic = broker.createTopic("sessionless", 1);
+    broker.append("sessionless", 0, 10, 1);
 
     for (int id : new int[] {0, -1, 5}) {
       for (int epoch : new int[] {-1, 0}) {
         FetchRequestData request = request(0, 0, topic, partition(0, 0));
         request.setSessionId(id).setSessionEpoch(epoch);
 
-        FetchResponseData answer = read(11, ask(11, request, topic));
+        FetchResponseData response = roundTrip(11, fetchFromLeader(11, request, topic));
 
-        assertThat(answer.errorCode()).as("session %d, epoch %d", id, epoch).isZero();
-        assertThat(answer.sessionId()).isZero();
-        assertThat(offsets(answer.responses().getFirst().partitions().getFirst()))
+        assertThat(response.errorCode()).as("session %d, epoch %d", id, epoch).isZero();
+        assertThat(response.sessionId()).isZero();
+        assertThat(baseOffsets(response.responses().getFirst().partitions().getFirst()))
             .containsExactly(0L);
       }
     }
   }
 
   @Test
-  void anAnswerKeepsToItsLimitsAndHasEveryPartition() throws Exception {
-    Topic topic = topics.createTopic("many", 6);
+  void responseRespectsSizeLimitsAndListsEveryPartition() throws Exception {
+    Topic topic = broker.createTopic("many", 6);
     List<FetchPartition> partitions = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
-      topics.append("many", i, 900_000, i);
-      topics.append("many", i, 900_000, i);
+      broker.append("many", i, 900_000, i);
+      broker.append("many", i, 900_000, i);
       partitions.add(partition(i, 0));
     }
     FetchRequestData request = request(0, 1, topic, partitions.toArray(FetchPartition[]::new));
 
     for (int i = 0; i < 10; i++) {
-      Response reply = fetch.handle(topics.call(NEWEST, request, 1));
+      Response reply = fetch.handle(broker.call(LATEST_VERSION, request, 1));
 
       List<PartitionData> data =
-          ServedTopics.body(reply, FetchResponseData.class).responses().getFirst().partitions();
+          SingleBrokerFixture.body(reply, FetchResponseData.class)
+              .responses()
+              .getFirst()
+              .partitions();
       assertThat(data).extracting(PartitionData::partitionIndex).containsExactly(0, 1, 2, 3, 4, 5);
       assertThat(data)
-          .extracting(each -> Records.sizeBytes(each) / 900_000)
-          .as("answer %d", i)
+          .extracting(partition -> Records.sizeBytes(partition) / 900_000)
+          .as("response %d", i)
           .containsExactly(1, 1, 1, 1, 0, 0);
-      ((Response.Ready) reply).written().run();
+      ((Response.Ready) reply).onComplete().run();
     }
   }
 
   @Test
-  void batchesThatCompactionHasEmptiedAreLeftOut() throws Exception {
-    Topic topic = topics.createTopic("compacted", 1, CleanupPolicy.COMPACT);
+  void omitsBatchesEmptiedByCompaction() throws Exception {
+    Topic topic = broker.createTopic("compacted", 1, CleanupPolicy.COMPACT);
     for (int i = 0; i < 6; i++) {
-      topics.append("compacted", 0, 1_000_000, i);
+      broker.append("compacted", 0, 1_000_000, i);
     }
     FetchRequestData request = request(0, 1, topic, partition(0, 0));
 
@@ -239,58 +253,62 @@ class FetchTest {
         .atMost(Duration.ofSeconds(60))
         .untilAsserted(
             () -> {
-              Response reply = fetch.handle(topics.call(NEWEST, request, 1));
-              List<Long> found = offsets(only(ServedTopics.body(reply, FetchResponseData.class)));
-              ((Response.Ready) reply).written().run();
-              assertThat(found.getFirst()).isGreaterThan(2);
+              Response reply = fetch.handle(broker.call(LATEST_VERSION, request, 1));
+              List<Long> baseOffsets =
+                  baseOffsets(
+                      firstPartition(SingleBrokerFixture.body(reply, FetchResponseData.class)));
+              ((Response.Ready) reply).onComplete().run();
+              assertThat(baseOffsets.getFirst()).isGreaterThan(2);
             });
   }
 
   @Test
-  void clientsGoOnWhileSlowOnesHoldAllBuffers() throws Exception {
-    Topic topic = topics.createTopic("held", 1);
+  void fetchMakesProgressWhileSlowClientsHoldAllBuffers() throws Exception {
+    Topic topic = broker.createTopic("held", 1);
     for (int i = 0; i < 10; i++) {
-      topics.append("held", 0, 20_000, i);
+      broker.append("held", 0, 20_000, i);
     }
-    Fetch few = new Fetch(new ReadBufferPool(8, 64));
+    Fetch smallPoolFetch = new Fetch(new ReadBufferPool(8, 64));
     FetchRequestData request = request(0, 1, topic, partition(0, 0));
     for (int i = 0; i < 8; i++) {
-      few.handle(topics.call(NEWEST, request, 1));
+      smallPoolFetch.handle(broker.call(LATEST_VERSION, request, 1));
     }
 
-    Response reply = few.handle(topics.call(NEWEST, request, 1));
+    Response reply = smallPoolFetch.handle(broker.call(LATEST_VERSION, request, 1));
 
-    assertThat(offsets(only(ServedTopics.body(reply, FetchResponseData.class))))
+    assertThat(
+            baseOffsets(firstPartition(SingleBrokerFixture.body(reply, FetchResponseData.class))))
         .containsExactly(0L, 1L);
   }
 
-  private Errors error(Topic topic, int broker, int epoch) throws InterruptedException {
+  private Errors error(Topic topic, int brokerId, int epoch) throws InterruptedException {
     FetchRequestData request = request(0, 1, topic, partition(0, 0).setCurrentLeaderEpoch(epoch));
-    return errors(fetch.handle(topics.call(NEWEST, request, broker))).getFirst();
+    return errors(fetch.handle(broker.call(LATEST_VERSION, request, brokerId))).getFirst();
   }
 
   private static List<Errors> errors(Response reply) {
-    return ServedTopics.body(reply, FetchResponseData.class).responses().stream()
+    return SingleBrokerFixture.body(reply, FetchResponseData.class).responses().stream()
         .flatMap(topic -> topic.partitions().stream())
         .map(data -> Errors.forCode(data.errorCode()))
         .toList();
   }
 
-  /** Asks the leader of the topic's first partition. */
-  private FetchResponseData ask(int version, FetchRequestData request, Topic topic)
+  /** Sends the request to the leader of partition 0 and waits for the response. */
+  private FetchResponseData fetchFromLeader(int version, FetchRequestData request, Topic topic)
       throws InterruptedException {
-    Call<FetchRequestData> call = topics.call(version, request, topics.leader(topic, 0).brokerId());
+    Call<FetchRequestData> call =
+        broker.call(version, request, broker.awaitLeader(topic, 0).brokerId());
     Response reply = fetch.handle(call);
-    return ServedTopics.body(
-        reply instanceof Response.Pending later ? later.answer().await() : reply,
+    return SingleBrokerFixture.body(
+        reply instanceof Response.Pending pending ? pending.response().await() : reply,
         FetchResponseData.class);
   }
 
-  private static PartitionData only(FetchResponseData answer) {
-    return answer.responses().getFirst().partitions().getFirst();
+  private static PartitionData firstPartition(FetchResponseData response) {
+    return response.responses().getFirst().partitions().getFirst();
   }
 
-  private static List<Long> offsets(PartitionData data) {
+  private static List<Long> baseOffsets(PartitionData data) {
     List<Long> offsets = new ArrayList<>();
     for (RecordBatch batch : RecordBatches.iterate(Records.of(data))) {
       offsets.add(batch.baseOffset());
@@ -323,11 +341,11 @@ class FetchTest {
                         .setPartitions(List.of(partitions)))));
   }
 
-  /** Writes an answer and reads it again, as a client of that version does. */
-  private static FetchResponseData read(int version, FetchResponseData answer) {
+  /** Serializes and deserializes a response in the given version. */
+  private static FetchResponseData roundTrip(int version, FetchResponseData response) {
     ObjectSerializationCache cache = new ObjectSerializationCache();
-    ByteBuffer bytes = ByteBuffer.allocate(answer.size(cache, (short) version));
-    answer.write(new ByteBufferAccessor(bytes), cache, (short) version);
+    ByteBuffer bytes = ByteBuffer.allocate(response.size(cache, (short) version));
+    response.write(new ByteBufferAccessor(bytes), cache, (short) version);
     return new FetchResponseData(new ByteBufferAccessor(bytes.flip()), (short) version);
   }
 }

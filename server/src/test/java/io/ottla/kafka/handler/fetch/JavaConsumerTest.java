@@ -20,30 +20,30 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's own consumer reads partitions that it chooses itself. */
+/** Tests the Kafka Java consumer with manually assigned partitions. */
 class JavaConsumerTest {
   @TempDir private static Path directory;
-  private static ServedTopics topics;
-  private static String address;
+  private static SingleBrokerFixture broker;
+  private static String bootstrapServers;
 
   @BeforeAll
   static void open() throws IOException {
-    topics = new ServedTopics(directory);
-    address = topics.listen();
+    broker = new SingleBrokerFixture(directory);
+    bootstrapServers = broker.listen();
   }
 
   @AfterAll
   static void close() throws IOException {
-    topics.close();
+    broker.close();
   }
 
   @Test
-  void aConsumerFindsItsPlaceByEndByTimeAndByReset() {
-    Topic topic = topics.createTopic("places", 1);
+  void consumerLooksUpOffsetsSeeksAndResetsWhenOutOfRange() {
+    Topic topic = broker.createTopic("places", 1);
     for (int i = 0; i < 10; i++) {
-      topics.append("places", 0, 10, 1_000L * i, 1_000L * i + 500);
+      broker.append("places", 0, 10, 1_000L * i, 1_000L * i + 500);
     }
-    topics.trim(topic, 0, 3);
+    broker.deleteRecordsBefore(topic, 0, 3);
     TopicPartition partition = new TopicPartition("places", 0);
     try (KafkaConsumer<byte[], byte[]> consumer = consumer(Map.of())) {
       consumer.assign(List.of(partition));
@@ -59,23 +59,23 @@ class JavaConsumerTest {
       consumer.seek(partition, 17);
       assertThat(read(consumer, 3)).containsExactly(17L, 18L, 19L);
       consumer.seek(partition, 1);
-      assertThat(read(consumer, 17)).as("reset from before the start").startsWith(3L);
+      assertThat(read(consumer, 17)).as("reset from below the log start offset").startsWith(3L);
       consumer.seek(partition, 21);
-      assertThat(read(consumer, 17)).as("reset from behind the end").startsWith(3L);
+      assertThat(read(consumer, 17)).as("reset from past the log end offset").startsWith(3L);
     }
   }
 
   @Test
-  void aConsumerWithATinyLimitGetsOneBatchAfterTheOther() {
-    topics.createTopic("batches", 1);
+  void consumerWithTinyFetchLimitsReceivesEveryBatch() {
+    broker.createTopic("batches", 1);
     for (int i = 0; i < 6; i++) {
-      topics.append("batches", 0, 1_000_000, i);
+      broker.append("batches", 0, 1_000_000, i);
     }
-    Map<String, Object> tiny =
+    Map<String, Object> tinyLimits =
         Map.of(
             ConsumerConfig.MAX_PARTITION_FETCH_BYTES_CONFIG, 1,
             ConsumerConfig.FETCH_MAX_BYTES_CONFIG, 1);
-    try (KafkaConsumer<byte[], byte[]> consumer = consumer(tiny)) {
+    try (KafkaConsumer<byte[], byte[]> consumer = consumer(tinyLimits)) {
       TopicPartition partition = new TopicPartition("batches", 0);
       consumer.assign(List.of(partition));
       consumer.seekToBeginning(List.of(partition));
@@ -84,21 +84,24 @@ class JavaConsumerTest {
     }
   }
 
-  /** Reads at least so many records; returns their offsets. */
+  /**
+   * Polls until at least {@code count} records have arrived or a minute has passed, and returns
+   * their offsets.
+   */
   private static List<Long> read(KafkaConsumer<byte[], byte[]> consumer, int count) {
     List<Long> offsets = new ArrayList<>();
     long deadlineNanos = System.nanoTime() + Duration.ofSeconds(60).toNanos();
     while (offsets.size() < count && System.nanoTime() < deadlineNanos) {
-      for (ConsumerRecord<byte[], byte[]> each : consumer.poll(Duration.ofSeconds(1))) {
-        offsets.add(each.offset());
+      for (ConsumerRecord<byte[], byte[]> record : consumer.poll(Duration.ofSeconds(1))) {
+        offsets.add(record.offset());
       }
     }
     return offsets;
   }
 
-  private static KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> more) {
-    Map<String, Object> config = new java.util.HashMap<>(more);
-    config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, address);
+  private static KafkaConsumer<byte[], byte[]> consumer(Map<String, Object> overrides) {
+    Map<String, Object> config = new java.util.HashMap<>(overrides);
+    config.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrapServers);
     config.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     return new KafkaConsumer<>(config, new ByteArrayDeserializer(), new ByteArrayDeserializer());
   }

@@ -28,79 +28,85 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** ListOffsets and OffsetForLeaderEpoch. */
+/** Tests the ListOffsets and OffsetForLeaderEpoch handlers. */
 class OffsetsTest {
   @TempDir private static Path directory;
-  private static ServedTopics topics;
+  private static SingleBrokerFixture broker;
   private static Topic topic;
   private static Leadership leader;
 
   @BeforeAll
-  static void fill() throws IOException {
-    topics = new ServedTopics(directory);
-    topic = topics.createTopic("t", 2);
-    topics.append("t", 0, 10, 1_000, 5_000, 2_000);
-    topics.append("t", 0, 10, 3_000, 5_000);
-    topics.trim(topic, 0, 1);
-    leader = topics.leader(topic, 0);
+  static void createTopic() throws IOException {
+    broker = new SingleBrokerFixture(directory);
+    topic = broker.createTopic("t", 2);
+    broker.append("t", 0, 10, 1_000, 5_000, 2_000);
+    broker.append("t", 0, 10, 3_000, 5_000);
+    broker.deleteRecordsBefore(topic, 0, 1);
+    leader = broker.awaitLeader(topic, 0);
   }
 
   @AfterAll
   static void close() throws IOException {
-    topics.close();
+    broker.close();
   }
 
   @Test
-  void offsetsAreFoundByTimeAndByEnd() {
+  void listsOffsetsForRealAndSentinelTimestamps() {
     for (int version = 1; version <= 11; version++) {
-      assertFound(version, -1, 5, -1);
-      assertFound(version, -2, 1, -1);
-      assertFound(version, -3, 1, 5_000);
-      assertFound(version, -4, 1, -1);
-      assertFound(version, -5, -1, -1);
-      assertFound(version, -6, -1, -1);
-      assertFound(version, 0, 1, 5_000);
-      assertFound(version, 2_500, 1, 5_000);
-      assertFound(version, 5_001, -1, -1);
+      assertOffset(version, -1, 5, -1);
+      assertOffset(version, -2, 1, -1);
+      assertOffset(version, -3, 1, 5_000);
+      assertOffset(version, -4, 1, -1);
+      assertOffset(version, -5, -1, -1);
+      assertOffset(version, -6, -1, -1);
+      assertOffset(version, 0, 1, 5_000);
+      assertOffset(version, 2_500, 1, 5_000);
+      assertOffset(version, 5_001, -1, -1);
     }
   }
 
   @Test
-  void foundOffsetsHaveTheEpochOfTheirLeader() {
-    ListOffsetsPartitionResponse found = ask(11, 0, 0, -1, leader.brokerId(), Permissions.ALL);
+  void listedOffsetIncludesLeaderEpoch() {
+    ListOffsetsPartitionResponse result =
+        listOffsets(11, 0, 0, -1, leader.brokerId(), Permissions.ALL);
 
-    assertThat(found.leaderEpoch()).isEqualTo((int) leader.term());
+    assertThat(result.leaderEpoch()).isEqualTo((int) leader.term());
   }
 
   @Test
-  void onlyTheLeaderOfTheSameEpochFindsOffsets() {
+  void listOffsetsRequiresLeaderAndCurrentEpoch() {
     int epoch = (int) leader.term();
-    int other = leader.brokerId() + 1;
+    int otherBroker = leader.brokerId() + 1;
 
     assertThat(error(0, epoch, leader.brokerId())).isEqualTo(Errors.NONE);
     assertThat(error(0, epoch - 1, leader.brokerId())).isEqualTo(Errors.FENCED_LEADER_EPOCH);
     assertThat(error(0, epoch + 1, leader.brokerId())).isEqualTo(Errors.UNKNOWN_LEADER_EPOCH);
-    assertThat(error(0, -1, other)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(error(0, -1, otherBroker)).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     assertThat(error(2, -1, leader.brokerId())).isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
     assertThat(
             Errors.forCode(
-                ask(11, 0, -1, -1, leader.brokerId(), Permissions.parse("produce:u")).errorCode()))
+                listOffsets(11, 0, -1, -1, leader.brokerId(), Permissions.parse("produce:u"))
+                    .errorCode()))
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
   }
 
   @Test
-  void theLeadersEpochEndsAtTheEnd() {
+  void currentEpochEndsAtLogEndOffset() {
     int epoch = (int) leader.term();
     for (int version = 2; version <= 4; version++) {
-      assertThat(end(version, epoch))
+      assertThat(endOffsetForEpoch(version, epoch))
           .isEqualTo(new EpochEndOffset().setLeaderEpoch(epoch).setEndOffset(5));
-      assertThat(end(version, epoch - 1).endOffset()).as("below all that are known").isEqualTo(1);
-      assertThat(end(version, epoch + 1)).as("not begun").isEqualTo(new EpochEndOffset());
-      assertThat(end(version, -1)).isEqualTo(new EpochEndOffset());
+      assertThat(endOffsetForEpoch(version, epoch - 1).endOffset())
+          .as("epoch older than all known epochs")
+          .isEqualTo(1);
+      assertThat(endOffsetForEpoch(version, epoch + 1))
+          .as("future epoch")
+          .isEqualTo(new EpochEndOffset());
+      assertThat(endOffsetForEpoch(version, -1)).isEqualTo(new EpochEndOffset());
     }
   }
 
-  private static EpochEndOffset end(int version, int epoch) {
+  private static EpochEndOffset endOffsetForEpoch(int version, int epoch) {
     OffsetForLeaderEpochRequestData request = new OffsetForLeaderEpochRequestData();
     request
         .topics()
@@ -109,28 +115,37 @@ class OffsetsTest {
                 .setTopic("t")
                 .setPartitions(
                     List.of(new OffsetForLeaderPartition().setPartition(0).setLeaderEpoch(epoch))));
-    OffsetForLeaderEpochResponseData answer =
-        ServedTopics.body(
-            new OffsetForLeaderEpoch().handle(topics.call(version, request, leader.brokerId())),
+    OffsetForLeaderEpochResponseData response =
+        SingleBrokerFixture.body(
+            new OffsetForLeaderEpoch().handle(broker.call(version, request, leader.brokerId())),
             OffsetForLeaderEpochResponseData.class);
-    assertWritable(version, answer);
-    return answer.topics().iterator().next().partitions().getFirst();
+    assertSerializable(version, response);
+    return response.topics().iterator().next().partitions().getFirst();
   }
 
-  private static void assertFound(int version, long timestamp, long offset, long timestampMs) {
-    ListOffsetsPartitionResponse found =
-        ask(version, 0, timestamp, -1, leader.brokerId(), Permissions.ALL);
-    assertThat(found.errorCode()).isZero();
-    assertThat(found.offset()).as("version %d time %d", version, timestamp).isEqualTo(offset);
-    assertThat(found.timestamp()).isEqualTo(timestampMs);
+  private static void assertOffset(
+      int version, long timestamp, long expectedOffset, long expectedTimestampMs) {
+    ListOffsetsPartitionResponse result =
+        listOffsets(version, 0, timestamp, -1, leader.brokerId(), Permissions.ALL);
+    assertThat(result.errorCode()).isZero();
+    assertThat(result.offset())
+        .as("version %d time %d", version, timestamp)
+        .isEqualTo(expectedOffset);
+    assertThat(result.timestamp()).isEqualTo(expectedTimestampMs);
   }
 
-  private static Errors error(int partition, int epoch, int broker) {
-    return Errors.forCode(ask(11, partition, -1, epoch, broker, Permissions.ALL).errorCode());
+  private static Errors error(int partition, int epoch, int brokerId) {
+    return Errors.forCode(
+        listOffsets(11, partition, -1, epoch, brokerId, Permissions.ALL).errorCode());
   }
 
-  private static ListOffsetsPartitionResponse ask(
-      int version, int partition, long timestamp, int epoch, int broker, Permissions rights) {
+  private static ListOffsetsPartitionResponse listOffsets(
+      int version,
+      int partition,
+      long timestamp,
+      int epoch,
+      int brokerId,
+      Permissions permissions) {
     ListOffsetsRequestData request =
         new ListOffsetsRequestData()
             .setTopics(
@@ -143,18 +158,18 @@ class OffsetsTest {
                                     .setPartitionIndex(partition)
                                     .setCurrentLeaderEpoch(epoch)
                                     .setTimestamp(timestamp)))));
-    ListOffsetsResponseData answer =
-        ServedTopics.body(
-            new ListOffsets().handle(topics.call(version, request, broker, rights)),
+    ListOffsetsResponseData response =
+        SingleBrokerFixture.body(
+            new ListOffsets().handle(broker.call(version, request, brokerId, permissions)),
             ListOffsetsResponseData.class);
-    assertWritable(version, answer);
-    return answer.topics().getFirst().partitions().getFirst();
+    assertSerializable(version, response);
+    return response.topics().getFirst().partitions().getFirst();
   }
 
-  private static void assertWritable(int version, ApiMessage answer) {
+  private static void assertSerializable(int version, ApiMessage response) {
     ObjectSerializationCache cache = new ObjectSerializationCache();
-    ByteBuffer bytes = ByteBuffer.allocate(answer.size(cache, (short) version));
-    answer.write(new ByteBufferAccessor(bytes), cache, (short) version);
+    ByteBuffer bytes = ByteBuffer.allocate(response.size(cache, (short) version));
+    response.write(new ByteBufferAccessor(bytes), cache, (short) version);
     assertThat(bytes.hasRemaining()).isFalse();
   }
 }

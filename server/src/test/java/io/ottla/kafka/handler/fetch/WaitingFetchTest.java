@@ -24,75 +24,75 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A fetch waits on a connection, for a partition that stays empty. */
+/** Tests which events on a connection complete a fetch that is waiting on an empty partition. */
 class WaitingFetchTest {
-  /** The last version of Fetch with the plain head that {@link #send} writes. */
+  /** The last Fetch version with the non-flexible request header that {@link #send} writes. */
   private static final short VERSION = 11;
 
   @TempDir private static Path directory;
-  private static ServedTopics topics;
+  private static SingleBrokerFixture broker;
   private static URI address;
 
   @BeforeAll
   static void open() throws IOException {
-    topics = new ServedTopics(directory);
-    topics.leader(topics.createTopic("empty", 1), 0);
-    address = URI.create("tcp://" + topics.listen());
+    broker = new SingleBrokerFixture(directory);
+    broker.awaitLeader(broker.createTopic("empty", 1), 0);
+    address = URI.create("tcp://" + broker.listen());
   }
 
   @AfterAll
   static void close() throws IOException {
-    topics.close();
+    broker.close();
   }
 
-  /** librdkafka asks for the offsets of further partitions behind its first fetch. */
+  /** librdkafka pipelines ListOffsets requests for further partitions after its first fetch. */
   @Test
-  void aRequestOfAnotherKindEndsTheWait() throws IOException {
+  void pipelinedRequestOfAnotherApiEndsWait() throws IOException {
     try (Socket client = connect()) {
-      send(client, 1, VERSION, fetch(FetchBatches.MAX_WAIT));
+      send(client, 1, VERSION, fetchRequest(FetchBatches.MAX_WAIT));
       send(client, 2, (short) 0, new ApiVersionsRequestData());
 
-      assertFetchAnswered(client, 1);
-      assertThat(answer(client).getInt()).isEqualTo(2);
+      assertFetchResponse(client, 1);
+      assertThat(readResponse(client).getInt()).isEqualTo(2);
     }
   }
 
   @Test
-  void aClientThatLeavesEndsTheWait() throws IOException {
+  void clientHalfCloseEndsWait() throws IOException {
     try (Socket client = connect()) {
-      send(client, 1, VERSION, fetch(FetchBatches.MAX_WAIT));
+      send(client, 1, VERSION, fetchRequest(FetchBatches.MAX_WAIT));
       client.shutdownOutput();
 
-      assertFetchAnswered(client, 1);
+      assertFetchResponse(client, 1);
       assertThat(client.getInputStream().read()).isEqualTo(-1);
     }
   }
 
   @Test
-  void anotherFetchDoesNotEndTheWait() throws IOException {
+  void pipelinedFetchDoesNotEndWait() throws IOException {
     try (Socket client = connect()) {
-      Duration wait = Duration.ofMillis(500);
+      Duration maxWait = Duration.ofMillis(500);
       long startNanos = System.nanoTime();
-      send(client, 1, VERSION, fetch(wait));
-      send(client, 2, VERSION, fetch(Duration.ZERO));
+      send(client, 1, VERSION, fetchRequest(maxWait));
+      send(client, 2, VERSION, fetchRequest(Duration.ZERO));
 
-      assertFetchAnswered(client, 1);
-      assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(wait.toNanos());
-      assertFetchAnswered(client, 2);
+      assertFetchResponse(client, 1);
+      assertThat(System.nanoTime() - startNanos).isGreaterThanOrEqualTo(maxWait.toNanos());
+      assertFetchResponse(client, 2);
     }
   }
 
-  /** Connects a client that gives up long before the longest wait is over. */
+  /** Connects with a read timeout well below the maximum fetch wait. */
   private static Socket connect() throws IOException {
     Socket client = new Socket(address.getHost(), address.getPort());
     client.setSoTimeout((int) FetchBatches.MAX_WAIT.dividedBy(2).toMillis());
     return client;
   }
 
-  private static FetchRequestData fetch(Duration wait) {
+  private static FetchRequestData fetchRequest(Duration maxWait) {
     var partition = new FetchPartition().setPartitionMaxBytes(1 << 20);
     return new FetchRequestData()
-        .setMaxWaitMs((int) wait.toMillis())
+        .setMaxWaitMs((int) maxWait.toMillis())
         .setMinBytes(1)
         .setTopics(List.of(new FetchTopic().setTopic("empty").setPartitions(List.of(partition))));
   }
@@ -109,15 +109,15 @@ class WaitingFetchTest {
     client.getOutputStream().write(bytes.array(), 0, bytes.position());
   }
 
-  private static ByteBuffer answer(Socket client) throws IOException {
+  private static ByteBuffer readResponse(Socket client) throws IOException {
     var in = new DataInputStream(client.getInputStream());
     return ByteBuffer.wrap(in.readNBytes(in.readInt()));
   }
 
-  private static void assertFetchAnswered(Socket client, int correlationId) throws IOException {
-    ByteBuffer answer = answer(client);
-    assertThat(answer.getInt()).isEqualTo(correlationId);
-    var body = new FetchResponseData(new ByteBufferAccessor(answer), VERSION);
+  private static void assertFetchResponse(Socket client, int correlationId) throws IOException {
+    ByteBuffer response = readResponse(client);
+    assertThat(response.getInt()).isEqualTo(correlationId);
+    var body = new FetchResponseData(new ByteBufferAccessor(response), VERSION);
     assertThat(body.responses().getFirst().partitions().getFirst().errorCode()).isZero();
   }
 }

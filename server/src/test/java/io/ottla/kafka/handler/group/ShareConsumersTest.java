@@ -38,9 +38,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's own share consumer and administrator, against queues. */
+/** Tests queues with the Kafka Java share consumer and admin client (KIP-932). */
 class ShareConsumersTest {
-  @AutoClose private static ServedGroups served;
+  @AutoClose private static GroupClusterFixture fixture;
   @AutoClose private static Admin admin;
 
   private final String name = "s-" + UUID.randomUUID();
@@ -48,41 +48,41 @@ class ShareConsumersTest {
 
   @BeforeAll
   static void start(@TempDir Path directory) throws IOException {
-    served = new ServedGroups(directory);
-    admin = Admin.create(Map.of("bootstrap.servers", served.addresses()));
+    fixture = new GroupClusterFixture(directory);
+    admin = Admin.create(Map.of("bootstrap.servers", fixture.bootstrapServers()));
   }
 
   @BeforeEach
   void publish() throws Exception {
-    served.createTopic(name, 1);
-    served.publish(name, 0, 0, 4);
-    set("share.auto.offset.reset", "earliest");
+    fixture.createTopic(name, 1);
+    fixture.publish(name, 0, 0, 4);
+    setGroupConfig("share.auto.offset.reset", "earliest");
   }
 
   @Test
-  void eachTypeOfAcknowledgementCountsAndALeavingMemberReleasesTheRest() throws Exception {
-    set("share.record.lock.duration.ms", "3600000");
+  void appliesEachAcknowledgeTypeAndReleasesRecordsOfLeavingMember() throws Exception {
+    setGroupConfig("share.record.lock.duration.ms", "3600000");
     try (var consumer = consumer()) {
       var records = poll(consumer);
       assertThat(records).extracting(ConsumerRecord::value).containsExactly("0", "1", "2", "3");
       records.forEach(
-          one ->
+          record ->
               consumer.acknowledge(
-                  one, List.of(RELEASE, ACCEPT, REJECT, RENEW).get((int) one.offset())));
+                  record, List.of(RELEASE, ACCEPT, REJECT, RENEW).get((int) record.offset())));
       assertThat(consumer.commitSync().values()).containsExactly(Optional.empty());
     }
 
     try (var consumer = consumer()) {
       assertThat(poll(consumer))
-          .extracting(one -> one.value() + "@" + one.deliveryCount().orElseThrow())
+          .extracting(record -> record.value() + "@" + record.deliveryCount().orElseThrow())
           .containsExactly("0@2", "3@2");
       assertThat(List.of(counts().accepted(), counts().dead())).containsExactly(1L, 1L);
     }
   }
 
   @Test
-  void aLateAcknowledgementFailsIfAnotherMemberHasTheRecord() throws Exception {
-    set("share.record.lock.duration.ms", "1000");
+  void lateAcknowledgementFailsIfAnotherMemberAcquiredRecord() throws Exception {
+    setGroupConfig("share.record.lock.duration.ms", "1000");
     try (var slow = consumer();
         var other = consumer()) {
       poll(slow).forEach(slow::acknowledge);
@@ -95,12 +95,12 @@ class ShareConsumersTest {
   }
 
   @Test
-  void anAdministratorDescribesResetsAndDeletesAGroup() throws Exception {
+  void adminClientDescribesResetsAndDeletesShareGroup() throws Exception {
     TopicPartition partition = new TopicPartition(name, 0);
     try (var consumer = consumer()) {
       poll(consumer);
       assertThat(admin.describeShareGroups(List.of(name)).all().get().get(name).members())
-          .flatExtracting(one -> one.assignment().topicPartitions())
+          .flatExtracting(member -> member.assignment().topicPartitions())
           .containsExactly(partition);
       assertThatThrownBy(() -> admin.deleteShareGroups(List.of(name)).all().get())
           .hasCauseInstanceOf(GroupNotEmptyException.class);
@@ -114,53 +114,54 @@ class ShareConsumersTest {
                 .get("share.auto.offset.reset")
                 .value())
         .isEqualTo("earliest");
-    assertThatThrownBy(() -> set("share.delivery.count.limit", "0"))
+    assertThatThrownBy(() -> setGroupConfig("share.delivery.count.limit", "0"))
         .hasMessageContaining("from 1 to 1000");
-    assertThatThrownBy(() -> set("errors.deadletterqueue.topic.name", "x"))
+    assertThatThrownBy(() -> setGroupConfig("errors.deadletterqueue.topic.name", "x"))
         .hasMessageContaining("no setting");
 
     admin.alterShareGroupOffsets(name, Map.of(partition, 3L)).all().get();
 
-    var place =
+    var offsetInfo =
         admin
             .listShareGroupOffsets(Map.of(name, new ListShareGroupOffsetsSpec()))
             .all()
             .get()
             .get(name)
             .get(partition);
-    assertThat(List.of(place.startOffset(), place.lag().orElseThrow())).containsExactly(3L, 1L);
+    assertThat(List.of(offsetInfo.startOffset(), offsetInfo.lag().orElseThrow()))
+        .containsExactly(3L, 1L);
     admin.deleteShareGroupOffsets(name, Set.of(name)).all().get();
     assertThat(counts()).isEqualTo(QueueCounts.NONE);
-    assertThat(listed()).containsOnlyOnce(name);
+    assertThat(listShareGroups()).containsOnlyOnce(name);
     admin.deleteShareGroups(List.of(name)).all().get();
-    assertThat(listed()).doesNotContain(name);
-    UUID topicId = served.cluster().view().topic(name).orElseThrow().id();
+    assertThat(listShareGroups()).doesNotContain(name);
+    UUID topicId = fixture.cluster().view().topic(name).orElseThrow().id();
     await()
         .until(
             () ->
-                served.cluster().dataGroups().stream()
-                    .flatMap(one -> one.localLeader().stream())
-                    .flatMap(led -> led.queues().keys().stream())
+                fixture.cluster().dataGroups().stream()
+                    .flatMap(dataGroup -> dataGroup.localLeader().stream())
+                    .flatMap(replica -> replica.queues().keys().stream())
                     .noneMatch(key -> key.topicId().equals(topicId)));
   }
 
-  private static List<String> listed() throws Exception {
+  private static List<String> listShareGroups() throws Exception {
     return admin.listGroups(ListGroupsOptions.forShareGroups()).all().get().stream()
-        .map(one -> one.groupId())
+        .map(listing -> listing.groupId())
         .toList();
   }
 
-  private void set(String setting, String value) throws Exception {
+  private void setGroupConfig(String setting, String value) throws Exception {
     var change = new AlterConfigOp(new ConfigEntry(setting, value), AlterConfigOp.OpType.SET);
     admin.incrementalAlterConfigs(Map.of(group, List.of(change))).all().get();
   }
 
   private QueueCounts counts() {
-    return ServedGroups.value(
-        served
-            .uses
+    return GroupClusterFixture.unwrap(
+        fixture
+            .services
             .queues(Permissions.ALL, Action.DESCRIBE)
-            .find(served.cluster(), name)
+            .find(fixture.cluster(), name)
             .then(ServedQueue::awaitReady)
             .then(ServedQueue::counts));
   }
@@ -169,7 +170,7 @@ class ShareConsumersTest {
     Map<String, Object> settings =
         Map.of(
             "bootstrap.servers",
-            served.addresses(),
+            fixture.bootstrapServers(),
             "group.id",
             name,
             "share.acknowledgement.mode",

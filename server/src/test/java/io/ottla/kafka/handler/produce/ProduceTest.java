@@ -2,7 +2,7 @@ package io.ottla.kafka.handler.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.fetch.ServedTopics;
+import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.kafka.request.Call;
 import io.ottla.kafka.request.ListenerBroker;
 import io.ottla.kafka.request.Response;
@@ -52,348 +52,393 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Requests of Kafka's own classes, with batches of Kafka's own builder. */
+/**
+ * Tests the Produce and InitProducerId handlers with requests and record batches built by the Kafka
+ * client library.
+ */
 class ProduceTest {
-  private static final short ALL = -1;
-  private static final int NEWEST = 13;
-  private static final int ATTRIBUTES = 21;
-  private static final int MAX_TIMESTAMP = 35;
+  private static final short ACKS_ALL = -1;
+  private static final int LATEST_VERSION = 13;
+  private static final int ATTRIBUTES_POSITION = 21;
+  private static final int MAX_TIMESTAMP_POSITION = 35;
 
   @TempDir private static Path directory;
-  private static ServedTopics topics;
+  private static SingleBrokerFixture broker;
   private final Produce produce = new Produce();
 
   @BeforeAll
   static void open() throws IOException {
-    topics = new ServedTopics(directory);
+    broker = new SingleBrokerFixture(directory);
   }
 
   @AfterAll
   static void close() throws IOException {
-    topics.close();
+    broker.close();
   }
 
   @Test
-  void everyVersionAppendsTheBatchAsItCame() throws Exception {
-    Topic topic = create("versions");
+  void everyVersionAppendsBatchUnchanged() throws Exception {
+    Topic topic = createTopic("versions");
     List<ByteBuffer> sent = new ArrayList<>();
-    for (int version = 3; version <= NEWEST; version++) {
-      ByteBuffer batch = plain("a" + version, "b" + version);
+    for (int version = 3; version <= LATEST_VERSION; version++) {
+      ByteBuffer batch = plainBatch("a" + version, "b" + version);
       sent.add(copy(batch).slice(12 + 4, batch.remaining() - 16));
 
-      PartitionProduceResponse answer = send(version, topic, batch);
+      PartitionProduceResponse response = send(version, topic, batch);
 
-      assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
-      assertThat(answer.baseOffset()).isEqualTo(2L * sent.size() - 2);
-      assertThat(answer.logAppendTimeMs()).isEqualTo(-1);
+      assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
+      assertThat(response.baseOffset()).isEqualTo(2L * sent.size() - 2);
+      assertThat(response.logAppendTimeMs()).isEqualTo(-1);
     }
     List<ByteBuffer> stored = new ArrayList<>();
-    for (RecordBatch batch : batches(topic)) {
+    for (RecordBatch batch : storedBatches(topic)) {
       stored.add(batch.bytes().slice(16, batch.sizeBytes() - 16));
     }
-    assertThat(stored).as("all behind offset and epoch").isEqualTo(sent);
+    assertThat(stored).as("batch bytes after the leader epoch").isEqualTo(sent);
   }
 
   @Test
-  void aBatchAheadOfItsPredecessorHasToWaitForIt() throws Exception {
-    Topic topic = create("ahead");
-    long id = newProducer();
+  void rejectsOutOfOrderBatchUntilPredecessorIsAppended() throws Exception {
+    Topic topic = createTopic("ahead");
+    long id = initProducerId();
 
-    assertThat(error(topic, of(id, 0, 10, "k"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(error(topic, of(id, 0, 0, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")))
-        .isEqualTo(Errors.NONE);
-    assertThat(error(topic, of(id, 0, 10, "k"))).isEqualTo(Errors.NONE);
-
-    assertThat(String.join("", values(topic))).isEqualTo("abcdefghijk");
-  }
-
-  /** librdkafka keeps its sequences, and stops for good if its oldest batch is out of order. */
-  @Test
-  void aProducerGoesOnWithItsSequencesInATopicThatIsCreatedAgain() throws Exception {
-    long id = newProducer();
-    assertThat(error(create("again"), of(id, 0, 0, "old"))).isEqualTo(Errors.NONE);
-    Topic topic = createAgain("again");
-    Connection connection = new Connection(topic);
-
-    assertThat(connection.send(of(id, 0, 1, "a"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(connection.send(of(id, 0, 2, "b"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(connection.send(of(id, 0, 1, "a"))).isEqualTo(Errors.NONE);
-
-    assertThat(connection.send(of(id, 0, 3, "c"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(connection.send(of(id, 0, 2, "b"))).isEqualTo(Errors.NONE);
-    assertThat(connection.send(of(id, 0, 1, "a"))).isEqualTo(Errors.NONE);
-    assertThat(connection.send(of(id, 0, 0, "x")))
-        .as("is not here")
+    assertThat(error(topic, idempotentBatch(id, 0, 10, "k")))
         .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(values(topic)).containsExactly("a", "b");
+    assertThat(
+            error(
+                topic, idempotentBatch(id, 0, 0, "a", "b", "c", "d", "e", "f", "g", "h", "i", "j")))
+        .isEqualTo(Errors.NONE);
+    assertThat(error(topic, idempotentBatch(id, 0, 10, "k"))).isEqualTo(Errors.NONE);
+
+    assertThat(String.join("", storedValues(topic))).isEqualTo("abcdefghijk");
+  }
+
+  /**
+   * librdkafka keeps its sequence numbers, and fails fatally if its oldest in-flight batch is out
+   * of order.
+   */
+  @Test
+  void producerContinuesItsSequenceInRecreatedTopic() throws Exception {
+    long id = initProducerId();
+    assertThat(error(createTopic("again"), idempotentBatch(id, 0, 0, "old")))
+        .isEqualTo(Errors.NONE);
+    Topic topic = recreateTopic("again");
+    Connection connection = new Connection(topic);
+
+    assertThat(connection.send(idempotentBatch(id, 0, 1, "a")))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(connection.send(idempotentBatch(id, 0, 2, "b")))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(connection.send(idempotentBatch(id, 0, 1, "a"))).isEqualTo(Errors.NONE);
+
+    assertThat(connection.send(idempotentBatch(id, 0, 3, "c")))
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(connection.send(idempotentBatch(id, 0, 2, "b"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(idempotentBatch(id, 0, 1, "a"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(idempotentBatch(id, 0, 0, "x")))
+        .as("sequence from the deleted topic")
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(storedValues(topic)).containsExactly("a", "b");
   }
 
   @Test
-  void aBatchNeverOvertakesARefusedOneInATopicThatIsCreatedAgain() throws Exception {
-    long id = newProducer();
-    create("overtaken");
-    Topic topic = createAgain("overtaken");
+  void batchNeverOvertakesRejectedBatchInRecreatedTopic() throws Exception {
+    long id = initProducerId();
+    createTopic("overtaken");
+    Topic topic = recreateTopic("overtaken");
     Connection connection = new Connection(topic);
-    int last = Integer.MAX_VALUE; // the sequences begin again within the first batch
+    int maxSequence = Integer.MAX_VALUE; // the sequence wraps around within the first batch
 
     for (int attempt = 0; attempt < 3; attempt++) {
-      ByteBuffer damaged = of(id, 0, last, "a", "b");
-      damaged.put(damaged.limit() - 2, (byte) 99);
-      assertThat(connection.send(damaged)).isEqualTo(Errors.CORRUPT_MESSAGE);
-      assertThat(connection.send(of(id, 0, 1, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+      ByteBuffer corrupt = idempotentBatch(id, 0, maxSequence, "a", "b");
+      corrupt.put(corrupt.limit() - 2, (byte) 99);
+      assertThat(connection.send(corrupt)).isEqualTo(Errors.CORRUPT_MESSAGE);
+      assertThat(connection.send(idempotentBatch(id, 0, 1, "c")))
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
-    assertThat(new Connection(topic).send(of(id, 0, 1, "c")))
+    assertThat(new Connection(topic).send(idempotentBatch(id, 0, 1, "c")))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     Connection next = new Connection(topic);
-    assertThat(next.send(of(id, 0, last, "a", "b"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(next.send(of(id, 0, 1, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(next.send(of(id, 0, last, "a", "b"))).isEqualTo(Errors.NONE);
-    assertThat(next.send(of(id, 0, 1, "c"))).isEqualTo(Errors.NONE);
+    assertThat(next.send(idempotentBatch(id, 0, maxSequence, "a", "b")))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(next.send(idempotentBatch(id, 0, 1, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(next.send(idempotentBatch(id, 0, maxSequence, "a", "b"))).isEqualTo(Errors.NONE);
+    assertThat(next.send(idempotentBatch(id, 0, 1, "c"))).isEqualTo(Errors.NONE);
 
-    assertThat(values(topic)).containsExactly("a", "b", "c");
+    assertThat(storedValues(topic)).containsExactly("a", "b", "c");
   }
 
   @Test
-  void aProducerThatIsNewerThanTheDeletionBeginsWithZero() throws Exception {
-    create("newer");
-    Connection connection = new Connection(createAgain("newer"));
-    long id = topics.cluster().view().producersRegistered() + 1;
+  void producerRegisteredAfterTopicDeletionMustStartAtSequenceZero() throws Exception {
+    createTopic("newer");
+    Connection connection = new Connection(recreateTopic("newer"));
+    long id = broker.cluster().view().producersRegistered() + 1;
 
     for (int attempt = 0; attempt < 2; attempt++) {
-      assertThat(connection.send(of(id, 0, 1, "b"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+      assertThat(connection.send(idempotentBatch(id, 0, 1, "b")))
+          .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
     }
   }
 
-  /** After a lost connection, librdkafka before 2.3 stops for good at "out of order". */
+  /**
+   * After a lost connection, librdkafka before 2.3 treats OUT_OF_ORDER_SEQUENCE_NUMBER as fatal.
+   */
   @Test
-  void batchesBehindOneThatMetNoLeaderAreAskedForAgain() throws Exception {
-    Topic topic = create("behind");
-    long id = newProducer();
+  void batchesFollowingNotLeaderErrorGetSameRetriableError() throws Exception {
+    Topic topic = createTopic("behind");
+    long id = initProducerId();
     Connection connection = new Connection(topic);
-    assertThat(connection.send(of(id, 0, 0, "a"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(idempotentBatch(id, 0, 0, "a"))).isEqualTo(Errors.NONE);
 
-    connection.sendBeforeTheBrokerLeads(of(id, 0, 1, "b"));
+    connection.sendBeforeElection(idempotentBatch(id, 0, 1, "b"));
 
-    assertThat(connection.send(of(id, 0, 2, "c"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(connection.send(of(id, 0, 1, "b"))).isEqualTo(Errors.NONE);
-    assertThat(connection.send(of(id, 0, 3, "d"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(connection.send(of(id, 0, 2, "c"))).isEqualTo(Errors.NONE);
-    assertThat(values(topic)).containsExactly("a", "b", "c");
+    assertThat(connection.send(idempotentBatch(id, 0, 2, "c")))
+        .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(connection.send(idempotentBatch(id, 0, 1, "b"))).isEqualTo(Errors.NONE);
+    assertThat(connection.send(idempotentBatch(id, 0, 3, "d")))
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(connection.send(idempotentBatch(id, 0, 2, "c"))).isEqualTo(Errors.NONE);
+    assertThat(storedValues(topic)).containsExactly("a", "b", "c");
   }
 
   @Test
-  void aRealGapIsToldAfterAllThatMayHaveBeenUnderWay() throws Exception {
-    Topic topic = create("gap");
-    long id = newProducer();
+  void reportsSequenceGapAfterMaxInFlightBatches() throws Exception {
+    Topic topic = createTopic("gap");
+    long id = initProducerId();
     Connection connection = new Connection(topic);
 
-    connection.sendBeforeTheBrokerLeads(of(id, 0, 7, "h"));
+    connection.sendBeforeElection(idempotentBatch(id, 0, 7, "h"));
 
-    for (int underWay = 0; underWay < 4; underWay++) {
-      assertThat(connection.send(of(id, 0, 7, "h"))).isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
+    for (int inFlight = 0; inFlight < 4; inFlight++) {
+      assertThat(connection.send(idempotentBatch(id, 0, 7, "h")))
+          .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
-    assertThat(connection.send(of(id, 0, 7, "h"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(values(topic)).isEmpty();
+    assertThat(connection.send(idempotentBatch(id, 0, 7, "h")))
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(storedValues(topic)).isEmpty();
   }
 
-  /** The requests of one connection to one topic. */
+  /** Sends requests for one topic as if over a single client connection. */
   private final class Connection {
     private final Topic topic;
-    private final Call<ProduceRequestData> first = topics.call(9, new ProduceRequestData(), 1);
+    private final Call<ProduceRequestData> template = broker.call(9, new ProduceRequestData(), 1);
 
     Connection(Topic topic) {
       this.topic = topic;
     }
 
     Errors send(ByteBuffer batch) throws InterruptedException {
-      return send(first.seat(), batch);
+      return send(template.broker(), batch);
     }
 
-    /** A seat that does not lead stands for the connection's own one before its election. */
-    void sendBeforeTheBrokerLeads(ByteBuffer batch) throws InterruptedException {
-      assertThat(send(new ListenerBroker(topics.cluster(), 2), batch))
+    /**
+     * Simulates a request that arrives before the broker is elected, by addressing a broker that is
+     * not the leader.
+     */
+    void sendBeforeElection(ByteBuffer batch) throws InterruptedException {
+      assertThat(send(new ListenerBroker(broker.cluster(), 2), batch))
           .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
     }
 
-    private Errors send(ListenerBroker seat, ByteBuffer batch) throws InterruptedException {
-      topics.leader(topic, 0);
-      var call = new Call<>(first.version(), request(9, ALL, topic, batch), seat, first.client());
-      return Errors.forCode(only(body(produce.handle(call))).errorCode());
+    private Errors send(ListenerBroker listenerBroker, ByteBuffer batch)
+        throws InterruptedException {
+      broker.awaitLeader(topic, 0);
+      var call =
+          new Call<>(
+              template.version(),
+              request(9, ACKS_ALL, topic, batch),
+              listenerBroker,
+              template.client());
+      return Errors.forCode(onlyPartition(body(produce.handle(call))).errorCode());
     }
   }
 
-  private static Topic createAgain(String name) {
-    topics.deleteTopic(name);
-    return create(name);
+  private static Topic recreateTopic(String name) {
+    broker.deleteTopic(name);
+    return createTopic(name);
   }
 
   @Test
-  void repetitionsAreAnsweredAndNotAppended() throws Exception {
-    Topic topic = create("repeated");
-    long id = newProducer();
+  void acknowledgesDuplicatesWithoutAppendingThem() throws Exception {
+    Topic topic = createTopic("repeated");
+    long id = initProducerId();
     for (int i = 0; i < 6; i++) {
-      assertThat(send(9, topic, of(id, 1, i, "v" + i)).baseOffset()).isEqualTo(i);
+      assertThat(send(9, topic, idempotentBatch(id, 1, i, "v" + i)).baseOffset()).isEqualTo(i);
     }
 
-    assertThat(send(9, topic, of(id, 1, 5, "v5")).baseOffset()).isEqualTo(5);
-    assertThat(send(9, topic, of(id, 1, 1, "v1")).baseOffset()).isEqualTo(1);
-    assertThat(error(topic, of(id, 1, 0, "v0"))).isEqualTo(Errors.DUPLICATE_SEQUENCE_NUMBER);
-    assertThat(error(topic, of(id, 0, 6, "v6"))).isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
-    assertThat(error(topic, of(id, 1, 8, "v8"))).isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
-    assertThat(error(topic, of(id, 2, 0, "w0"))).isEqualTo(Errors.NONE);
+    assertThat(send(9, topic, idempotentBatch(id, 1, 5, "v5")).baseOffset()).isEqualTo(5);
+    assertThat(send(9, topic, idempotentBatch(id, 1, 1, "v1")).baseOffset()).isEqualTo(1);
+    assertThat(error(topic, idempotentBatch(id, 1, 0, "v0")))
+        .isEqualTo(Errors.DUPLICATE_SEQUENCE_NUMBER);
+    assertThat(error(topic, idempotentBatch(id, 0, 6, "v6")))
+        .isEqualTo(Errors.INVALID_PRODUCER_EPOCH);
+    assertThat(error(topic, idempotentBatch(id, 1, 8, "v8")))
+        .isEqualTo(Errors.OUT_OF_ORDER_SEQUENCE_NUMBER);
+    assertThat(error(topic, idempotentBatch(id, 2, 0, "w0"))).isEqualTo(Errors.NONE);
 
-    assertThat(values(topic)).containsExactly("v0", "v1", "v2", "v3", "v4", "v5", "w0");
+    assertThat(storedValues(topic)).containsExactly("v0", "v1", "v2", "v3", "v4", "v5", "w0");
   }
 
   @Test
-  void theTimeOfAppendingIsAnsweredAlsoToARepetition() throws Exception {
-    Topic topic = create("timed");
-    TopicConfig stamped = topic.config().withTimestampType(TimestampType.LOG_APPEND_TIME);
-    topics
+  void duplicateReturnsOriginalLogAppendTime() throws Exception {
+    Topic topic = createTopic("timed");
+    TopicConfig appendTimeConfig = topic.config().withTimestampType(TimestampType.LOG_APPEND_TIME);
+    broker
         .cluster()
-        .submit(new MetadataCommand.AlterTopic(topic.id(), stamped, 1), Duration.ofSeconds(60));
+        .submit(
+            new MetadataCommand.AlterTopic(topic.id(), appendTimeConfig, 1),
+            Duration.ofSeconds(60));
     Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .until(
             () ->
-                topics
-                    .group(topic, 0)
+                broker
+                    .dataGroup(topic, 0)
                     .localLeader()
                     .filter(
-                        led ->
-                            led.configs().get(new PartitionId(topic.id(), 0)).usesLogAppendTime())
+                        replica ->
+                            replica
+                                .configs()
+                                .get(new PartitionId(topic.id(), 0))
+                                .usesLogAppendTime())
                     .isPresent());
-    long id = newProducer();
-    long beforeMs = topics.cluster().clock().millis();
+    long id = initProducerId();
+    long beforeMs = broker.cluster().clock().millis();
 
-    long timeMs = send(9, topic, of(id, 0, 0, "a", "b")).logAppendTimeMs();
+    long timeMs = send(9, topic, idempotentBatch(id, 0, 0, "a", "b")).logAppendTimeMs();
 
-    assertThat(timeMs).isBetween(beforeMs, topics.cluster().clock().millis());
-    assertThat(send(9, topic, of(id, 0, 0, "a", "b")).logAppendTimeMs()).isEqualTo(timeMs);
-    assertThat(batches(topic).getFirst().records())
+    assertThat(timeMs).isBetween(beforeMs, broker.cluster().clock().millis());
+    assertThat(send(9, topic, idempotentBatch(id, 0, 0, "a", "b")).logAppendTimeMs())
+        .isEqualTo(timeMs);
+    assertThat(storedBatches(topic).getFirst().records())
         .extracting(StoredRecord::timestampMs)
         .containsExactly(timeMs, timeMs);
-    assertThat(values(topic)).containsExactly("a", "b");
+    assertThat(storedValues(topic)).containsExactly("a", "b");
   }
 
   @Test
-  void requestsOverlapAndKeepTheirOrder() throws Exception {
-    Topic topic = create("overlap");
-    long id = newProducer();
+  void pipelinedRequestsKeepTheirOrder() throws Exception {
+    Topic topic = createTopic("overlap");
+    long id = initProducerId();
     List<Response.Pending> pending = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
-      pending.add((Response.Pending) begin(9, ALL, topic, of(id, 0, i, "v" + i)));
+      pending.add(
+          (Response.Pending) submit(9, ACKS_ALL, topic, idempotentBatch(id, 0, i, "v" + i)));
     }
 
     for (int i = 0; i < pending.size(); i++) {
-      ProduceResponseData answer =
-          ServedTopics.body(pending.get(i).answer().await(), ProduceResponseData.class);
-      assertThat(only(answer).baseOffset()).isEqualTo(i);
+      ProduceResponseData response =
+          SingleBrokerFixture.body(pending.get(i).response().await(), ProduceResponseData.class);
+      assertThat(onlyPartition(response).baseOffset()).isEqualTo(i);
     }
   }
 
   @Test
-  void badBatchesAreRefusedByThemselvesAndForTheRightReason() throws Exception {
-    Topic topic = create("bad");
+  void rejectsEachInvalidBatchWithSpecificError() throws Exception {
+    Topic topic = createTopic("bad");
 
     assertThat(error(topic, null)).isEqualTo(Errors.INVALID_RECORD);
     assertThat(error(topic, ByteBuffer.allocate(0))).isEqualTo(Errors.INVALID_RECORD);
-    ByteBuffer damaged = plain("a");
-    damaged.put(damaged.limit() - 2, (byte) 99);
-    assertThat(error(topic, damaged)).isEqualTo(Errors.CORRUPT_MESSAGE);
+    ByteBuffer corrupt = plainBatch("a");
+    corrupt.put(corrupt.limit() - 2, (byte) 99);
+    assertThat(error(topic, corrupt)).isEqualTo(Errors.CORRUPT_MESSAGE);
     for (byte magic = 0; magic < 2; magic++) {
       SimpleRecord record = new SimpleRecord(1, "a".getBytes(StandardCharsets.UTF_8));
-      ByteBuffer old = MemoryRecords.withRecords(magic, Compression.NONE, record).buffer();
-      assertThat(error(topic, old)).isEqualTo(Errors.INVALID_RECORD);
+      ByteBuffer legacyBatch = MemoryRecords.withRecords(magic, Compression.NONE, record).buffer();
+      assertThat(error(topic, legacyBatch)).isEqualTo(Errors.INVALID_RECORD);
     }
-    assertThat(error(topic, changed(b -> b.putShort(ATTRIBUTES, (short) 0x20))))
+    assertThat(error(topic, modifiedBatch(b -> b.putShort(ATTRIBUTES_POSITION, (short) 0x20))))
         .as("control")
         .isEqualTo(Errors.INVALID_RECORD);
-    assertThat(error(topic, changed(b -> b.putShort(ATTRIBUTES, (short) 0x40))))
+    assertThat(error(topic, modifiedBatch(b -> b.putShort(ATTRIBUTES_POSITION, (short) 0x40))))
         .as("delete horizon")
         .isEqualTo(Errors.INVALID_RECORD);
-    assertThat(error(topic, changed(b -> b.putShort(ATTRIBUTES, (short) 0x10))))
+    assertThat(error(topic, modifiedBatch(b -> b.putShort(ATTRIBUTES_POSITION, (short) 0x10))))
         .as("transactional")
         .isEqualTo(Errors.INVALID_TXN_STATE);
-    assertThat(error(topic, changed(b -> b.putShort(ATTRIBUTES, (short) 0x08))))
-        .as("time of appending")
+    assertThat(error(topic, modifiedBatch(b -> b.putShort(ATTRIBUTES_POSITION, (short) 0x08))))
+        .as("log append time")
         .isEqualTo(Errors.INVALID_TIMESTAMP);
-    assertThat(error(topic, changed(b -> b.putShort(ATTRIBUTES, (short) 7))))
+    assertThat(error(topic, modifiedBatch(b -> b.putShort(ATTRIBUTES_POSITION, (short) 7))))
         .as("unknown codec")
         .isEqualTo(Errors.UNSUPPORTED_COMPRESSION_TYPE);
-    assertThat(error(topic, changed(b -> b.putInt(57, 2))))
+    assertThat(error(topic, modifiedBatch(b -> b.putInt(57, 2))))
         .as("count")
         .isEqualTo(Errors.INVALID_RECORD);
-    ByteBuffer two = ByteBuffer.allocate(1_000).put(plain("a")).put(plain("b")).flip();
-    assertThat(error(topic, two)).isEqualTo(Errors.INVALID_RECORD);
-    byte[] much = new byte[40 << 20];
+    ByteBuffer twoBatches =
+        ByteBuffer.allocate(1_000).put(plainBatch("a")).put(plainBatch("b")).flip();
+    assertThat(error(topic, twoBatches)).isEqualTo(Errors.INVALID_RECORD);
+    byte[] hugeValue = new byte[40 << 20];
     ByteBuffer bomb =
-        MemoryRecords.withRecords(Compression.gzip().build(), new SimpleRecord(1, much)).buffer();
+        MemoryRecords.withRecords(Compression.gzip().build(), new SimpleRecord(1, hugeValue))
+            .buffer();
     assertThat(bomb.remaining()).isLessThan(100_000);
     assertThat(error(topic, bomb)).isEqualTo(Errors.MESSAGE_TOO_LARGE);
 
-    assertThat(values(topic)).isEmpty();
+    assertThat(storedValues(topic)).isEmpty();
   }
 
   @Test
-  void aWrongLargestTimeIsCorrectedSoThatTheBatchIsFoundByTime() throws Exception {
-    Topic topic = create("times");
+  void correctsWrongMaxTimestampSoThatTimestampLookupFindsBatch() throws Exception {
+    Topic topic = createTopic("times");
 
-    assertThat(error(topic, changed(b -> b.putLong(MAX_TIMESTAMP, 5)))).isEqualTo(Errors.NONE);
+    assertThat(error(topic, modifiedBatch(b -> b.putLong(MAX_TIMESTAMP_POSITION, 5))))
+        .isEqualTo(Errors.NONE);
 
     assertThat(
-            topics
-                .group(topic, 0)
+            broker
+                .dataGroup(topic, 0)
                 .leaderReader()
                 .orElseThrow()
                 .offsetForTimestamp(topic.id(), 0, 900))
         .isInstanceOfSatisfying(
             OffsetLookup.Found.class, found -> assertThat(found.offset()).isZero());
-    assertThat(values(topic)).containsExactly("a");
+    assertThat(storedValues(topic)).containsExactly("a");
   }
 
   @Test
-  void aRecordAboveTheTopicsLimitIsRefusedAndTheOthersAreTaken() throws Exception {
-    Topic topic = create("large");
+  void enforcesMaxRecordSizeOfTopic() throws Exception {
+    Topic topic = createTopic("large");
     int limit = topic.config().maxRecordBytes();
-    byte[] noise = new byte[limit + 1];
-    new Random(1).nextBytes(noise);
+    byte[] randomBytes = new byte[limit + 1];
+    new Random(1).nextBytes(randomBytes);
 
     assertThat(
             error(
                 topic,
-                MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, noise)).buffer()))
+                MemoryRecords.withRecords(Compression.NONE, new SimpleRecord(1, randomBytes))
+                    .buffer()))
         .isEqualTo(Errors.MESSAGE_TOO_LARGE);
     assertThat(
             error(
                 topic,
                 MemoryRecords.withRecords(
-                        Compression.NONE, new SimpleRecord(1, Arrays.copyOf(noise, limit)))
+                        Compression.NONE, new SimpleRecord(1, Arrays.copyOf(randomBytes, limit)))
                     .buffer()))
         .isEqualTo(Errors.NONE);
   }
 
   @Test
-  void aCompactedTopicNeedsKeysAndTheAnswerNamesEachRecordWithoutOne() throws Exception {
-    Topic topic = create("keys");
-    TopicConfig old = topic.config();
-    topics
+  void compactedTopicReportsEachRecordWithoutKey() throws Exception {
+    Topic topic = createTopic("keys");
+    TopicConfig config = topic.config();
+    broker
         .cluster()
         .submit(
             new MetadataCommand.AlterTopic(
                 topic.id(),
                 new TopicConfig(
-                    old.retentionHours(),
-                    old.retentionBytes(),
-                    old.segmentBytes(),
-                    old.compression(),
+                    config.retentionHours(),
+                    config.retentionBytes(),
+                    config.segmentBytes(),
+                    config.compression(),
                     CleanupPolicy.COMPACT,
-                    old.maxRecordBytes()),
+                    config.maxRecordBytes()),
                 1),
             Duration.ofSeconds(60));
     byte[] bytes = {1};
 
-    PartitionProduceResponse answer =
+    PartitionProduceResponse response =
         send(
             9,
             topic,
@@ -405,106 +450,116 @@ class ProduceTest {
                     new SimpleRecord(1, null, bytes))
                 .buffer());
 
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.INVALID_RECORD);
-    assertThat(answer.recordErrors()).extracting(error -> error.batchIndex()).containsExactly(1, 3);
-    assertThat(answer.errorMessage()).isNotBlank();
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.INVALID_RECORD);
+    assertThat(response.recordErrors())
+        .extracting(error -> error.batchIndex())
+        .containsExactly(1, 3);
+    assertThat(response.errorMessage()).isNotBlank();
   }
 
   @Test
-  void topicsThatCannotBeWrittenToAreRefused() throws Exception {
-    Topic topic = create("mine");
-    Topic internal = topics.cluster().view().topic("__consumer_offsets").orElseThrow();
+  void rejectsInternalTopicAndUnknownTopicOrPartition() throws Exception {
+    Topic topic = createTopic("mine");
+    Topic internal = broker.cluster().view().topic("__consumer_offsets").orElseThrow();
 
-    assertThat(error(internal, plain("a"))).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
-    for (int version : new int[] {12, NEWEST}) {
-      ProduceRequestData unknown = request(version, ALL, topic, plain("a"));
-      TopicProduceData asked = unknown.topicData().iterator().next();
-      asked.setName("nowhere").setTopicId(new Uuid(1, 2));
-      assertThat(Errors.forCode(only(answer(version, unknown)).errorCode()))
+    assertThat(error(internal, plainBatch("a"))).isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
+    for (int version : new int[] {12, LATEST_VERSION}) {
+      ProduceRequestData unknownTopic = request(version, ACKS_ALL, topic, plainBatch("a"));
+      TopicProduceData topicData = unknownTopic.topicData().iterator().next();
+      topicData.setName("nowhere").setTopicId(new Uuid(1, 2));
+      assertThat(Errors.forCode(onlyPartition(roundTrip(version, unknownTopic)).errorCode()))
           .isEqualTo(
-              version == NEWEST ? Errors.UNKNOWN_TOPIC_ID : Errors.UNKNOWN_TOPIC_OR_PARTITION);
+              version == LATEST_VERSION
+                  ? Errors.UNKNOWN_TOPIC_ID
+                  : Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
-    ProduceRequestData beyond = request(9, ALL, topic, plain("a"));
-    beyond.topicData().iterator().next().partitionData().getFirst().setIndex(7);
-    assertThat(Errors.forCode(only(answer(9, beyond)).errorCode()))
+    ProduceRequestData unknownPartition = request(9, ACKS_ALL, topic, plainBatch("a"));
+    unknownPartition.topicData().iterator().next().partitionData().getFirst().setIndex(7);
+    assertThat(Errors.forCode(onlyPartition(roundTrip(9, unknownPartition)).errorCode()))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    assertThat(values(topic)).isEmpty();
+    assertThat(storedValues(topic)).isEmpty();
   }
 
   @Test
-  void onlyTheLeaderTakesBatchesAndOnlyFromThoseWhoMayPublish() throws Exception {
-    Topic topic = create("led");
-    topics.leader(topic, 0);
-    ProduceRequestData request = request(9, ALL, topic, plain("a"));
+  void produceRequiresLeaderAndPermission() throws Exception {
+    Topic topic = createTopic("led");
+    broker.awaitLeader(topic, 0);
+    ProduceRequestData request = request(9, ACKS_ALL, topic, plainBatch("a"));
 
-    Response other = produce.handle(topics.call(9, request, 2));
-    Response stranger = produce.handle(topics.call(9, request, 1, Permissions.NONE));
+    Response notLeader = produce.handle(broker.call(9, request, 2));
+    Response unauthorized = produce.handle(broker.call(9, request, 1, Permissions.NONE));
 
-    assertThat(Errors.forCode(only(body(other)).errorCode()))
+    assertThat(Errors.forCode(onlyPartition(body(notLeader)).errorCode()))
         .isEqualTo(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(Errors.forCode(only(body(stranger)).errorCode()))
+    assertThat(Errors.forCode(onlyPartition(body(unauthorized)).errorCode()))
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED);
-    assertThat(values(topic)).isEmpty();
+    assertThat(storedValues(topic)).isEmpty();
   }
 
   @Test
-  void whoWantsNoAnswerGetsNoneAndLosesTheConnectionAfterAnError() throws Exception {
-    Topic topic = create("silent");
-    topics.leader(topic, 0);
+  void acksZeroSendsNoResponseAndClosesConnectionOnError() throws Exception {
+    Topic topic = createTopic("silent");
+    broker.awaitLeader(topic, 0);
 
-    assertThat(((Response.Pending) begin(9, (short) 0, topic, plain("a"))).answer().await())
-        .isInstanceOf(Response.Nothing.class);
-    assertThat(((Response.Pending) begin(9, (short) 0, topic, null)).answer().await())
+    assertThat(((Response.Pending) submit(9, (short) 0, topic, plainBatch("a"))).response().await())
+        .isInstanceOf(Response.NoResponse.class);
+    assertThat(((Response.Pending) submit(9, (short) 0, topic, null)).response().await())
         .isInstanceOf(Response.Close.class);
-    assertThat(Errors.forCode(only(body(begin(9, (short) 2, topic, plain("b")))).errorCode()))
+    assertThat(
+            Errors.forCode(
+                onlyPartition(body(submit(9, (short) 2, topic, plainBatch("b")))).errorCode()))
         .isEqualTo(Errors.INVALID_REQUIRED_ACKS);
 
-    assertThat(values(topic)).containsExactly("a");
+    assertThat(storedValues(topic)).containsExactly("a");
   }
 
   @Test
-  void eachProducerGetsAnIdOfItsOwnAndATransactionNeedsATimeOut() throws Exception {
-    long first = newProducer();
-    assertThat(newProducer()).isGreaterThan(first);
+  void producerIdsAreUniqueAndTransactionsRequireTimeout() throws Exception {
+    long first = initProducerId();
+    assertThat(initProducerId()).isGreaterThan(first);
     ServiceResult<?> registered =
-        topics
+        broker
             .cluster()
             .submit(new MetadataCommand.RegisterProducer("http"), Duration.ofSeconds(60));
     assertThat(registered).isInstanceOf(ServiceResult.Ok.class);
-    assertThat(topics.cluster().view().producers())
-        .as("an id behind all that were reserved")
+    assertThat(broker.cluster().view().producers())
+        .as("id after the reserved block")
         .allSatisfy(producer -> assertThat(producer.id()).isGreaterThan(100));
 
-    Response refused =
+    Response rejected =
         new InitProducerId()
-            .handle(topics.call(4, new InitProducerIdRequestData().setTransactionalId("t"), 1));
-    InitProducerIdResponseData answer =
-        ServedTopics.body(refused, InitProducerIdResponseData.class);
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.INVALID_TRANSACTION_TIMEOUT);
-    assertThat(answer.producerId()).isEqualTo(-1);
-    ProduceRequestData request = request(9, ALL, create("transactions"), plain("a"));
-    assertThat(Errors.forCode(only(answer(9, request.setTransactionalId("t"))).errorCode()))
+            .handle(broker.call(4, new InitProducerIdRequestData().setTransactionalId("t"), 1));
+    InitProducerIdResponseData response =
+        SingleBrokerFixture.body(rejected, InitProducerIdResponseData.class);
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.INVALID_TRANSACTION_TIMEOUT);
+    assertThat(response.producerId()).isEqualTo(-1);
+    ProduceRequestData request = request(9, ACKS_ALL, createTopic("transactions"), plainBatch("a"));
+    assertThat(
+            Errors.forCode(
+                onlyPartition(roundTrip(9, request.setTransactionalId("t"))).errorCode()))
         .isEqualTo(Errors.INVALID_TXN_STATE);
   }
 
-  private static Topic create(String name) {
-    return topics.createTopic(name, 1);
+  private static Topic createTopic(String name) {
+    return broker.createTopic(name, 1);
   }
 
-  private static long newProducer() {
+  private static long initProducerId() {
     InitProducerIdRequestData request = new InitProducerIdRequestData().setTransactionalId(null);
-    Response reply = new InitProducerId().handle(topics.call(4, request, 1));
-    InitProducerIdResponseData answer = ServedTopics.body(reply, InitProducerIdResponseData.class);
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
-    assertThat(answer.producerEpoch()).isZero();
-    return answer.producerId();
+    Response reply = new InitProducerId().handle(broker.call(4, request, 1));
+    InitProducerIdResponseData response =
+        SingleBrokerFixture.body(reply, InitProducerIdResponseData.class);
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
+    assertThat(response.producerEpoch()).isZero();
+    return response.producerId();
   }
 
-  private static ByteBuffer plain(String... values) {
+  private static ByteBuffer plainBatch(String... values) {
     return MemoryRecords.withRecords(Compression.NONE, records(values)).buffer();
   }
 
-  private static ByteBuffer of(long producerId, int epoch, int sequence, String... values) {
+  private static ByteBuffer idempotentBatch(
+      long producerId, int epoch, int sequence, String... values) {
     return MemoryRecords.withIdempotentRecords(
             Compression.NONE, producerId, (short) epoch, sequence, records(values))
         .buffer();
@@ -516,12 +571,12 @@ class ProduceTest {
         .toArray(SimpleRecord[]::new);
   }
 
-  /** A batch of one record after a change, with the right checksum. */
-  private static ByteBuffer changed(Consumer<ByteBuffer> change) {
-    ByteBuffer batch = copy(plain("a"));
+  /** Returns a single-record batch with the change applied and the checksum recomputed. */
+  private static ByteBuffer modifiedBatch(Consumer<ByteBuffer> change) {
+    ByteBuffer batch = copy(plainBatch("a"));
     change.accept(batch);
     CRC32C crc = new CRC32C();
-    crc.update(batch.slice(ATTRIBUTES, batch.limit() - ATTRIBUTES));
+    crc.update(batch.slice(ATTRIBUTES_POSITION, batch.limit() - ATTRIBUTES_POSITION));
     return batch.putInt(17, (int) crc.getValue());
   }
 
@@ -537,7 +592,7 @@ class ProduceTest {
     }
     TopicProduceData data =
         new TopicProduceData().setPartitionData(new ArrayList<>(List.of(partition)));
-    if (version >= NEWEST) {
+    if (version >= LATEST_VERSION) {
       data.setTopicId(
           new Uuid(topic.id().getMostSignificantBits(), topic.id().getLeastSignificantBits()));
     } else {
@@ -548,53 +603,56 @@ class ProduceTest {
     return request;
   }
 
-  private Response begin(int version, short acks, Topic topic, ByteBuffer batch)
+  private Response submit(int version, short acks, Topic topic, ByteBuffer batch)
       throws InterruptedException {
-    return produce.handle(topics.call(version, request(version, acks, topic, batch), 1));
+    return produce.handle(broker.call(version, request(version, acks, topic, batch), 1));
   }
 
-  /** Sends until there is a leader, as clients do. */
+  /** Waits until the partition has a leader, and then sends the batch with {@code acks=all}. */
   private PartitionProduceResponse send(int version, Topic topic, ByteBuffer batch)
       throws InterruptedException {
-    topics.leader(topic, 0);
-    return only(answer(version, request(version, ALL, topic, batch)));
+    broker.awaitLeader(topic, 0);
+    return onlyPartition(roundTrip(version, request(version, ACKS_ALL, topic, batch)));
   }
 
   private Errors error(Topic topic, ByteBuffer batch) throws InterruptedException {
     return Errors.forCode(send(9, topic, batch).errorCode());
   }
 
-  /** The answer as a client reads it in this version. */
-  private ProduceResponseData answer(int version, ProduceRequestData request)
+  /**
+   * Handles the request and returns the response after serializing and deserializing it in the
+   * given version.
+   */
+  private ProduceResponseData roundTrip(int version, ProduceRequestData request)
       throws InterruptedException {
-    ProduceResponseData answer = body(produce.handle(topics.call(version, request, 1)));
-    ByteBufferAccessor bytes = MessageUtil.toByteBufferAccessor(answer, (short) version);
+    ProduceResponseData response = body(produce.handle(broker.call(version, request, 1)));
+    ByteBufferAccessor bytes = MessageUtil.toByteBufferAccessor(response, (short) version);
     assertThat(ApiKeys.PRODUCE.latestVersion()).isGreaterThanOrEqualTo((short) version);
     return new ProduceResponseData(bytes, (short) version);
   }
 
   private static ProduceResponseData body(Response reply) throws InterruptedException {
-    return ServedTopics.body(
-        ((Response.Pending) reply).answer().await(), ProduceResponseData.class);
+    return SingleBrokerFixture.body(
+        ((Response.Pending) reply).response().await(), ProduceResponseData.class);
   }
 
-  private static PartitionProduceResponse only(ProduceResponseData answer) {
-    assertThat(answer.responses()).hasSize(1);
-    assertThat(answer.responses().iterator().next().partitionResponses()).hasSize(1);
-    return answer.responses().iterator().next().partitionResponses().getFirst();
+  private static PartitionProduceResponse onlyPartition(ProduceResponseData response) {
+    assertThat(response.responses()).hasSize(1);
+    assertThat(response.responses().iterator().next().partitionResponses()).hasSize(1);
+    return response.responses().iterator().next().partitionResponses().getFirst();
   }
 
-  private static List<RecordBatch> batches(Topic topic) throws IOException {
+  private static List<RecordBatch> storedBatches(Topic topic) throws IOException {
     PartitionRead read =
-        topics.group(topic, 0).leaderReader().orElseThrow().read(topic.id(), 0, 0, 1 << 20);
+        broker.dataGroup(topic, 0).leaderReader().orElseThrow().read(topic.id(), 0, 0, 1 << 20);
     List<RecordBatch> batches = new ArrayList<>();
     RecordBatches.iterate(((PartitionRead.Batches) read).bytes()).forEach(batches::add);
     return batches;
   }
 
-  private static List<String> values(Topic topic) throws IOException {
+  private static List<String> storedValues(Topic topic) throws IOException {
     List<String> values = new ArrayList<>();
-    for (RecordBatch batch : batches(topic)) {
+    for (RecordBatch batch : storedBatches(topic)) {
       batch.verifyChecksum();
       for (StoredRecord record : batch.records()) {
         values.add(StandardCharsets.UTF_8.decode(record.value().duplicate()).toString());

@@ -39,11 +39,11 @@ import org.junit.jupiter.api.io.TempDir;
 class TopicsTest {
   private static final int TIMEOUT_MS = 30_000;
 
-  private static AskedCluster cluster;
+  private static AdminApiFixture cluster;
 
   @BeforeAll
   static void open(@TempDir Path directory) throws IOException {
-    cluster = new AskedCluster(directory);
+    cluster = new AdminApiFixture(directory);
   }
 
   @AfterAll
@@ -58,13 +58,13 @@ class TopicsTest {
         .setReplicationFactor((short) replicas);
   }
 
-  private static CreatableTopic with(CreatableTopic topic, String setting, String value) {
+  private static CreatableTopic withConfig(CreatableTopic topic, String setting, String value) {
     topic.configs().add(new CreatableTopicConfig().setName(setting).setValue(value));
     return topic;
   }
 
   private static CreateTopicsResponseData create(int version, CreatableTopic... topics) {
-    return cluster.ask(version, request(topics), CreateTopicsResponseData.class);
+    return cluster.send(version, request(topics), CreateTopicsResponseData.class);
   }
 
   private static CreateTopicsRequestData request(CreatableTopic... topics) {
@@ -73,45 +73,47 @@ class TopicsTest {
     return request;
   }
 
-  private static Map<String, Errors> errors(CreateTopicsResponseData answer) {
+  private static Map<String, Errors> errors(CreateTopicsResponseData response) {
     Map<String, Errors> errors = new TreeMap<>();
-    answer.topics().forEach(each -> errors.put(each.name(), Errors.forCode(each.errorCode())));
+    response
+        .topics()
+        .forEach(result -> errors.put(result.name(), Errors.forCode(result.errorCode())));
     return errors;
   }
 
   @Test
-  void aCreatedTopicHasWhatWasAskedFor() {
-    CreatableTopic asked = with(topic("made", 2, 3), "retention.ms", "7200000");
+  void createsTopicWithRequestedSettings() {
+    CreatableTopic requested = withConfig(topic("made", 2, 3), "retention.ms", "7200000");
 
-    CreatableTopicResult made =
-        create(7, with(asked, "cleanup.policy", "delete, compact")).topics().find("made");
+    CreatableTopicResult created =
+        create(7, withConfig(requested, "cleanup.policy", "delete, compact")).topics().find("made");
 
-    assertThat(made.errorMessage()).isNull();
+    assertThat(created.errorMessage()).isNull();
     Topic topic = cluster.topic("made").orElseThrow();
-    assertThat(made.topicId()).isEqualTo(Administration.kafkaId(topic.id()));
-    assertThat(made.numPartitions()).isEqualTo(2).isEqualTo(topic.partitions());
-    assertThat(made.replicationFactor()).isEqualTo((short) 3);
+    assertThat(created.topicId()).isEqualTo(Administration.toKafkaUuid(topic.id()));
+    assertThat(created.numPartitions()).isEqualTo(2).isEqualTo(topic.partitions());
+    assertThat(created.replicationFactor()).isEqualTo((short) 3);
     assertThat(topic.config().retentionHours()).isEqualTo(2);
     assertThat(topic.config().cleanupPolicy()).isEqualTo(CleanupPolicy.COMPACT_AND_DELETE);
-    assertThat(made.configs())
-        .filteredOn(each -> each.configSource() == SettingValue.CHOSEN)
-        .extracting(each -> each.name() + "=" + each.value())
+    assertThat(created.configs())
+        .filteredOn(config -> config.configSource() == SettingValue.DYNAMIC_TOPIC_CONFIG)
+        .extracting(config -> config.name() + "=" + config.value())
         .containsExactly("cleanup.policy=compact,delete", "retention.ms=7200000");
   }
 
   @Test
-  void whatIsLeftOpenIsTheClustersChoice() {
+  void usesClusterDefaultsForUnspecifiedValues() {
     create(5, topic("open", -1, -1));
 
     assertThat(cluster.topic("open").orElseThrow().partitions()).isEqualTo(3);
   }
 
   @Test
-  void everyVersionSaysWhyATopicIsNotCreated() {
+  void everyVersionReportsWhyCreationFailed() {
     create(2, topic("taken", 1, 1));
     for (int version = 2; version <= 7; version++) {
 
-      CreateTopicsResponseData answer =
+      CreateTopicsResponseData response =
           create(
               version,
               topic("taken", 1, 1),
@@ -121,13 +123,13 @@ class TopicsTest {
               topic("many-replicas", 1, 4),
               topic("twice", 1, 1),
               topic("twice", 2, 1),
-              assigned(topic("by-hand", -1, -1), 1, 2),
-              assigned(topic("both", 1, -1), 0),
-              with(topic("unknown-setting", 1, 1), "colour", "red"),
-              with(topic("bad-value", 1, 1), "retention.ms", "soon"),
-              with(topic("too-large", 1, 1), "max.message.bytes", "10485760"));
+              withAssignments(topic("by-hand", -1, -1), 1, 2),
+              withAssignments(topic("both", 1, -1), 0),
+              withConfig(topic("unknown-setting", 1, 1), "colour", "red"),
+              withConfig(topic("bad-value", 1, 1), "retention.ms", "soon"),
+              withConfig(topic("too-large", 1, 1), "max.message.bytes", "10485760"));
 
-      assertThat(errors(answer))
+      assertThat(errors(response))
           .as("version " + version)
           .containsExactlyInAnyOrderEntriesOf(
               Map.ofEntries(
@@ -145,7 +147,7 @@ class TopicsTest {
     }
   }
 
-  private static CreatableTopic assigned(CreatableTopic topic, int... partitions) {
+  private static CreatableTopic withAssignments(CreatableTopic topic, int... partitions) {
     for (int partition : partitions) {
       topic
           .assignments()
@@ -158,75 +160,76 @@ class TopicsTest {
   }
 
   @Test
-  void anAssignmentOfReplicasGivesTheNumberOfPartitions() {
-    CreatableTopicResult made =
-        create(7, assigned(topic("assigned", -1, -1), 1, 0)).topics().find("assigned");
-    var more = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
-    var one = new CreatePartitionsAssignment().setBrokerIds(List.of(1, 2));
-    more.topics()
+  void replicaAssignmentDeterminesOnlyPartitionCount() {
+    CreatableTopicResult created =
+        create(7, withAssignments(topic("assigned", -1, -1), 1, 0)).topics().find("assigned");
+    var addPartitions = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    var assignment = new CreatePartitionsAssignment().setBrokerIds(List.of(1, 2));
+    addPartitions
+        .topics()
         .add(
             new CreatePartitionsTopic()
                 .setName("assigned")
                 .setCount(3)
-                .setAssignments(List.of(one)));
-    cluster.ask(3, more, CreatePartitionsResponseData.class);
+                .setAssignments(List.of(assignment)));
+    cluster.send(3, addPartitions, CreatePartitionsResponseData.class);
 
-    assertThat(made.numPartitions()).isEqualTo(2);
-    assertThat(made.replicationFactor()).isEqualTo((short) 3);
+    assertThat(created.numPartitions()).isEqualTo(2);
+    assertThat(created.replicationFactor()).isEqualTo((short) 3);
     assertThat(cluster.topic("assigned").orElseThrow().partitions()).isEqualTo(3);
   }
 
-  /** One after the other, each topic would need an entry of its own. */
+  /** Processing the topics sequentially would take one journal entry per topic. */
   @Test
-  void theTopicsOfOneRequestAreCreatedAndDeletedTogether() {
+  void batchesCreationAndDeletionOfTopicsInOneRequest() {
     String[] names = IntStream.range(0, 60).mapToObj(i -> "many-" + i).toArray(String[]::new);
-    long atFirst = cluster.dataEntries();
+    long initialEntries = cluster.totalAppliedEntries();
 
-    var made =
+    var created =
         create(7, Stream.of(names).map(name -> topic(name, 1, 1)).toArray(CreatableTopic[]::new));
-    long afterCreation = cluster.dataEntries();
+    long afterCreation = cluster.totalAppliedEntries();
     var deleted = delete(names);
 
-    assertThat(made.topics()).extracting(CreatableTopicResult::name).containsExactly(names);
-    assertThat(made.topics()).allMatch(each -> each.errorCode() == Errors.NONE.code());
+    assertThat(created.topics()).extracting(CreatableTopicResult::name).containsExactly(names);
+    assertThat(created.topics()).allMatch(result -> result.errorCode() == Errors.NONE.code());
     assertThat(deleted.responses())
         .hasSize(names.length)
-        .allMatch(each -> each.errorCode() == Errors.NONE.code());
+        .allMatch(result -> result.errorCode() == Errors.NONE.code());
     assertThat(names).allMatch(name -> cluster.topic(name).isEmpty());
-    assertThat(afterCreation - atFirst).isLessThan(names.length);
-    assertThat(cluster.dataEntries() - afterCreation).isLessThan(names.length);
+    assertThat(afterCreation - initialEntries).isLessThan(names.length);
+    assertThat(cluster.totalAppliedEntries() - afterCreation).isLessThan(names.length);
   }
 
   @Test
-  void aTrialCreatesNothing() {
+  void validateOnlyCreatesNothing() {
     create(7, topic("there", 1, 1));
 
-    CreateTopicsResponseData answer =
-        cluster.ask(
+    CreateTopicsResponseData response =
+        cluster.send(
             7,
             request(topic("trial", 5, 1), topic("there", 1, 1)).setValidateOnly(true),
             CreateTopicsResponseData.class);
 
-    assertThat(errors(answer))
+    assertThat(errors(response))
         .isEqualTo(Map.of("trial", Errors.NONE, "there", Errors.TOPIC_ALREADY_EXISTS));
-    assertThat(answer.topics().find("trial").numPartitions()).isEqualTo(5);
+    assertThat(response.topics().find("trial").numPartitions()).isEqualTo(5);
     assertThat(cluster.topic("trial")).isEmpty();
   }
 
   @Test
-  void whoMayOnlyReadChangesNothing() {
-    Permissions reader = Permissions.parse("consume:*");
+  void readOnlyPrincipalCannotCreateOrDeleteTopics() {
+    Permissions readOnly = Permissions.parse("consume:*");
     create(7, topic("kept", 1, 1));
 
     var created =
-        cluster.ask(7, request(topic("new", 1, 1)), CreateTopicsResponseData.class, 1, reader);
+        cluster.send(7, request(topic("new", 1, 1)), CreateTopicsResponseData.class, 1, readOnly);
     var deleted =
-        cluster.ask(
+        cluster.send(
             5,
             new DeleteTopicsRequestData().setTopicNames(List.of("kept")),
             DeleteTopicsResponseData.class,
             1,
-            reader);
+            readOnly);
 
     short forbidden = Errors.TOPIC_AUTHORIZATION_FAILED.code();
     assertThat(created.topics().find("new").errorCode()).isEqualTo(forbidden);
@@ -248,11 +251,11 @@ class TopicsTest {
             names.stream().map(name -> new DeleteTopicState().setName(name)).toList());
       }
 
-      var answer = cluster.ask(version, request, DeleteTopicsResponseData.class);
+      var response = cluster.send(version, request, DeleteTopicsResponseData.class);
 
-      assertThat(answer.responses())
+      assertThat(response.responses())
           .as("version " + version)
-          .extracting(each -> Errors.forCode(each.errorCode()))
+          .extracting(result -> Errors.forCode(result.errorCode()))
           .containsExactly(
               Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_TOPIC_EXCEPTION);
       assertThat(cluster.topic("gone")).isEmpty();
@@ -260,20 +263,21 @@ class TopicsTest {
   }
 
   /**
-   * Clients ignore a leader whose epoch is lower than the one that they know of the name. The epoch
-   * is the term of the partition's data group, and only the terms of one group are in order.
+   * Clients ignore a leader whose epoch is lower than the last one seen for that topic name. The
+   * epoch is the Raft term of the partition's data group, and terms are ordered only within one
+   * group.
    */
   @Test
-  void aTopicThatIsCreatedAgainHasItsPartitionsInTheSameDataGroups() {
+  void recreatedTopicMapsPartitionsToSameDataGroups() {
     create(7, topic("again", 10, 1));
     List<Integer> before = cluster.topic("again").orElseThrow().groupOfPartition();
     delete("again");
 
     create(7, topic("again", 3, 1));
     create(7, topic("between", 1, 1));
-    var more = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
-    more.topics().add(new CreatePartitionsTopic().setName("again").setCount(10));
-    cluster.ask(3, more, CreatePartitionsResponseData.class);
+    var addPartitions = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
+    addPartitions.topics().add(new CreatePartitionsTopic().setName("again").setCount(10));
+    cluster.send(3, addPartitions, CreatePartitionsResponseData.class);
 
     assertThat(cluster.topic("again").orElseThrow().groupOfPartition()).isEqualTo(before);
   }
@@ -281,11 +285,11 @@ class TopicsTest {
   private static DeleteTopicsResponseData delete(String... names) {
     var request =
         new DeleteTopicsRequestData().setTimeoutMs(TIMEOUT_MS).setTopicNames(List.of(names));
-    return cluster.ask(5, request, DeleteTopicsResponseData.class);
+    return cluster.send(5, request, DeleteTopicsResponseData.class);
   }
 
   @Test
-  void topicsAreDeletedByTheirIds() {
+  void deletesTopicsById() {
     Uuid id = create(7, topic("by-id", 1, 1)).topics().find("by-id").topicId();
     var request =
         new DeleteTopicsRequestData()
@@ -296,10 +300,10 @@ class TopicsTest {
                     new DeleteTopicState().setName(null).setTopicId(new Uuid(1, 2)),
                     new DeleteTopicState().setName("by-id").setTopicId(id)));
 
-    var answer = cluster.ask(6, request, DeleteTopicsResponseData.class);
+    var response = cluster.send(6, request, DeleteTopicsResponseData.class);
 
-    assertThat(answer.responses())
-        .extracting(each -> each.name() + " " + Errors.forCode(each.errorCode()))
+    assertThat(response.responses())
+        .extracting(result -> result.name() + " " + Errors.forCode(result.errorCode()))
         .containsExactly("by-id NONE", "null UNKNOWN_TOPIC_ID", "by-id INVALID_REQUEST");
     assertThat(cluster.topic("by-id")).isEmpty();
   }
@@ -308,43 +312,43 @@ class TopicsTest {
   void everyVersionAddsPartitions() {
     create(7, topic("growing", 1, 1), topic("taken-by-hand", 1, 1));
     for (int version = 0; version <= 3; version++) {
-      int wanted = version + 2;
+      int targetCount = version + 2;
       var request = new CreatePartitionsRequestData().setTimeoutMs(TIMEOUT_MS);
       request
           .topics()
           .addAll(
               List.of(
-                  new CreatePartitionsTopic().setName("growing").setCount(wanted),
-                  new CreatePartitionsTopic().setName("never-there").setCount(wanted),
+                  new CreatePartitionsTopic().setName("growing").setCount(targetCount),
+                  new CreatePartitionsTopic().setName("never-there").setCount(targetCount),
                   new CreatePartitionsTopic()
                       .setName("taken-by-hand")
                       .setCount(3)
                       .setAssignments(
                           List.of(new CreatePartitionsAssignment().setBrokerIds(List.of(1))))));
 
-      var trial =
-          cluster.ask(
+      var validated =
+          cluster.send(
               version,
               request.duplicate().setValidateOnly(true),
               CreatePartitionsResponseData.class);
-      int during = cluster.topic("growing").orElseThrow().partitions();
-      var made = cluster.ask(version, request, CreatePartitionsResponseData.class);
-      var again = cluster.ask(version, request, CreatePartitionsResponseData.class);
+      int countAfterValidation = cluster.topic("growing").orElseThrow().partitions();
+      var created = cluster.send(version, request, CreatePartitionsResponseData.class);
+      var repeated = cluster.send(version, request, CreatePartitionsResponseData.class);
 
-      assertThat(trial).as("version " + version).isEqualTo(made);
-      assertThat(during).isEqualTo(wanted - 1);
-      assertThat(cluster.topic("growing").orElseThrow().partitions()).isEqualTo(wanted);
-      assertThat(made.results())
-          .extracting(each -> Errors.forCode(each.errorCode()))
+      assertThat(validated).as("version " + version).isEqualTo(created);
+      assertThat(countAfterValidation).isEqualTo(targetCount - 1);
+      assertThat(cluster.topic("growing").orElseThrow().partitions()).isEqualTo(targetCount);
+      assertThat(created.results())
+          .extracting(result -> Errors.forCode(result.errorCode()))
           .containsExactly(
               Errors.NONE, Errors.UNKNOWN_TOPIC_OR_PARTITION, Errors.INVALID_REPLICA_ASSIGNMENT);
-      assertThat(again.results().getFirst().errorCode())
+      assertThat(repeated.results().getFirst().errorCode())
           .isEqualTo(Errors.INVALID_PARTITIONS.code());
     }
   }
 
   @Test
-  void topicsAreDescribedInPages() {
+  void describeTopicPartitionsIsPaginated() {
     create(7, topic("page-a", 2, 1), topic("page-b", 3, 1));
     var request =
         new DescribeTopicPartitionsRequestData()
@@ -354,21 +358,21 @@ class TopicsTest {
                     .map(name -> new TopicRequest().setName(name))
                     .toList());
 
-    var first = cluster.ask(0, request, DescribeTopicPartitionsResponseData.class);
+    var firstPage = cluster.send(0, request, DescribeTopicPartitionsResponseData.class);
     request.setCursor(new Cursor().setTopicName("page-b").setPartitionIndex(1));
-    var second = cluster.ask(0, request, DescribeTopicPartitionsResponseData.class);
+    var secondPage = cluster.send(0, request, DescribeTopicPartitionsResponseData.class);
 
-    assertThat(partitions(first)).containsExactly("page-a 0", "page-a 1", "page-b 0");
-    assertThat(first.nextCursor().topicName()).isEqualTo("page-b");
-    assertThat(first.nextCursor().partitionIndex()).isEqualTo(1);
-    assertThat(partitions(second)).containsExactly("page-b 1", "page-b 2");
-    assertThat(second.topics().find("page-none").errorCode())
+    assertThat(partitions(firstPage)).containsExactly("page-a 0", "page-a 1", "page-b 0");
+    assertThat(firstPage.nextCursor().topicName()).isEqualTo("page-b");
+    assertThat(firstPage.nextCursor().partitionIndex()).isEqualTo(1);
+    assertThat(partitions(secondPage)).containsExactly("page-b 1", "page-b 2");
+    assertThat(secondPage.topics().find("page-none").errorCode())
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
-    assertThat(second.nextCursor()).isNull();
+    assertThat(secondPage.nextCursor()).isNull();
   }
 
-  private static List<String> partitions(DescribeTopicPartitionsResponseData answer) {
-    return answer.topics().stream()
+  private static List<String> partitions(DescribeTopicPartitionsResponseData response) {
+    return response.topics().stream()
         .flatMap(
             topic ->
                 topic.partitions().stream()

@@ -20,14 +20,17 @@ import java.util.OptionalDouble;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** A cluster of one broker with the topic {@code orders}, and all APIs of this server over it. */
-final class ServedCluster implements AutoCloseable {
+/**
+ * An in-process, single-broker cluster with the topic {@code orders} and the services that the
+ * Kafka API handlers need.
+ */
+final class KafkaClusterFixture implements AutoCloseable {
   static final String TOPIC = "orders";
 
   private final Deployment deployment;
-  private final Services useCases;
+  private final Services services;
 
-  ServedCluster(Path directory) throws IOException {
+  KafkaClusterFixture(Path directory) throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -42,9 +45,9 @@ final class ServedCluster implements AutoCloseable {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50))));
-    useCases = Services.of(deployment, InstantSource.system());
-    value(
-        useCases
+    services = Services.of(deployment, InstantSource.system());
+    unwrap(
+        services
             .clusters()
             .create(
                 new Clusters.NewCluster(
@@ -54,8 +57,8 @@ final class ServedCluster implements AutoCloseable {
                     OptionalInt.empty(),
                     OptionalDouble.empty(),
                     OptionalInt.empty())));
-    value(
-        useCases
+    unwrap(
+        services
             .topics()
             .create(
                 new Topics.TopicRequest(
@@ -71,25 +74,26 @@ final class ServedCluster implements AutoCloseable {
                     Optional.empty())));
   }
 
-  ListenerBroker seat() {
-    return new ListenerBroker(value(deployment.cluster(Optional.of("c1"))), 1);
+  ListenerBroker listenerBroker() {
+    return new ListenerBroker(unwrap(deployment.cluster(Optional.of("c1"))), 1);
   }
 
-  Services useCases() {
-    return useCases;
+  Services services() {
+    return services;
   }
 
-  private static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  private static <T> T unwrap(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> failure ->
+          throw new AssertionError("request failed: " + failure);
     };
   }
 
   @Override
   public void close() throws IOException {
     deployment.endLongPolls();
-    useCases.close();
+    services.close();
     deployment.close();
   }
 }

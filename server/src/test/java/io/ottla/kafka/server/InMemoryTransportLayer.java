@@ -1,6 +1,6 @@
 package io.ottla.kafka.server;
 
-import io.ottla.kafka.wire.Wire;
+import io.ottla.kafka.wire.TransportLayer;
 import java.io.ByteArrayOutputStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -10,24 +10,27 @@ import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 
-/** A client that has sent everything already, in pieces, and has closed its half. */
-final class MemoryWire implements Wire {
+/**
+ * An in-memory transport that simulates a client which has sent the given chunks and then
+ * half-closed the connection. A read never spans two chunks.
+ */
+final class InMemoryTransportLayer implements TransportLayer {
   private final Queue<ByteBuffer> input = new ArrayDeque<>();
   private final ByteArrayOutputStream output = new ByteArrayOutputStream();
 
-  MemoryWire(byte[]... pieces) {
-    for (byte[] piece : pieces) {
-      input.add(ByteBuffer.wrap(piece));
+  InMemoryTransportLayer(byte[]... chunks) {
+    for (byte[] chunk : chunks) {
+      input.add(ByteBuffer.wrap(chunk));
     }
   }
 
-  /** What the server has answered. */
-  byte[] answered() {
+  /** Returns all bytes that the server has written. */
+  byte[] writtenBytes() {
     return output.toByteArray();
   }
 
   @Override
-  public int read(ByteBuffer into) {
+  public int read(ByteBuffer target) {
     while (!input.isEmpty() && !input.peek().hasRemaining()) {
       input.remove();
     }
@@ -35,18 +38,18 @@ final class MemoryWire implements Wire {
       return -1;
     }
     ByteBuffer next = input.element();
-    int count = Math.min(into.remaining(), next.remaining());
-    into.put(next.slice(next.position(), count));
+    int count = Math.min(target.remaining(), next.remaining());
+    target.put(next.slice(next.position(), count));
     next.position(next.position() + count);
     return count;
   }
 
   @Override
-  public long write(ByteBuffer[] pieces, int first, int count) {
+  public long write(ByteBuffer[] sources, int offset, int count) {
     long written = 0;
-    for (int i = first; i < first + count; i++) {
-      byte[] bytes = new byte[pieces[i].remaining()];
-      pieces[i].get(bytes);
+    for (int i = offset; i < offset + count; i++) {
+      byte[] bytes = new byte[sources[i].remaining()];
+      sources[i].get(bytes);
       output.writeBytes(bytes);
       written += bytes.length;
     }
@@ -54,18 +57,18 @@ final class MemoryWire implements Wire {
   }
 
   @Override
-  public void shakeHands() {}
+  public void handshake() {}
 
   @Override
-  public void endOutput() {}
+  public void shutdownOutput() {}
 
   @Override
-  public InetSocketAddress client() {
+  public InetSocketAddress remoteAddress() {
     return new InetSocketAddress(InetAddress.getLoopbackAddress(), 1);
   }
 
   @Override
-  public List<X509Certificate> certificates() {
+  public List<X509Certificate> peerCertificates() {
     return List.of();
   }
 

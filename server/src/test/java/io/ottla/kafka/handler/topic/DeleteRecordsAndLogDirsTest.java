@@ -26,12 +26,12 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class StoredRecordsTest {
-  private static AskedCluster cluster;
+class DeleteRecordsAndLogDirsTest {
+  private static AdminApiFixture cluster;
 
   @BeforeAll
   static void open(@TempDir Path directory) throws IOException {
-    cluster = new AskedCluster(directory);
+    cluster = new AdminApiFixture(directory);
   }
 
   @AfterAll
@@ -47,11 +47,15 @@ class StoredRecordsTest {
         .add(new CreatableTopicConfig().setName("cleanup.policy").setValue(cleanupPolicy));
     var request = new CreateTopicsRequestData().setTimeoutMs(30_000);
     request.topics().add(topic);
-    cluster.ask(7, request, CreateTopicsResponseData.class);
+    cluster.send(7, request, CreateTopicsResponseData.class);
   }
 
-  /** Deletes records below each of the offsets, and returns the start offset or error of each. */
-  private static List<Object> delete(int version, int brokerId, String topic, long... offsets) {
+  /**
+   * Deletes the records before each offset, and returns the resulting low watermark or the error
+   * for each.
+   */
+  private static List<Object> deleteRecords(
+      int version, int brokerId, String topic, long... offsets) {
     var partitions =
         LongStream.of(offsets)
             .mapToObj(offset -> new DeleteRecordsPartition().setPartitionIndex(0).setOffset(offset))
@@ -61,22 +65,28 @@ class StoredRecordsTest {
             .setTimeoutMs(30_000)
             .setTopics(List.of(new DeleteRecordsTopic().setName(topic).setPartitions(partitions)));
     return cluster
-        .ask(version, request, DeleteRecordsResponseData.class, brokerId, Permissions.ALL)
+        .send(version, request, DeleteRecordsResponseData.class, brokerId, Permissions.ALL)
         .topics()
         .find(topic)
         .partitions()
         .stream()
         .<Object>map(
-            each -> each.errorCode() == 0 ? each.lowWatermark() : Errors.forCode(each.errorCode()))
+            result ->
+                result.errorCode() == 0
+                    ? result.lowWatermark()
+                    : Errors.forCode(result.errorCode()))
         .toList();
   }
 
-  /** Does the same at the leader, which may change at any time. */
+  /**
+   * Like {@link #deleteRecords}, but sends the request to the leader and retries if leadership
+   * changes.
+   */
   private static List<Object> deleteAtLeader(int version, String topic, long... offsets) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(60))
         .until(
-            () -> delete(version, cluster.leaderOf(topic, 0), topic, offsets),
+            () -> deleteRecords(version, cluster.leaderOf(topic, 0), topic, offsets),
             results -> !results.contains(Errors.NOT_LEADER_OR_FOLLOWER));
   }
 
@@ -84,29 +94,30 @@ class StoredRecordsTest {
   void everyVersionDeletesTheOldestRecords() {
     createTopic("trimmed", "delete");
     for (int version = 0; version <= 2; version++) {
-      long before = version * 5L;
+      long base = version * 5L;
       cluster.append("trimmed", 0, 5);
 
-      assertThat(deleteAtLeader(version, "trimmed", before + 2)).containsExactly(before + 2);
-      assertThat(deleteAtLeader(version, "trimmed", before + 1)).containsExactly(before + 2);
-      assertThat(deleteAtLeader(version, "trimmed", before + 6, -2))
+      assertThat(deleteAtLeader(version, "trimmed", base + 2)).containsExactly(base + 2);
+      assertThat(deleteAtLeader(version, "trimmed", base + 1)).containsExactly(base + 2);
+      assertThat(deleteAtLeader(version, "trimmed", base + 6, -2))
           .containsExactly(Errors.OFFSET_OUT_OF_RANGE, Errors.OFFSET_OUT_OF_RANGE);
-      assertThat(deleteAtLeader(version, "trimmed", -1)).containsExactly(before + 5);
+      assertThat(deleteAtLeader(version, "trimmed", -1)).containsExactly(base + 5);
     }
   }
 
   @Test
   void onlyTheLeaderDeletesRecords() {
     createTopic("led", "delete");
-    int other = cluster.leaderOf("led", 0) % 3 + 1;
+    int follower = cluster.leaderOf("led", 0) % 3 + 1;
 
-    assertThat(delete(2, other, "led", -1)).containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
-    assertThat(delete(2, other, "never-there", -1))
+    assertThat(deleteRecords(2, follower, "led", -1))
+        .containsExactly(Errors.NOT_LEADER_OR_FOLLOWER);
+    assertThat(deleteRecords(2, follower, "never-there", -1))
         .containsExactly(Errors.UNKNOWN_TOPIC_OR_PARTITION);
   }
 
   @Test
-  void recordsOfACompactedTopicStay() {
+  void rejectsDeleteRecordsOnCompactOnlyTopic() {
     createTopic("compacted", "compact");
     createTopic("both", "compact,delete");
 
@@ -115,7 +126,7 @@ class StoredRecordsTest {
   }
 
   @Test
-  void everyVersionShowsTheSizesOnABroker() {
+  void everyDescribeLogDirsVersionReportsPartitionSizes() {
     createTopic("sized", "delete");
     cluster.append("sized", 0, 100);
     for (int version = 1; version <= 4; version++) {
@@ -124,41 +135,41 @@ class StoredRecordsTest {
           .topics()
           .add(new DescribableLogDirTopic().setTopic("sized").setPartitions(List.of(0)));
 
-      var some =
-          cluster.ask(version, request, DescribeLogDirsResponseData.class, 2, Permissions.ALL);
-      var all =
-          cluster.ask(
+      var oneTopic =
+          cluster.send(version, request, DescribeLogDirsResponseData.class, 2, Permissions.ALL);
+      var allTopics =
+          cluster.send(
               version,
               new DescribeLogDirsRequestData().setTopics(null),
               DescribeLogDirsResponseData.class,
               2,
               Permissions.ALL);
 
-      var directory = some.results().getFirst();
-      assertThat(directory.logDir()).isEqualTo("c1/broker-2");
-      assertThat(directory.topics())
+      var logDir = oneTopic.results().getFirst();
+      assertThat(logDir.logDir()).isEqualTo("c1/broker-2");
+      assertThat(logDir.topics())
           .singleElement()
-          .extracting(each -> each.name())
+          .extracting(result -> result.name())
           .isEqualTo("sized");
-      assertThat(directory.topics().getFirst().partitions().getFirst().partitionSize())
+      assertThat(logDir.topics().getFirst().partitions().getFirst().partitionSize())
           .isGreaterThan(100);
-      assertThat(all.results().getFirst().topics())
-          .extracting(each -> each.name())
+      assertThat(allTopics.results().getFirst().topics())
+          .extracting(result -> result.name())
           .contains("sized", "__consumer_offsets");
     }
   }
 
   @Test
-  void whoHasNoRightsSeesNoSizes() {
-    var answer =
-        cluster.ask(
+  void describeLogDirsRequiresPermission() {
+    var response =
+        cluster.send(
             4,
             new DescribeLogDirsRequestData().setTopics(null),
             DescribeLogDirsResponseData.class,
             1,
             Permissions.NONE);
 
-    assertThat(answer.errorCode()).isNotZero();
-    assertThat(answer.results()).isEmpty();
+    assertThat(response.errorCode()).isNotZero();
+    assertThat(response.results()).isEmpty();
   }
 }

@@ -2,7 +2,7 @@ package io.ottla.kafka.handler.produce;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.kafka.handler.fetch.ServedTopics;
+import io.ottla.kafka.handler.fetch.SingleBrokerFixture;
 import io.ottla.state.metadata.Topic;
 import io.ottla.state.partition.DataCommand.ExpireKafkaProducers;
 import io.ottla.state.partition.PartitionRead;
@@ -18,25 +18,25 @@ import org.apache.kafka.common.serialization.StringSerializer;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's own producer at a partition that does not know it any more. */
-class ForgottenProducerTest {
+/** Tests the Kafka Java producer against a partition that no longer has state for it. */
+class UnknownProducerTest {
   @TempDir private Path directory;
 
   @Test
-  void aForgottenProducerGoesOnByItself()
+  void producerRecoversAfterItsStateExpires()
       throws IOException, InterruptedException, ExecutionException {
-    try (ServedTopics served = new ServedTopics(directory)) {
-      Topic topic = served.createTopic("t", 1);
+    try (SingleBrokerFixture broker = new SingleBrokerFixture(directory)) {
+      Topic topic = broker.createTopic("t", 1);
       try (KafkaProducer<String, String> producer =
           new KafkaProducer<>(
-              Map.of("bootstrap.servers", served.listen()),
+              Map.of("bootstrap.servers", broker.listen()),
               new StringSerializer(),
               new StringSerializer())) {
         for (int i = 0; i < 3; i++) {
           assertThat(producer.send(new ProducerRecord<>("t", "v")).get().offset()).isEqualTo(i);
         }
-        served
-            .group(topic, 0)
+        broker
+            .dataGroup(topic, 0)
             .accumulator()
             .submitAndAwait(List.of(new ExpireKafkaProducers(Long.MAX_VALUE)));
 
@@ -48,24 +48,24 @@ class ForgottenProducerTest {
   }
 
   @Test
-  void aProducerKeepsItsSequencesInATopicThatIsCreatedAgain()
+  void producerKeepsItsSequenceInRecreatedTopic()
       throws IOException, InterruptedException, ExecutionException {
-    try (ServedTopics served = new ServedTopics(directory)) {
-      served.createTopic("t", 1);
+    try (SingleBrokerFixture broker = new SingleBrokerFixture(directory)) {
+      broker.createTopic("t", 1);
       try (KafkaProducer<String, String> producer =
           new KafkaProducer<>(
-              Map.of("bootstrap.servers", served.listen()),
+              Map.of("bootstrap.servers", broker.listen()),
               new StringSerializer(),
               new StringSerializer())) {
         producer.send(new ProducerRecord<>("t", "old")).get();
-        served.deleteTopic("t");
-        Topic topic = served.createTopic("t", 1);
+        broker.deleteTopic("t");
+        Topic topic = broker.createTopic("t", 1);
 
         assertThat(producer.send(new ProducerRecord<>("t", "new")).get().offset()).isZero();
 
         var read =
             (PartitionRead.Batches)
-                served.group(topic, 0).anyReader().orElseThrow().read(topic.id(), 0, 0, 1_000);
+                broker.dataGroup(topic, 0).anyReader().orElseThrow().read(topic.id(), 0, 0, 1_000);
         assertThat(RecordBatch.wrap(read.bytes()).baseSequence()).isEqualTo(1);
       }
     }

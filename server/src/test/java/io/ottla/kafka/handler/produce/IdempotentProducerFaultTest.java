@@ -54,58 +54,58 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Kafka's own producer with idempotence, while connections are cut within requests and answers, and
- * while the leaders crash. Each value is there once and in order.
+ * Tests that the idempotent Kafka Java producer writes each value exactly once and in order, while
+ * connections drop in the middle of requests and responses, and leaders crash.
  */
 @Tag("slow")
-class SurvivingProducerTest {
-  /** The address that the server tells its clients, where only the proxies listen. */
-  private static final String PROXIED = "127.0.0.2";
+class IdempotentProducerFaultTest {
+  /** The advertised host, on which only the proxies listen. */
+  private static final String PROXY_HOST = "127.0.0.2";
 
   private static final int BROKERS = 3;
   private static final int CRASHES = 6;
-  private static final int MOST_OPEN = 300;
+  private static final int MAX_IN_FLIGHT = 300;
 
   @TempDir private Path directory;
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
   private final Random random = new Random(seed);
-  private final List<AutoCloseable> opened = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
 
   @AfterEach
   void close() throws Exception {
-    for (AutoCloseable each : opened.reversed()) {
-      each.close();
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
     }
   }
 
   @Test
   @Timeout(300)
-  void eachValueIsThereOnceAndInOrder() throws Exception {
-    Deployment deployment = open(Deployment.open(config()));
-    Services useCases = open(Services.of(deployment, InstantSource.system()));
-    ServingCluster cluster = serve(deployment, useCases);
+  void writesEachValueExactlyOnceAndInOrder() throws Exception {
+    Deployment deployment = closeAfterTest(Deployment.open(config()));
+    Services services = closeAfterTest(Services.of(deployment, InstantSource.system()));
+    ServingCluster cluster = startCluster(deployment, services);
     Topic topic = cluster.view().topic("survives").orElseThrow();
-    List<List<Future<RecordMetadata>>> acked = new ArrayList<>();
+    List<List<Future<RecordMetadata>>> futures = new ArrayList<>();
     for (int partition = 0; partition < BROKERS; partition++) {
-      acked.add(new ArrayList<>());
+      futures.add(new ArrayList<>());
     }
-    Thread crashes = Thread.ofVirtual().start(() -> crashLeaders(useCases, cluster, topic));
+    Thread crashThread = Thread.ofVirtual().start(() -> crashLeaders(services, cluster, topic));
 
-    Semaphore open = new Semaphore(MOST_OPEN);
+    Semaphore permits = new Semaphore(MAX_IN_FLIGHT);
     try (KafkaProducer<String, String> producer = producer(cluster)) {
-      for (int i = 0; crashes.isAlive(); i++) {
-        open.acquire();
-        List<Future<RecordMetadata>> ofPartition = acked.get(i % BROKERS);
-        ofPartition.add(
+      for (int i = 0; crashThread.isAlive(); i++) {
+        permits.acquire();
+        List<Future<RecordMetadata>> partitionFutures = futures.get(i % BROKERS);
+        partitionFutures.add(
             producer.send(
-                new ProducerRecord<>("survives", i % BROKERS, null, "" + ofPartition.size()),
-                (_, _) -> open.release()));
+                new ProducerRecord<>("survives", i % BROKERS, null, "" + partitionFutures.size()),
+                (_, _) -> permits.release()));
       }
     }
 
     for (int partition = 0; partition < BROKERS; partition++) {
-      List<Future<RecordMetadata>> sent = acked.get(partition);
-      assertThat(read(cluster, topic, partition))
+      List<Future<RecordMetadata>> sent = futures.get(partition);
+      assertThat(readValues(cluster, topic, partition))
           .as("seed %d", seed)
           .isEqualTo(IntStream.range(0, sent.size()).mapToObj(String::valueOf).toList());
       for (int i = 0; i < sent.size(); i++) {
@@ -114,8 +114,8 @@ class SurvivingProducerTest {
     }
   }
 
-  private <T extends AutoCloseable> T open(T closeable) {
-    opened.add(closeable);
+  private <T extends AutoCloseable> T closeAfterTest(T closeable) {
+    resources.add(closeable);
     return closeable;
   }
 
@@ -123,7 +123,7 @@ class SurvivingProducerTest {
     return new Deployment.Config(
         List.of(directory),
         new ServerAddress(
-            "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXIED, OptionalInt.empty())),
+            "127.0.0.1", 8080, new KafkaAddress("127.0.0.1", PROXY_HOST, OptionalInt.empty())),
         new SystemDisk(),
         InstantSource.system(),
         new BrokerSettings(
@@ -131,10 +131,12 @@ class SurvivingProducerTest {
         DiskReserve.automatic());
   }
 
-  /** Opens the cluster's ports, with a proxy in front of each. */
-  private ServingCluster serve(Deployment deployment, Services useCases) throws IOException {
-    value(
-        useCases
+  /**
+   * Creates the cluster and topic, and starts the Kafka listeners with a proxy in front of each.
+   */
+  private ServingCluster startCluster(Deployment deployment, Services services) throws IOException {
+    unwrap(
+        services
             .clusters()
             .create(
                 new Clusters.NewCluster(
@@ -144,8 +146,8 @@ class SurvivingProducerTest {
                     OptionalInt.empty(),
                     OptionalDouble.empty(),
                     OptionalInt.of(0))));
-    value(
-        useCases
+    unwrap(
+        services
             .topics()
             .create(
                 new Topics.TopicRequest(
@@ -160,25 +162,30 @@ class SurvivingProducerTest {
                     OptionalInt.empty(),
                     Optional.empty())));
     KafkaServer server =
-        open(KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), useCases));
-    open(BrokerPorts.start(deployment, server::listen));
-    ServingCluster cluster = value(deployment.cluster(Optional.of("c1")));
-    for (BrokerEndpoint endpoint : endpoints(cluster)) {
+        closeAfterTest(
+            KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1"), services));
+    closeAfterTest(BrokerPorts.start(deployment, server::listen));
+    ServingCluster cluster = unwrap(deployment.cluster(Optional.of("c1")));
+    for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
       int port = endpoint.port().getAsInt();
-      open(CuttingProxy.open(new InetSocketAddress(PROXIED, port), port, new RandomCuts(seed)));
+      closeAfterTest(
+          CuttingProxy.open(
+              new InetSocketAddress(PROXY_HOST, port), port, new RandomDisconnects(seed)));
     }
     return cluster;
   }
 
-  private static List<BrokerEndpoint> endpoints(ServingCluster cluster) {
+  private static List<BrokerEndpoint> awaitEndpoints(ServingCluster cluster) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .until(cluster::endpoints, all -> all.stream().allMatch(each -> each.port().isPresent()));
+        .until(
+            cluster::endpoints,
+            endpoints -> endpoints.stream().allMatch(endpoint -> endpoint.port().isPresent()));
   }
 
-  /** Most connections last for some requests, and then end anywhere. */
-  private record RandomCuts(Random random) implements CuttingProxy.Cuts {
-    RandomCuts(long seed) {
+  /** Drops each connection after a random number of bytes, usually enough for several requests. */
+  private record RandomDisconnects(Random random) implements CuttingProxy.Cuts {
+    RandomDisconnects(long seed) {
       this(new Random(seed));
     }
 
@@ -198,7 +205,7 @@ class SurvivingProducerTest {
     }
   }
 
-  private void crashLeaders(Services useCases, ServingCluster cluster, Topic topic) {
+  private void crashLeaders(Services services, ServingCluster cluster, Topic topic) {
     for (int i = 0; i < CRASHES; i++) {
       DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(random.nextInt(BROKERS)));
       int leader =
@@ -207,18 +214,18 @@ class SurvivingProducerTest {
               .until(() -> group.replication().leadership(), Optional::isPresent)
               .orElseThrow()
               .brokerId();
-      value(useCases.clusters().stopBroker("c1", leader, StopMode.CRASH));
+      unwrap(services.clusters().stopBroker("c1", leader, StopMode.CRASH));
       Awaitility.await()
           .atMost(Duration.ofSeconds(60))
           .until(() -> group.replication().leadership().isPresent());
-      value(useCases.clusters().startBroker("c1", leader));
+      unwrap(services.clusters().startBroker("c1", leader));
     }
   }
 
   private static KafkaProducer<String, String> producer(ServingCluster cluster) {
     List<String> servers =
-        endpoints(cluster).stream()
-            .map(each -> each.host() + ":" + each.port().getAsInt())
+        awaitEndpoints(cluster).stream()
+            .map(endpoint -> endpoint.host() + ":" + endpoint.port().getAsInt())
             .toList();
     return new KafkaProducer<>(
         Map.of(
@@ -234,7 +241,7 @@ class SurvivingProducerTest {
         new StringSerializer());
   }
 
-  private static List<String> read(ServingCluster cluster, Topic topic, int partition)
+  private static List<String> readValues(ServingCluster cluster, Topic topic, int partition)
       throws IOException {
     DataGroup group = cluster.dataGroup(topic.groupOfPartition().get(partition));
     List<String> values = new ArrayList<>();
@@ -257,10 +264,11 @@ class SurvivingProducerTest {
     }
   }
 
-  private static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  private static <T> T unwrap(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> failure ->
+          throw new AssertionError("request failed: " + failure);
     };
   }
 }

@@ -44,17 +44,17 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
-/** A cluster of one broker whose topics handlers read and write. */
-public final class ServedTopics implements AutoCloseable {
-  /** The size at which a new segment begins, so that older ones can be compacted. */
+/** An in-process, single-broker cluster for tests of Kafka request handlers. */
+public final class SingleBrokerFixture implements AutoCloseable {
+  /** Small enough that segments roll during a test and can be compacted. */
   private static final int SEGMENT_BYTES = 4 << 20;
 
   private final Deployment deployment;
-  private final Services useCases;
+  private final Services services;
   private @Nullable KafkaServer server;
   private @Nullable BrokerPorts ports;
 
-  public ServedTopics(Path directory) throws IOException {
+  public SingleBrokerFixture(Path directory) throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -69,9 +69,9 @@ public final class ServedTopics implements AutoCloseable {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50))));
-    useCases = Services.of(deployment, InstantSource.system());
-    value(
-        useCases
+    services = Services.of(deployment, InstantSource.system());
+    unwrap(
+        services
             .clusters()
             .create(
                 new Clusters.NewCluster(
@@ -84,23 +84,23 @@ public final class ServedTopics implements AutoCloseable {
   }
 
   public ServingCluster cluster() {
-    return value(deployment.cluster(Optional.of("c1")));
+    return unwrap(deployment.cluster(Optional.of("c1")));
   }
 
-  /** Opens the cluster's port for Kafka's clients; returns its address. */
+  /** Starts the Kafka listener and returns its address as {@code host:port}. */
   public String listen() {
     return listen(false);
   }
 
-  /** Opens the port of a server that may create topics at their first use. */
-  public String listen(boolean createsTopics) {
+  /** Like {@link #listen()}, optionally with automatic topic creation. */
+  public String listen(boolean autoCreateTopics) {
     var config = new KafkaServer.Config("127.0.0.1", "http://127.0.0.1");
-    server = KafkaServer.start(config, useCases, createsTopics);
+    server = KafkaServer.start(config, services, autoCreateTopics);
     ports = BrokerPorts.start(deployment, server::listen);
     BrokerEndpoint endpoint =
         Awaitility.await()
             .atMost(Duration.ofSeconds(60))
-            .until(() -> cluster().endpoints().getFirst(), each -> each.port().isPresent());
+            .until(() -> cluster().endpoints().getFirst(), broker -> broker.port().isPresent());
     return endpoint.host() + ":" + endpoint.port().getAsInt();
   }
 
@@ -109,8 +109,8 @@ public final class ServedTopics implements AutoCloseable {
   }
 
   public Topic createTopic(String name, int partitions, CleanupPolicy cleanup) {
-    value(
-        useCases
+    unwrap(
+        services
             .topics()
             .create(
                 new Topics.TopicRequest(
@@ -128,51 +128,53 @@ public final class ServedTopics implements AutoCloseable {
   }
 
   public void deleteTopic(String name) {
-    value(useCases.topics().delete(Optional.empty(), name));
+    unwrap(services.topics().delete(Optional.empty(), name));
   }
 
-  /** Appends one batch with an event for each time; all have the same key. */
-  void append(String topic, int partition, int valueBytes, long... timesMs) {
+  /** Appends one batch with one event per timestamp. All events have the same key. */
+  void append(String topic, int partition, int valueBytes, long... timestampsMs) {
     ByteBuffer key = ByteBuffer.allocate(1);
     List<Event> events =
-        Arrays.stream(timesMs)
+        Arrays.stream(timestampsMs)
             .mapToObj(
-                time -> new Event(partition, key, ByteBuffer.allocate(valueBytes), List.of(), time))
+                timestamp ->
+                    new Event(
+                        partition, key, ByteBuffer.allocate(valueBytes), List.of(), timestamp))
             .toList();
-    value(
-        useCases
+    unwrap(
+        services
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
   }
 
-  /** Removes the records below an offset. */
-  void trim(Topic topic, int partition, long newStartOffset) {
-    group(topic, partition)
+  /** Advances the partition's log start offset. */
+  void deleteRecordsBefore(Topic topic, int partition, long newStartOffset) {
+    dataGroup(topic, partition)
         .accumulator()
         .submitAndAwait(List.of(new DataCommand.TrimFront(topic.id(), partition, newStartOffset)));
   }
 
-  public DataGroup group(Topic topic, int partition) {
+  public DataGroup dataGroup(Topic topic, int partition) {
     return cluster().dataGroup(topic.groupOfPartition().get(partition));
   }
 
-  /** Returns the leader of a partition, which may be under election at this instant. */
-  public Leadership leader(Topic topic, int partition) {
+  /** Returns the partition's leader, waiting up to a minute if an election is in progress. */
+  public Leadership awaitLeader(Topic topic, int partition) {
     return Awaitility.await()
         .atMost(Duration.ofSeconds(60))
-        .until(() -> group(topic, partition).replication().leadership(), Optional::isPresent)
+        .until(() -> dataGroup(topic, partition).replication().leadership(), Optional::isPresent)
         .orElseThrow();
   }
 
-  /** Returns a request to a broker by a caller who may do everything. */
+  /** Builds a request to the given broker from a principal with all permissions. */
   public <T extends ApiMessage> Call<T> call(int version, T body, int brokerId) {
     return call(version, body, brokerId, Permissions.ALL);
   }
 
   public <T extends ApiMessage> Call<T> call(
-      int version, T body, int brokerId, Permissions rights) {
+      int version, T body, int brokerId, Permissions permissions) {
     return new Call<>(
         (short) version,
         body,
@@ -180,18 +182,20 @@ public final class ServedTopics implements AutoCloseable {
         new Client(
             "test",
             InetAddress.getLoopbackAddress(),
-            new Principal("somebody", rights, RateLimits.NONE, "", Authentication.NONE),
-            useCases));
+            new Principal("somebody", permissions, RateLimits.NONE, "", Authentication.NONE),
+            services));
   }
 
-  public static <T extends ApiMessage> T body(Response reply, Class<T> type) {
-    return type.cast(((Response.Ready) reply).body().data());
+  /** Returns the body of a response, which must be {@link Response.Ready}. */
+  public static <T extends ApiMessage> T body(Response response, Class<T> type) {
+    return type.cast(((Response.Ready) response).body().data());
   }
 
-  private static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  private static <T> T unwrap(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> failure ->
+          throw new AssertionError("request failed: " + failure);
     };
   }
 
@@ -202,7 +206,7 @@ public final class ServedTopics implements AutoCloseable {
       ports.close();
       server.close();
     }
-    useCases.close();
+    services.close();
     deployment.close();
   }
 }

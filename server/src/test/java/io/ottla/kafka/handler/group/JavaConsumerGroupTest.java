@@ -1,6 +1,6 @@
 package io.ottla.kafka.handler.group;
 
-import static io.ottla.kafka.handler.group.ServedGroups.value;
+import static io.ottla.kafka.handler.group.GroupClusterFixture.unwrap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -68,93 +68,96 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Kafka's own consumer and its tools' client, in groups of a real cluster. */
-class JavaConsumersTest {
+/** Tests consumer groups on a real cluster with the Kafka Java consumer and admin client. */
+class JavaConsumerGroupTest {
   private static final int PARTITIONS = 6;
-  private static final int EVENTS = 50;
-  private static final Duration POLL = Duration.ofMillis(100);
+  private static final int EVENTS_PER_PARTITION = 50;
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(100);
 
-  /** The settings of a consumer that only sends heartbeats (KIP-848). */
-  private static final Map<String, Object> NEWER =
+  /** Configuration for the heartbeat-based consumer group protocol (KIP-848). */
+  private static final Map<String, Object> CONSUMER_PROTOCOL =
       Map.of(
           ConsumerConfig.GROUP_PROTOCOL_CONFIG,
           "consumer",
           ConsumerConfig.MAX_POLL_RECORDS_CONFIG,
           1);
 
-  @TempDir static Path data;
-  private static ServedGroups served;
+  @TempDir static Path directory;
+  private static GroupClusterFixture fixture;
 
   @BeforeAll
   static void open() throws IOException {
-    served = new ServedGroups(data);
-    served.createTopic("t", PARTITIONS);
+    fixture = new GroupClusterFixture(directory);
+    fixture.createTopic("t", PARTITIONS);
     for (int i = 0; i < PARTITIONS; i++) {
-      served.publish("t", i, 0, EVENTS);
+      fixture.publish("t", i, 0, EVENTS_PER_PARTITION);
     }
   }
 
   @AfterAll
   static void close() throws IOException {
-    served.close();
+    fixture.close();
   }
 
-  private static KafkaConsumer<String, String> consumer(String group, Map<String, Object> more) {
+  private static KafkaConsumer<String, String> consumer(
+      String group, Map<String, Object> overrides) {
     Map<String, Object> settings = new HashMap<>();
-    settings.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, served.addresses());
+    settings.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, fixture.bootstrapServers());
     settings.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     settings.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "earliest");
     settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-    if (!more.containsKey(ConsumerConfig.GROUP_PROTOCOL_CONFIG)) {
+    if (!overrides.containsKey(ConsumerConfig.GROUP_PROTOCOL_CONFIG)) {
       settings.put(ConsumerConfig.SESSION_TIMEOUT_MS_CONFIG, 6_000);
       settings.put(ConsumerConfig.HEARTBEAT_INTERVAL_MS_CONFIG, 300);
     }
     settings.put(ConsumerConfig.MAX_POLL_INTERVAL_MS_CONFIG, 20_000);
     settings.put(ConsumerConfig.METADATA_MAX_AGE_CONFIG, 2_000);
-    settings.putAll(more);
+    settings.putAll(overrides);
     return new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer());
   }
 
   private static Admin admin() {
-    return Admin.create(Map.of("bootstrap.servers", served.addresses()));
+    return Admin.create(Map.of("bootstrap.servers", fixture.bootstrapServers()));
   }
 
-  /** Polls until this number of events has come. */
+  /**
+   * Polls until {@code count} records have arrived, and asserts that there are no more than that.
+   */
   private static List<ConsumerRecord<String, String>> read(
       KafkaConsumer<String, String> consumer, int count) {
     List<ConsumerRecord<String, String>> records = new ArrayList<>();
-    long endNanos = System.nanoTime() + Duration.ofSeconds(60).toNanos();
-    while (records.size() < count && System.nanoTime() < endNanos) {
-      consumer.poll(POLL).forEach(records::add);
+    long deadlineNanos = System.nanoTime() + Duration.ofSeconds(60).toNanos();
+    while (records.size() < count && System.nanoTime() < deadlineNanos) {
+      consumer.poll(POLL_TIMEOUT).forEach(records::add);
     }
     assertThat(records).hasSize(count);
     return records;
   }
 
   @Test
-  void aConsumerGoesOnFromItsCommit() {
+  void consumerResumesFromCommittedOffsets() {
     try (var consumer = consumer("once", Map.of())) {
       consumer.subscribe(List.of("t"));
-      read(consumer, PARTITIONS * EVENTS);
+      read(consumer, PARTITIONS * EVENTS_PER_PARTITION);
       consumer.commitSync();
     }
     try (var consumer = consumer("once", Map.of())) {
       consumer.subscribe(List.of("t"));
-      long endNanos = System.nanoTime() + Duration.ofSeconds(5).toNanos();
-      while (consumer.assignment().isEmpty() && System.nanoTime() < endNanos) {
-        assertThat(consumer.poll(POLL).isEmpty()).isTrue();
+      long deadlineNanos = System.nanoTime() + Duration.ofSeconds(5).toNanos();
+      while (consumer.assignment().isEmpty() && System.nanoTime() < deadlineNanos) {
+        assertThat(consumer.poll(POLL_TIMEOUT).isEmpty()).isTrue();
       }
       assertThat(consumer.assignment()).hasSize(PARTITIONS);
       assertThat(consumer.poll(Duration.ofSeconds(1)).isEmpty()).isTrue();
     }
   }
 
-  /** The other assignors have their turn in {@code KafkaGroupsIT} of the system's tests. */
+  /** The system test {@code KafkaGroupsIT} covers the other assignors. */
   @ParameterizedTest
   @ValueSource(classes = {RoundRobinAssignor.class, StickyAssignor.class})
-  void consumersThatComeAndGoNeverShareAPartitionAndNeverLoseACommit(Class<?> assignor)
+  void classicProtocolKeepsOwnershipExclusiveAndCommitsDurableUnderChurn(Class<?> assignor)
       throws Exception {
-    comeAndGo(
+    runMembershipChurn(
         "random-" + assignor.getSimpleName(),
         Map.of(
             ConsumerConfig.PARTITION_ASSIGNMENT_STRATEGY_CONFIG,
@@ -164,77 +167,80 @@ class JavaConsumersTest {
   }
 
   @Test
-  void soDoConsumersOfTheNewerProtocol() throws Exception {
-    comeAndGo("random-newer", NEWER);
+  void consumerProtocolKeepsOwnershipExclusiveAndCommitsDurableUnderChurn() throws Exception {
+    runMembershipChurn("random-newer", CONSUMER_PROTOCOL);
   }
 
   @Test
-  void theNewerProtocolIsToldToAdministrators() throws Exception {
+  void adminClientDescribesConsumerProtocolGroup() throws Exception {
     try (Admin admin = admin();
-        var consumer = consumer("newer", NEWER)) {
+        var consumer = consumer("newer", CONSUMER_PROTOCOL)) {
       consumer.subscribe(List.of("t"));
-      until(() -> consumer.assignment().size() == PARTITIONS, consumer);
-      ConsumerGroupDescription seen =
+      pollUntil(() -> consumer.assignment().size() == PARTITIONS, consumer);
+      ConsumerGroupDescription description =
           admin.describeConsumerGroups(Set.of("newer")).all().get().get("newer");
-      assertThat(seen.type()).isEqualTo(GroupType.CONSUMER);
-      assertThat(seen.members()).hasSize(1);
+      assertThat(description.type()).isEqualTo(GroupType.CONSUMER);
+      assertThat(description.members()).hasSize(1);
     }
   }
 
   @Test
-  void aConsumerOfTheNewerProtocolThatDropsATopicKeepsItsCommits() {
+  void consumerProtocolKeepsCommitsOfUnsubscribedTopic() {
     for (String topic : List.of("kept", "dropped")) {
-      served.createTopic(topic, 2);
-      served.publish(topic, 0, 0, 10);
-      served.publish(topic, 1, 0, 10);
+      fixture.createTopic(topic, 2);
+      fixture.publish(topic, 0, 0, 10);
+      fixture.publish(topic, 1, 0, 10);
     }
-    Map<String, Object> settings = new HashMap<>(NEWER);
+    Map<String, Object> settings = new HashMap<>(CONSUMER_PROTOCOL);
     settings.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, true);
     settings.put(ConsumerConfig.AUTO_COMMIT_INTERVAL_MS_CONFIG, 600_000);
     try (var consumer = consumer("drops", settings)) {
       consumer.subscribe(List.of("kept", "dropped"));
       read(consumer, 40);
       consumer.subscribe(List.of("kept"));
-      until(() -> topics(consumer).equals(Set.of("kept")), consumer);
+      pollUntil(() -> assignedTopics(consumer).equals(Set.of("kept")), consumer);
     }
 
     assertThat(
-            value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "drops"))
+            unwrap(fixture.services.groupOffsets(Permissions.ALL).fetch(fixture.cluster(), "drops"))
                 .values())
         .map(CommittedOffset::offset)
         .containsExactly(10L, 10L, 10L, 10L);
   }
 
-  private static Set<String> topics(KafkaConsumer<String, String> consumer) {
+  private static Set<String> assignedTopics(KafkaConsumer<String, String> consumer) {
     return consumer.assignment().stream().map(TopicPartition::topic).collect(Collectors.toSet());
   }
 
   @Test
-  void theServerFollowsAPatternWhileTopicsComeAndGo() throws Exception {
-    served.createTopic("orders-eu", 1);
-    served.createTopic("old-orders", 1);
-    served.publish("orders-eu", 0, 0, 1);
+  void patternSubscriptionTracksCreatedAndDeletedTopics() throws Exception {
+    fixture.createTopic("orders-eu", 1);
+    fixture.createTopic("old-orders", 1);
+    fixture.publish("orders-eu", 0, 0, 1);
     try (Admin admin = admin();
-        var consumer = consumer("pattern", NEWER)) {
+        var consumer = consumer("pattern", CONSUMER_PROTOCOL)) {
       consumer.subscribe(new SubscriptionPattern("orders.*|__.*"));
       assertThat(read(consumer, 1).getFirst().topic()).isEqualTo("orders-eu");
 
-      served.createTopic("orders-us", 1);
-      served.publish("orders-us", 0, 0, 1);
+      fixture.createTopic("orders-us", 1);
+      fixture.publish("orders-us", 0, 0, 1);
       assertThat(read(consumer, 1).getFirst().topic()).isEqualTo("orders-us");
 
       admin.deleteTopics(List.of("orders-eu")).all().get();
-      until(() -> topics(consumer).equals(Set.of("orders-us")), consumer);
+      pollUntil(() -> assignedTopics(consumer).equals(Set.of("orders-us")), consumer);
 
       consumer.subscribe(new SubscriptionPattern("orders("));
-      assertThatThrownBy(() -> until(() -> false, consumer))
+      assertThatThrownBy(() -> pollUntil(() -> false, consumer))
           .isInstanceOf(InvalidRegularExpression.class);
     }
   }
 
-  /** Commits copied from a Kafka have its first epoch, and some clients always write 0. */
+  /**
+   * No Ottla leader has epoch 0, but commits migrated from Kafka carry it, and some clients always
+   * send it.
+   */
   @Test
-  void aCommitWithTheEpochThatNoLeaderHasHereCounts() throws Exception {
+  void honorsCommitWithLeaderEpochZero() throws Exception {
     var partition = new TopicPartition("t", 0);
     try (Admin admin = admin();
         KafkaConsumer<String, String> consumer = consumer("copied", Map.of())) {
@@ -242,14 +248,16 @@ class JavaConsumersTest {
       admin.alterConsumerGroupOffsets("copied", Map.of(partition, commit)).all().get();
       consumer.assign(List.of(partition));
 
-      assertThat(read(consumer, EVENTS - 7).getFirst().offset()).isEqualTo(7);
+      assertThat(read(consumer, EVENTS_PER_PARTITION - 7).getFirst().offset()).isEqualTo(7);
     }
   }
 
   @Test
-  void aCommitThatNeverFittedTheLogIsToldAsItCame() throws Exception {
+  void returnsCommitBeyondLogEndUnchanged() throws Exception {
     var commits =
-        Map.of(new TopicPartition("t", 0), new OffsetAndMetadata(EVENTS + 10, Optional.of(1), ""));
+        Map.of(
+            new TopicPartition("t", 0),
+            new OffsetAndMetadata(EVENTS_PER_PARTITION + 10, Optional.of(1), ""));
     try (Admin admin = admin()) {
       admin.alterConsumerGroupOffsets("ahead", commits).all().get();
 
@@ -260,75 +268,76 @@ class JavaConsumersTest {
 
   /** kafkajs commits -2 for the earliest offset and -1 for the latest, and reads them back. */
   @Test
-  void aNegativeCommitIsKeptForKafkasClientsAndIsNoneOverHttp() {
-    GroupOffsets offsets = served.uses.groupOffsets(Permissions.ALL);
-    var first = new NamedTopicPartition("t", 0);
-    var nobody = new RequestingMember("", Optional.empty());
+  void negativeCommitIsVisibleToKafkaClientsButAbsentOverHttp() {
+    GroupOffsets offsets = fixture.services.groupOffsets(Permissions.ALL);
+    var partition = new NamedTopicPartition("t", 0);
+    var nonMember = new RequestingMember("", Optional.empty());
     for (long offset : new long[] {7, -1, -2}) {
-      var commits = List.of(new GroupOffsets.KafkaCommit(first, offset, -1, ""));
-      var request = new GroupOffsets.KafkaCommitRequest("negative", nobody, -1, commits);
-      assertThat(value(offsets.commit(served.cluster(), request)).errors())
+      var commits = List.of(new GroupOffsets.KafkaCommit(partition, offset, -1, ""));
+      var request = new GroupOffsets.KafkaCommitRequest("negative", nonMember, -1, commits);
+      assertThat(unwrap(offsets.commit(fixture.cluster(), request)).errors())
           .containsExactly(Optional.empty());
-      assertThat(value(offsets.fetch(served.cluster(), "negative")).get(first).offset())
+      assertThat(unwrap(offsets.fetch(fixture.cluster(), "negative")).get(partition).offset())
           .isEqualTo(offset);
     }
 
-    var ofGroup = new OffsetsRequest.OfGroup(Optional.empty(), "negative", Optional.of("t"));
+    var offsetsRequest = new OffsetsRequest.OfGroup(Optional.empty(), "negative", Optional.of("t"));
     var progress =
-        value(served.uses.describeOffsets(Permissions.ALL).describe(ofGroup))
+        unwrap(fixture.services.describeOffsets(Permissions.ALL).describe(offsetsRequest))
             .partitions()
             .getFirst();
     assertThat(progress.committed()).isEmpty();
-    assertThat(progress.lag()).isEqualTo(EVENTS);
-    value(offsets.deleteOffsets(served.cluster(), "negative", List.of(first)));
-    assertThat(value(offsets.fetch(served.cluster(), "negative"))).isEmpty();
+    assertThat(progress.lag()).isEqualTo(EVENTS_PER_PARTITION);
+    unwrap(offsets.deleteOffsets(fixture.cluster(), "negative", List.of(partition)));
+    assertThat(unwrap(offsets.fetch(fixture.cluster(), "negative"))).isEmpty();
   }
 
   @Test
-  void anAssignorThatTheServerDoesNotHaveIsRefused() {
-    Map<String, Object> settings = new HashMap<>(NEWER);
+  void rejectsUnsupportedServerSideAssignor() {
+    Map<String, Object> settings = new HashMap<>(CONSUMER_PROTOCOL);
     settings.put(ConsumerConfig.GROUP_REMOTE_ASSIGNOR_CONFIG, "range");
     try (var consumer = consumer("range", settings)) {
       consumer.subscribe(List.of("t"));
-      assertThatThrownBy(() -> until(() -> false, consumer))
+      assertThatThrownBy(() -> pollUntil(() -> false, consumer))
           .isInstanceOf(UnsupportedAssignorException.class);
     }
   }
 
-  private static void comeAndGo(String group, Map<String, Object> settings) throws Exception {
+  private static void runMembershipChurn(String group, Map<String, Object> settings)
+      throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
-    Owners owners = new Owners();
-    AtomicBoolean ends = new AtomicBoolean();
-    try (ExecutorService threads = Executors.newCachedThreadPool()) {
+    OwnershipTracker tracker = new OwnershipTracker();
+    AtomicBoolean stopped = new AtomicBoolean();
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
       List<Future<?>> members = new ArrayList<>();
       for (int i = 0; i < 4; i++) {
         Random random = new Random(seed + i);
         members.add(
-            threads.submit(
+            executor.submit(
                 () -> {
-                  while (!ends.get()) {
-                    work(group, settings, random, owners, ends);
+                  while (!stopped.get()) {
+                    runMember(group, settings, random, tracker, stopped);
                   }
                   return null;
                 }));
       }
       for (int i = 0; i < 2; i++) {
-        owners.awaitCommits();
-        served.crashCoordinator(group);
+        tracker.awaitCommits();
+        fixture.crashCoordinator(group);
       }
-      owners.awaitCommits();
-      ends.set(true);
+      tracker.awaitCommits();
+      stopped.set(true);
       for (Future<?> member : members) {
         member.get();
       }
     } catch (ExecutionException e) {
       throw new AssertionError("seed " + seed, e);
     }
-    assertThat(owners.committed).isNotEmpty();
+    assertThat(tracker.committed).isNotEmpty();
     try (Admin admin = admin()) {
       Map<TopicPartition, OffsetAndMetadata> stored =
           admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata().get();
-      owners.committed.forEach(
+      tracker.committed.forEach(
           (partition, offset) ->
               assertThat(stored.get(partition).offset())
                   .as("commit of %s, seed %d", partition, seed)
@@ -336,43 +345,45 @@ class JavaConsumersTest {
     }
   }
 
-  /** One life of a member. */
-  private static void work(
+  /**
+   * Runs one consumer that joins the group, polls and commits a random number of times, and leaves.
+   */
+  private static void runMember(
       String group,
       Map<String, Object> settings,
       Random random,
-      Owners owners,
-      AtomicBoolean ends) {
+      OwnershipTracker tracker,
+      AtomicBoolean stopped) {
     try (var consumer = consumer(group, settings)) {
-      consumer.subscribe(List.of("t"), owners.listener(consumer));
+      consumer.subscribe(List.of("t"), tracker.listener(consumer));
       int polls = 5 + random.nextInt(60);
-      for (int i = 0; i < polls && !ends.get(); i++) {
-        consumer.poll(POLL);
+      for (int i = 0; i < polls && !stopped.get(); i++) {
+        consumer.poll(POLL_TIMEOUT);
         Map<TopicPartition, OffsetAndMetadata> positions = new HashMap<>();
         for (TopicPartition partition : consumer.assignment()) {
           positions.put(partition, new OffsetAndMetadata(consumer.position(partition)));
         }
         try {
           consumer.commitSync(positions);
-          positions.forEach((p, o) -> owners.committed.merge(p, o.offset(), Math::max));
-          owners.commits.addAndGet(positions.size());
+          positions.forEach((p, o) -> tracker.committed.merge(p, o.offset(), Math::max));
+          tracker.commitCount.addAndGet(positions.size());
         } catch (CommitFailedException | RebalanceInProgressException | RetriableException e) {
-          // The group has gone on without this member, which joins again with its next poll.
+          // The group has rebalanced without this member, which rejoins on its next poll.
         }
       }
     }
   }
 
-  /** Who was given which partition in which generation. Thread-safe. */
-  private static final class Owners {
+  /** Tracks committed offsets and the owner of each partition in each generation. Thread-safe. */
+  private static final class OwnershipTracker {
     private final Map<String, String> owners = new ConcurrentHashMap<>();
     private final Map<TopicPartition, Long> committed = new ConcurrentHashMap<>();
-    private final AtomicInteger commits = new AtomicInteger();
+    private final AtomicInteger commitCount = new AtomicInteger();
 
-    /** Waits until the members have worked for a while. */
+    /** Waits until the members have committed more than 30 further offsets. */
     void awaitCommits() {
-      int before = commits.get();
-      await().atMost(Duration.ofSeconds(60)).until(() -> commits.get() > before + 30);
+      int before = commitCount.get();
+      await().atMost(Duration.ofSeconds(60)).until(() -> commitCount.get() > before + 30);
     }
 
     ConsumerRebalanceListener listener(KafkaConsumer<String, String> consumer) {
@@ -382,9 +393,9 @@ class JavaConsumersTest {
           int generation = consumer.groupMetadata().generationId();
           String member = consumer.groupMetadata().memberId();
           for (TopicPartition partition : consumer.assignment()) {
-            String before = owners.putIfAbsent(generation + ":" + partition, member);
-            assertThat(before == null || before.equals(member))
-                .as("%s in generation %d: %s, %s", partition, generation, before, member)
+            String previous = owners.putIfAbsent(generation + ":" + partition, member);
+            assertThat(previous == null || previous.equals(member))
+                .as("%s in generation %d: %s, %s", partition, generation, previous, member)
                 .isTrue();
           }
         }
@@ -396,26 +407,27 @@ class JavaConsumersTest {
   }
 
   @Test
-  void aStaticMemberIsRestartedWithoutARebalanceAndASecondOneFencesTheFirst() {
-    Map<String, Object> named = Map.of(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, "a");
+  void staticMemberRestartsWithoutRebalanceAndIsFencedByDuplicate() {
+    Map<String, Object> staticConfig = Map.of(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, "a");
     int generation;
     try (var other = consumer("static", Map.of(ConsumerConfig.GROUP_INSTANCE_ID_CONFIG, "b"))) {
       other.subscribe(List.of("t"));
-      try (var first = consumer("static", named)) {
+      try (var first = consumer("static", staticConfig)) {
         first.subscribe(List.of("t"));
-        until(() -> first.assignment().size() == 3 && other.assignment().size() == 3, first, other);
+        pollUntil(
+            () -> first.assignment().size() == 3 && other.assignment().size() == 3, first, other);
         generation = first.groupMetadata().generationId();
       }
-      try (var again = consumer("static", named)) {
-        again.subscribe(List.of("t"));
-        until(() -> again.assignment().size() == 3, again, other);
-        assertThat(again.groupMetadata().generationId()).isEqualTo(generation);
+      try (var restarted = consumer("static", staticConfig)) {
+        restarted.subscribe(List.of("t"));
+        pollUntil(() -> restarted.assignment().size() == 3, restarted, other);
+        assertThat(restarted.groupMetadata().generationId()).isEqualTo(generation);
         assertThat(other.groupMetadata().generationId()).isEqualTo(generation);
 
-        try (var second = consumer("static", named)) {
+        try (var second = consumer("static", staticConfig)) {
           second.subscribe(List.of("t"));
-          until(() -> second.assignment().size() == 3, second, other);
-          assertThatThrownBy(() -> until(() -> false, again))
+          pollUntil(() -> second.assignment().size() == 3, second, other);
+          assertThatThrownBy(() -> pollUntil(() -> false, restarted))
               .isInstanceOf(FencedInstanceIdException.class);
         }
       }
@@ -423,48 +435,48 @@ class JavaConsumersTest {
   }
 
   @SafeVarargs
-  private static void until(
+  private static void pollUntil(
       java.util.function.BooleanSupplier condition, KafkaConsumer<String, String>... consumers) {
-    long endNanos = System.nanoTime() + Duration.ofSeconds(40).toNanos();
+    long deadlineNanos = System.nanoTime() + Duration.ofSeconds(40).toNanos();
     while (!condition.getAsBoolean()) {
-      assertThat(System.nanoTime()).as("time").isLessThan(endNanos);
+      assertThat(System.nanoTime()).as("time").isLessThan(deadlineNanos);
       for (var consumer : consumers) {
-        consumer.poll(POLL);
+        consumer.poll(POLL_TIMEOUT);
       }
     }
   }
 
   @Test
-  void bothWorldsShareCommitsButNotAGroupAtTheSameTime() {
-    long byHttp = value(createConsumer("both")).consumerId();
+  void httpAndKafkaConsumersUseSameCommitsButCannotMixInOneGroup() {
+    long httpConsumerId = unwrap(createHttpConsumer("both")).consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.empty());
-    value(
-        served
-            .uses
+    unwrap(
+        fixture
+            .services
             .commitOffsets(Permissions.ALL)
-            .commit(new CommitRequest.Offsets(byHttp, List.of(commit))));
+            .commit(new CommitRequest.Offsets(httpConsumerId, List.of(commit))));
 
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
-      assertThatThrownBy(() -> until(() -> false, consumer))
+      assertThatThrownBy(() -> pollUntil(() -> false, consumer))
           .isInstanceOf(InconsistentGroupProtocolException.class);
     }
-    value(served.uses.consumers(Permissions.ALL).delete(byHttp));
+    unwrap(fixture.services.consumers(Permissions.ALL).delete(httpConsumerId));
     try (var consumer = consumer("both", Map.of())) {
       consumer.subscribe(List.of("t"));
-      assertThat(read(consumer, PARTITIONS * EVENTS - 18)).isNotEmpty();
-      assertThat(createConsumer("both"))
+      assertThat(read(consumer, PARTITIONS * EVENTS_PER_PARTITION - 18)).isNotEmpty();
+      assertThat(createHttpConsumer("both"))
           .isInstanceOfSatisfying(
               ServiceResult.Rejected.class,
-              refused -> assertThat(refused.error().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
+              failure -> assertThat(failure.error().code()).isEqualTo(ErrorCode.GROUP_PROTOCOL));
     }
-    assertThat(value(createConsumer("both")).assignment()).hasSize(PARTITIONS);
+    assertThat(unwrap(createHttpConsumer("both")).assignment()).hasSize(PARTITIONS);
   }
 
-  private static ServiceResult<ConsumerMembership> createConsumer(String group) {
+  private static ServiceResult<ConsumerMembership> createHttpConsumer(String group) {
     var settings = new ConsumerSettings(List.of("t"), new StartFrom.Earliest(), 45_000, false);
-    return served
-        .uses
+    return fixture
+        .services
         .consumers(Permissions.ALL)
         .create(
             new Consumers.NewConsumer(
@@ -472,41 +484,47 @@ class JavaConsumersTest {
   }
 
   @Test
-  void toolsSeeResetAndDeleteTheGroupsOfHttpConsumers() throws Exception {
-    long id = value(createConsumer("tools")).consumerId();
+  void adminClientDescribesResetsAndDeletesHttpConsumerGroup() throws Exception {
+    long id = unwrap(createHttpConsumer("tools")).consumerId();
     var commit = new PartitionOffset(Optional.of("t"), 0, 18, Optional.of("note"));
-    value(
-        served
-            .uses
+    unwrap(
+        fixture
+            .services
             .commitOffsets(Permissions.ALL)
             .commit(new CommitRequest.Offsets(id, List.of(commit))));
-    TopicPartition first = new TopicPartition("t", 0);
+    TopicPartition partition = new TopicPartition("t", 0);
     try (Admin admin = admin()) {
       assertThat(admin.listGroups().all().get()).anyMatch(group -> group.groupId().equals("tools"));
-      ConsumerGroupDescription seen =
+      ConsumerGroupDescription description =
           admin.describeConsumerGroups(Set.of("tools")).all().get().get("tools");
-      assertThat(seen.groupState()).isEqualTo(GroupState.STABLE);
-      assertThat(seen.members().iterator().next().assignment().topicPartitions())
+      assertThat(description.groupState()).isEqualTo(GroupState.STABLE);
+      assertThat(description.members().iterator().next().assignment().topicPartitions())
           .hasSize(PARTITIONS);
       Map<TopicPartition, OffsetAndMetadata> offsets =
           admin.listConsumerGroupOffsets("tools").partitionsToOffsetAndMetadata().get();
-      assertThat(offsets).containsOnlyKeys(first);
-      assertThat(offsets.get(first).offset()).isEqualTo(18);
-      assertThat(offsets.get(first).metadata()).isEqualTo("note");
-      Map<TopicPartition, OffsetAndMetadata> reset = Map.of(first, new OffsetAndMetadata(3));
+      assertThat(offsets).containsOnlyKeys(partition);
+      assertThat(offsets.get(partition).offset()).isEqualTo(18);
+      assertThat(offsets.get(partition).metadata()).isEqualTo("note");
+      Map<TopicPartition, OffsetAndMetadata> reset = Map.of(partition, new OffsetAndMetadata(3));
       assertThatThrownBy(() -> admin.alterConsumerGroupOffsets("tools", reset).all().get())
           .hasCauseInstanceOf(KafkaException.class);
       assertThatThrownBy(() -> admin.deleteConsumerGroups(Set.of("tools")).all().get())
           .hasCauseInstanceOf(KafkaException.class);
 
-      value(served.uses.consumers(Permissions.ALL).delete(id));
+      unwrap(fixture.services.consumers(Permissions.ALL).delete(id));
       admin.alterConsumerGroupOffsets("tools", reset).all().get();
       assertThat(
-              value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "tools"))
+              unwrap(
+                      fixture
+                          .services
+                          .groupOffsets(Permissions.ALL)
+                          .fetch(fixture.cluster(), "tools"))
                   .values())
           .allMatch(offset -> offset.offset() == 3);
-      admin.deleteConsumerGroupOffsets("tools", Set.of(first)).all().get();
-      assertThat(value(served.uses.groupOffsets(Permissions.ALL).fetch(served.cluster(), "tools")))
+      admin.deleteConsumerGroupOffsets("tools", Set.of(partition)).all().get();
+      assertThat(
+              unwrap(
+                  fixture.services.groupOffsets(Permissions.ALL).fetch(fixture.cluster(), "tools")))
           .isEmpty();
       admin.deleteConsumerGroups(Set.of("tools")).all().get();
       assertThat(admin.listGroups().all().get())

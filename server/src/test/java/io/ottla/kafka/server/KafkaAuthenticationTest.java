@@ -61,17 +61,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Kafka's own client shows who it is, in every way that this server knows. */
-class SecuredClientsTest {
-  private static final String CLUSTER = "a-cluster";
+/** Tests every supported authentication mechanism with the Kafka Java client. */
+class KafkaAuthenticationTest {
+  private static final String CLUSTER_ID = "a-cluster";
   @TempDir private static Path directory;
 
-  private static final Queue<String> callers = new ConcurrentLinkedQueue<>();
+  private static final Queue<String> principalNames = new ConcurrentLinkedQueue<>();
   private static CertificateAuthority authority;
   private static TlsIdentity identity;
   private static Tokens tokens;
-  private static TokenRegistry watch;
-  private static TestService service;
+  private static TokenRegistry tokenRegistry;
+  private static KafkaServerFixture fixture;
   private static int port;
 
   @BeforeAll
@@ -85,43 +85,43 @@ class SecuredClientsTest {
                 certificate, certificate.resolveSibling("server-key.pem"), Optional.of(trusted)));
     TokenFile file = new TokenFile(new SystemDisk(), directory.resolve("tokens.json"));
     tokens = new Tokens(file, InstantSource.system());
-    token("first");
-    watch = TokenRegistry.start(file, InstantSource.system());
-    AuthenticatorChain entrance =
+    createToken("first");
+    tokenRegistry = TokenRegistry.start(file, InstantSource.system());
+    AuthenticatorChain authenticators =
         AuthenticatorChain.of(
-            List.of(watch),
+            List.of(tokenRegistry),
             Optional.of(
                 new ClientCertificates(
                     identity.clientAuthorities(),
                     Map.of("shop", Permissions.ALL),
                     InstantSource.system())));
-    service =
-        new TestService(
-            List.of(metadata(), describe()),
-            KafkaServer.KafkaTimeouts.USUAL,
-            entrance,
+    fixture =
+        new KafkaServerFixture(
+            List.of(metadataApi(), describeClusterApi()),
+            KafkaServer.Timeouts.DEFAULT,
+            authenticators,
             Optional.of(identity));
-    port = service.listen().port();
+    port = fixture.listen().port();
   }
 
   @AfterAll
   static void stop() {
-    service.close();
-    watch.close();
+    fixture.close();
+    tokenRegistry.close();
     identity.close();
   }
 
-  /** Those of the test before may still be closing. */
+  /** Connections of the previous test may still be closing. */
   @BeforeEach
   void awaitNoConnections() {
-    Awaitility.await().until(() -> service.server().openConnections() == 0);
+    Awaitility.await().until(() -> fixture.server().openConnections() == 0);
   }
 
-  private static String token(String name) {
-    return token(name, RateLimits.NONE);
+  private static String createToken(String name) {
+    return createToken(name, RateLimits.NONE);
   }
 
-  private static String token(String name, RateLimits limits) {
+  private static String createToken(String name, RateLimits limits) {
     try {
       return tokens.create(name, Permissions.ALL, limits, Optional.empty()).secret().reveal();
     } catch (Exception e) {
@@ -129,103 +129,109 @@ class SecuredClientsTest {
     }
   }
 
-  private static Api<?> metadata() {
+  private static Api<?> metadataApi() {
     return Api.<MetadataRequestData>of(
         ApiKeys.METADATA,
         0,
         12,
         Api.SMALL,
         call -> {
-          var answer = new MetadataResponseData().setClusterId(CLUSTER).setControllerId(1);
-          answer
+          var response = new MetadataResponseData().setClusterId(CLUSTER_ID).setControllerId(1);
+          response
               .brokers()
               .add(
                   new MetadataResponseData.MetadataResponseBroker()
                       .setNodeId(1)
                       .setHost("localhost")
                       .setPort(port));
-          return new Response.Ready(new MetadataResponse(answer, call.version()));
+          return new Response.Ready(new MetadataResponse(response, call.version()));
         });
   }
 
-  private static Api<?> describe() {
+  private static Api<?> describeClusterApi() {
     return Api.<DescribeClusterRequestData>of(
         ApiKeys.DESCRIBE_CLUSTER,
         0,
         1,
         Api.SMALL,
         call -> {
-          callers.add(call.client().principal().name());
+          principalNames.add(call.client().principal().name());
           return new Response.Ready(
               new DescribeClusterResponse(
-                  new DescribeClusterResponseData().setClusterId(CLUSTER).setControllerId(1)));
+                  new DescribeClusterResponseData().setClusterId(CLUSTER_ID).setControllerId(1)));
         });
   }
 
-  private static Map<String, Object> settings() {
-    Map<String, Object> settings = new HashMap<>();
-    settings.put("bootstrap.servers", "localhost:" + port);
-    settings.put("security.protocol", "SSL");
-    settings.put("ssl.truststore.type", "PEM");
-    settings.put("ssl.truststore.location", authority.certificate().toString());
-    settings.put("default.api.timeout.ms", 60_000);
-    settings.put("request.timeout.ms", 30_000);
-    return settings;
+  private static Map<String, Object> tlsConfig() {
+    Map<String, Object> config = new HashMap<>();
+    config.put("bootstrap.servers", "localhost:" + port);
+    config.put("security.protocol", "SSL");
+    config.put("ssl.truststore.type", "PEM");
+    config.put("ssl.truststore.location", authority.certificate().toString());
+    config.put("default.api.timeout.ms", 60_000);
+    config.put("request.timeout.ms", 30_000);
+    return config;
   }
 
-  private static Map<String, Object> sasl(String mechanism, String user, String password) {
-    Map<String, Object> settings = settings();
+  private static Map<String, Object> saslConfig(String mechanism, String user, String password) {
+    Map<String, Object> config = tlsConfig();
     boolean isPlain = mechanism.equals("PLAIN");
-    settings.put("security.protocol", "SASL_SSL");
-    settings.put("sasl.mechanism", mechanism);
-    settings.put(
+    config.put("security.protocol", "SASL_SSL");
+    config.put("sasl.mechanism", mechanism);
+    config.put(
         "sasl.jaas.config",
         "org.apache.kafka.common.security.%s.%sLoginModule required username=\"%s\" password=\"%s\";"
             .formatted(isPlain ? "plain" : "scram", isPlain ? "Plain" : "Scram", user, password));
-    return settings;
+    return config;
   }
 
-  private static String askedBy(Map<String, Object> settings) throws Exception {
-    callers.clear();
-    try (Admin admin = Admin.create(settings)) {
-      assertThat(admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS)).isEqualTo(CLUSTER);
+  /**
+   * Sends a request with the given client configuration and returns the authenticated principal's
+   * name.
+   */
+  private static String authenticate(Map<String, Object> config) throws Exception {
+    principalNames.clear();
+    try (Admin admin = Admin.create(config)) {
+      assertThat(admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS))
+          .isEqualTo(CLUSTER_ID);
     }
-    return callers.element();
+    return principalNames.element();
   }
 
   @Test
-  void aTokenIsThePasswordOfAnyUserByPlain() throws Exception {
-    assertThat(askedBy(sasl("PLAIN", "anybody", token("plain")))).isEqualTo("plain");
+  void plainAcceptsTokenAsPasswordForAnyUser() throws Exception {
+    assertThat(authenticate(saslConfig("PLAIN", "anybody", createToken("plain"))))
+        .isEqualTo("plain");
   }
 
   @Test
-  void aTokenIsProvedByScram() throws Exception {
-    String token = token("scram");
+  void scramAuthenticatesWithToken() throws Exception {
+    String token = createToken("scram");
 
-    assertThat(askedBy(sasl("SCRAM-SHA-256", "scram", token))).isEqualTo("scram");
-    assertThat(askedBy(sasl("SCRAM-SHA-512", "scram", token))).isEqualTo("scram");
+    assertThat(authenticate(saslConfig("SCRAM-SHA-256", "scram", token))).isEqualTo("scram");
+    assertThat(authenticate(saslConfig("SCRAM-SHA-512", "scram", token))).isEqualTo("scram");
   }
 
   @Test
-  void aTokenIsABearerToken() throws Exception {
-    Map<String, Object> settings = settings();
-    settings.put("security.protocol", "SASL_SSL");
-    settings.put("sasl.mechanism", "OAUTHBEARER");
-    settings.put("sasl.jaas.config", OAuthBearerLoginModule.class.getName() + " required;");
-    settings.put("sasl.login.callback.handler.class", BearerToken.class);
-    BearerToken.secret = token("bearer");
+  void oauthBearerAuthenticatesWithToken() throws Exception {
+    Map<String, Object> config = tlsConfig();
+    config.put("security.protocol", "SASL_SSL");
+    config.put("sasl.mechanism", "OAUTHBEARER");
+    config.put("sasl.jaas.config", OAuthBearerLoginModule.class.getName() + " required;");
+    config.put("sasl.login.callback.handler.class", BearerTokenHandler.class);
+    BearerTokenHandler.secret = createToken("bearer");
 
-    assertThat(askedBy(settings)).isEqualTo("bearer");
+    assertThat(authenticate(config)).isEqualTo("bearer");
 
-    BearerToken.secret = "unknown";
-    assertThatThrownBy(() -> askedBy(settings))
+    BearerTokenHandler.secret = "unknown";
+    assertThatThrownBy(() -> authenticate(config))
         .cause()
         .isInstanceOf(SaslAuthenticationException.class)
         .hasMessageContaining("revoked or expired");
   }
 
-  /** Kafka's client gets the token from a class of its user's. */
-  public static final class BearerToken implements AuthenticateCallbackHandler {
+  /** Login callback handler that supplies the OAUTHBEARER token to the Kafka client. */
+  public static final class BearerTokenHandler implements AuthenticateCallbackHandler {
     private static volatile String secret = "";
 
     @Override
@@ -235,8 +241,8 @@ class SecuredClientsTest {
     @Override
     public void handle(Callback[] callbacks) {
       for (Callback callback : callbacks) {
-        if (callback instanceof OAuthBearerTokenCallback wanted) {
-          wanted.token(new Token(secret, System.currentTimeMillis()));
+        if (callback instanceof OAuthBearerTokenCallback tokenCallback) {
+          tokenCallback.token(new Token(secret, System.currentTimeMillis()));
         }
       }
     }
@@ -263,60 +269,69 @@ class SecuredClientsTest {
   }
 
   @Test
-  void aCertificateIsEnough() throws Exception {
+  void clientCertificateAuthenticatesWithoutSasl() throws Exception {
     Path certificate = authority.certificate().resolveSibling("shop.pem");
-    Map<String, Object> settings = settings();
-    settings.put("ssl.keystore.type", "PEM");
-    settings.put("ssl.keystore.certificate.chain", Files.readString(certificate));
-    settings.put("ssl.keystore.key", Files.readString(certificate.resolveSibling("shop-key.pem")));
+    Map<String, Object> config = tlsConfig();
+    config.put("ssl.keystore.type", "PEM");
+    config.put("ssl.keystore.certificate.chain", Files.readString(certificate));
+    config.put("ssl.keystore.key", Files.readString(certificate.resolveSibling("shop-key.pem")));
 
-    assertThat(askedBy(settings)).contains("shop");
+    assertThat(authenticate(config)).contains("shop");
   }
 
   @Test
-  void wrongCredentialsAreRefusedWithASentence() throws Exception {
-    String token = token("right");
+  void rejectsInvalidCredentialsWithMessage() throws Exception {
+    String token = createToken("right");
 
-    assertThatThrownBy(() -> askedBy(sasl("PLAIN", "right", token + "x")))
+    assertThatThrownBy(() -> authenticate(saslConfig("PLAIN", "right", token + "x")))
         .isInstanceOf(ExecutionException.class)
         .cause()
         .isInstanceOf(SaslAuthenticationException.class)
         .hasMessageContaining("revoked or expired");
-    assertThatThrownBy(() -> askedBy(sasl("SCRAM-SHA-256", "right", "wrong")))
+    assertThatThrownBy(() -> authenticate(saslConfig("SCRAM-SHA-256", "right", "wrong")))
         .cause()
         .isInstanceOf(SaslAuthenticationException.class);
   }
 
   @Test
-  void scramDoesNotTellWhichNamesExist() throws Exception {
-    String before = saltOf("later");
-    Throwable ofNobody = catchThrowable(() -> askedBy(sasl("SCRAM-SHA-256", "later", "wrong")));
+  void scramDoesNotRevealWhichUsersExist() throws Exception {
+    String saltBefore = saltOf("later");
+    Throwable unknownUserError =
+        catchThrowable(() -> authenticate(saslConfig("SCRAM-SHA-256", "later", "wrong")));
 
-    token("later");
-    Throwable ofToken = catchThrowable(() -> askedBy(sasl("SCRAM-SHA-256", "later", "wrong")));
+    createToken("later");
+    Throwable wrongPasswordError =
+        catchThrowable(() -> authenticate(saslConfig("SCRAM-SHA-256", "later", "wrong")));
 
-    assertThat(ofNobody)
+    assertThat(unknownUserError)
         .cause()
         .isInstanceOf(SaslAuthenticationException.class)
-        .hasMessage(ofToken.getCause().getMessage());
-    assertThat(before).startsWith("s=").isEqualTo(saltOf("later")).isNotEqualTo(saltOf("other"));
+        .hasMessage(wrongPasswordError.getCause().getMessage());
+    assertThat(saltBefore)
+        .startsWith("s=")
+        .isEqualTo(saltOf("later"))
+        .isNotEqualTo(saltOf("other"));
   }
 
-  /** Returns what the first answer of SCRAM has behind its nonce: the salt and the iterations. */
+  /**
+   * Returns the salt and iteration count, which follow the nonce in the SCRAM server-first-message.
+   */
   private static String saltOf(String name) throws InterruptedException {
     var session =
-        new SaslSession(AuthenticatorChain.of(List.of(watch)), InetAddress.getLoopbackAddress());
+        new SaslSession(
+            AuthenticatorChain.of(List.of(tokenRegistry)), InetAddress.getLoopbackAddress());
     session.handshake(new SaslHandshakeRequestData().setMechanism("SCRAM-SHA-256"));
-    byte[] first = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
-    var answer = session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(first));
-    return new String(answer.authBytes(), UTF_8).replaceFirst("r=[^,]*,", "");
+    byte[] clientFirst = ("n,,n=" + name + ",r=nonce").getBytes(UTF_8);
+    var response =
+        session.authenticate(new SaslAuthenticateRequestData().setAuthBytes(clientFirst));
+    return new String(response.authBytes(), UTF_8).replaceFirst("r=[^,]*,", "");
   }
 
   @Test
-  void aRevokedTokenEndsItsConnections() throws Exception {
-    try (Admin admin = Admin.create(sasl("PLAIN", "", token("revoked")))) {
+  void revokingTokenClosesItsConnections() throws Exception {
+    try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("revoked")))) {
       admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
-      assertThat(service.server().openConnections()).isPositive();
+      assertThat(fixture.server().openConnections()).isPositive();
 
       tokens.revoke("revoked");
 
@@ -335,28 +350,29 @@ class SecuredClientsTest {
   }
 
   @Test
-  void aCallerWithLimitsIsSlowedDown() throws Exception {
+  void throttlesPrincipalWithRateLimits() throws Exception {
     RateLimits limits =
         new RateLimits(OptionalLong.of(2), OptionalLong.empty(), OptionalLong.empty());
-    try (Admin admin = Admin.create(sasl("PLAIN", "", token("slow", limits)))) {
+    try (Admin admin = Admin.create(saslConfig("PLAIN", "", createToken("slow", limits)))) {
       admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
-      long beganNanos = System.nanoTime();
+      long startNanos = System.nanoTime();
       for (int i = 0; i < 5; i++) {
         admin.describeCluster().clusterId().get(60, TimeUnit.SECONDS);
       }
-      assertThat(Duration.ofNanos(System.nanoTime() - beganNanos))
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isGreaterThan(Duration.ofSeconds(1));
     }
   }
 
   @Test
-  void whoHasShownNothingMayOnlyAskForVersions() {
+  void unauthenticatedClientMayOnlyRequestApiVersions() {
     var messages = new RandomMessages(new Random(1));
-    byte[] versions = messages.request(ApiKeys.API_VERSIONS, (short) 0, 1);
-    byte[] cluster = messages.request(ApiKeys.DESCRIBE_CLUSTER, (short) 0, 2);
+    byte[] apiVersions = messages.request(ApiKeys.API_VERSIONS, (short) 0, 1);
+    byte[] describeCluster = messages.request(ApiKeys.DESCRIBE_CLUSTER, (short) 0, 2);
 
-    assertThat(service.answerTo(versions)).isNotEmpty();
-    assertThat(service.answerTo(cluster)).isEmpty();
-    assertThat(service.answerTo(versions, cluster)).isEqualTo(service.answerTo(versions));
+    assertThat(fixture.exchange(apiVersions)).isNotEmpty();
+    assertThat(fixture.exchange(describeCluster)).isEmpty();
+    assertThat(fixture.exchange(apiVersions, describeCluster))
+        .isEqualTo(fixture.exchange(apiVersions));
   }
 }

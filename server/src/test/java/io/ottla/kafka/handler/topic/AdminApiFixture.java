@@ -46,16 +46,17 @@ import org.apache.kafka.common.protocol.ObjectSerializationCache;
 import org.awaitility.Awaitility;
 
 /**
- * A cluster of three brokers that is asked through the table of APIs. Requests and answers travel
- * as bytes, so that each answer is one that its version can hold.
+ * An in-process, three-broker cluster whose topic and cluster API handlers are called without a
+ * socket. Requests and responses are serialized and parsed again, which verifies that each response
+ * is valid in its version.
  */
-final class AskedCluster implements AutoCloseable {
-  static final String NAME = "c1";
+final class AdminApiFixture implements AutoCloseable {
+  static final String CLUSTER_NAME = "c1";
 
   private final Deployment deployment;
-  private final Services useCases;
+  private final Services services;
 
-  AskedCluster(Path directory) throws IOException {
+  AdminApiFixture(Path directory) throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -70,13 +71,13 @@ final class AskedCluster implements AutoCloseable {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50))));
-    useCases = Services.of(deployment, InstantSource.system());
-    value(
-        useCases
+    services = Services.of(deployment, InstantSource.system());
+    unwrap(
+        services
             .clusters()
             .create(
                 new Clusters.NewCluster(
-                    NAME,
+                    CLUSTER_NAME,
                     OptionalInt.of(3),
                     Optional.empty(),
                     OptionalInt.empty(),
@@ -85,26 +86,27 @@ final class AskedCluster implements AutoCloseable {
   }
 
   /**
-   * Returns the time that an entry would get now. It may be a millisecond behind the wall clock.
+   * Returns the timestamp that a journal entry would get now. It may lag the wall clock by a
+   * millisecond.
    */
-  public long guardedMs() {
+  public long clusterTimeMs() {
     return cluster().clock().millis();
   }
 
   private ServingCluster cluster() {
-    return value(deployment.cluster(Optional.of(NAME)));
+    return unwrap(deployment.cluster(Optional.of(CLUSTER_NAME)));
   }
 
   Optional<Topic> topic(String name) {
     return cluster().view().topic(name);
   }
 
-  /** Returns the number of entries of all data groups together. */
-  long dataEntries() {
-    return IntStream.rangeClosed(1, 3).mapToLong(this::entriesOf).sum();
+  /** Returns the total number of applied journal entries across all data groups. */
+  long totalAppliedEntries() {
+    return IntStream.rangeClosed(1, 3).mapToLong(this::maxAppliedIndex).sum();
   }
 
-  private long entriesOf(int group) {
+  private long maxAppliedIndex(int group) {
     return IntStream.rangeClosed(1, 3)
         .mapToObj(
             broker ->
@@ -120,7 +122,7 @@ final class AskedCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Appends events, each of one byte. */
+  /** Appends {@code count} events with one-byte values, no key and timestamp 1. */
   void append(String topic, int partition, int count) {
     List<Event> events =
         IntStream.range(0, count)
@@ -133,16 +135,19 @@ final class AskedCluster implements AutoCloseable {
                         List.of(),
                         1))
             .toList();
-    value(
-        useCases
+    unwrap(
+        services
             .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
   }
 
-  /** Returns the batches of partition 0 at each broker, once it has this number of events. */
-  List<ByteBuffer> bytesOfReplicas(String name, long events) {
+  /**
+   * Waits until each replica of partition 0 has reached the given end offset, and returns each
+   * replica's record batches.
+   */
+  List<ByteBuffer> readReplicas(String name, long endOffset) {
     Topic topic = topic(name).orElseThrow();
     List<ByteBuffer> replicas = new ArrayList<>();
     for (int broker = 1; broker <= 3; broker++) {
@@ -160,13 +165,15 @@ final class AskedCluster implements AutoCloseable {
               .atMost(Duration.ofSeconds(60))
               .until(
                   () -> reader.read(topic.id(), 0, 0, 1 << 20),
-                  got -> got instanceof PartitionRead.Batches all && all.endOffset() == events);
+                  result ->
+                      result instanceof PartitionRead.Batches batches
+                          && batches.endOffset() == endOffset);
       replicas.add(((PartitionRead.Batches) read).bytes());
     }
     return replicas;
   }
 
-  /** Returns the number of the broker that leads a partition, once there is one. */
+  /** Waits until the partition has a leader and returns its broker id. */
   int leaderOf(String topic, int partition) {
     int group = topic(topic).orElseThrow().groupOfPartition().get(partition);
     return Awaitility.await()
@@ -176,70 +183,79 @@ final class AskedCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** Asks broker 1 as somebody who may do everything. */
-  <T extends ApiMessage> T ask(int version, ApiMessage request, Class<T> answer) {
-    return ask(version, request, answer, 1, Permissions.ALL);
+  /** Sends a request to broker 1 as a principal with all permissions. */
+  <T extends ApiMessage> T send(int version, ApiMessage request, Class<T> responseType) {
+    return send(version, request, responseType, 1, Permissions.ALL);
   }
 
-  <T extends ApiMessage> T ask(
-      int version, ApiMessage request, Class<T> answer, int brokerId, Permissions rights) {
+  <T extends ApiMessage> T send(
+      int version,
+      ApiMessage request,
+      Class<T> responseType,
+      int brokerId,
+      Permissions permissions) {
     Api<?> api =
-        Stream.of(TopicApis.all(false), ClusterApis.all(AutoTopicCreation.createsNothing()))
+        Stream.of(TopicApis.all(false), ClusterApis.all(AutoTopicCreation.disabled()))
             .flatMap(List::stream)
-            .filter(row -> row.key().id == request.apiKey())
+            .filter(candidate -> candidate.key().id == request.apiKey())
             .findAny()
             .orElseThrow();
-    if (version < api.lowest() || version > api.highest()) {
-      throw new AssertionError("not in the table: " + api.key() + " " + version);
+    if (version < api.minVersion() || version > api.maxVersion()) {
+      throw new AssertionError("unsupported API version: " + api.key() + " " + version);
     }
     ApiMessageType type = ApiMessageType.fromApiKey(request.apiKey());
-    return answer.cast(
-        copy(
-            answerOf(
-                api, (short) version, copy(request, type.newRequest(), version), brokerId, rights),
+    return responseType.cast(
+        roundTrip(
+            handle(
+                api,
+                (short) version,
+                roundTrip(request, type.newRequest(), version),
+                brokerId,
+                permissions),
             type.newResponse(),
             version));
   }
 
   @SuppressWarnings("unchecked")
-  private <T extends ApiMessage> ApiMessage answerOf(
-      Api<T> api, short version, ApiMessage request, int brokerId, Permissions rights) {
+  private <T extends ApiMessage> ApiMessage handle(
+      Api<T> api, short version, ApiMessage request, int brokerId, Permissions permissions) {
     Principal principal =
-        new Principal("somebody", rights, RateLimits.NONE, "", Authentication.NONE);
+        new Principal("somebody", permissions, RateLimits.NONE, "", Authentication.NONE);
     try {
-      Response reply =
+      Response response =
           api.handler()
               .handle(
                   new Call<>(
                       version,
                       (T) request,
                       new ListenerBroker(cluster(), brokerId),
-                      new Client("test", InetAddress.getLoopbackAddress(), principal, useCases)));
-      return ((Response.Ready) reply).body().data();
+                      new Client("test", InetAddress.getLoopbackAddress(), principal, services)));
+      return ((Response.Ready) response).body().data();
     } catch (InterruptedException e) {
       throw new AssertionError(e);
     }
   }
 
-  private static ApiMessage copy(ApiMessage message, ApiMessage empty, int version) {
+  private static ApiMessage roundTrip(ApiMessage message, ApiMessage target, int version) {
     var cache = new ObjectSerializationCache();
     ByteBuffer bytes = ByteBuffer.allocate(message.size(cache, (short) version));
     message.write(new ByteBufferAccessor(bytes), cache, (short) version);
-    empty.read(new ByteBufferAccessor(bytes.flip()), (short) version);
-    return empty;
+    target.read(new ByteBufferAccessor(bytes.flip()), (short) version);
+    return target;
   }
 
-  private static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  private static <T> T unwrap(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> failure ->
+          throw new AssertionError("request failed: " + failure);
     };
   }
 
   @Override
   public void close() throws IOException {
     deployment.endLongPolls();
-    useCases.close();
+    services.close();
     deployment.close();
   }
 }

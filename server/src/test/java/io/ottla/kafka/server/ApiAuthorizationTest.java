@@ -76,20 +76,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Each API needs the right that the route of HTTP needs which does the same. A client's password
- * names its rights here.
+ * Tests that each Kafka API requires the same permission as the equivalent HTTP route. In these
+ * tests, a client's password is the text of its permissions.
  */
-class ApiRightsTest {
+class ApiAuthorizationTest {
   private static final String GROUP = "g1";
-  private static final String TOPIC = ServedCluster.TOPIC;
+  private static final String TOPIC = KafkaClusterFixture.TOPIC;
   private static final byte TOPIC_RESOURCE = 2;
 
   @TempDir private static Path directory;
-  private static ServedCluster cluster;
+  private static KafkaClusterFixture cluster;
   private static KafkaServer server;
 
-  /** Knows everybody who says what it may do. */
-  private static final class Trusting implements Authenticator {
+  /** Accepts every client and parses its credentials as its permissions. */
+  private static final class TrustingAuthenticator implements Authenticator {
     @Override
     public Optional<Principal> authenticate(String credentials) {
       return Optional.of(
@@ -107,48 +107,48 @@ class ApiRightsTest {
     }
   }
 
-  /** The names in a request, which the caller's rights have to cover. */
-  private record Row(
+  /** A sample request, with the topic and group that the principal's permissions must cover. */
+  private record ApiCase(
       ApiKeys key, int version, Optional<String> topic, Optional<String> group, ApiMessage body) {
-    static Row ofTopic(ApiKeys key, int version, ApiMessage body) {
-      return new Row(key, version, Optional.of(TOPIC), Optional.empty(), body);
+    static ApiCase ofTopic(ApiKeys key, int version, ApiMessage body) {
+      return new ApiCase(key, version, Optional.of(TOPIC), Optional.empty(), body);
     }
 
-    static Row ofGroup(ApiKeys key, int version, ApiMessage body) {
-      return new Row(key, version, Optional.empty(), Optional.of(GROUP), body);
+    static ApiCase ofGroup(ApiKeys key, int version, ApiMessage body) {
+      return new ApiCase(key, version, Optional.empty(), Optional.of(GROUP), body);
     }
 
-    static Row ofAll(ApiKeys key, int version) {
-      return new Row(
+    static ApiCase ofCluster(ApiKeys key, int version) {
+      return new ApiCase(
           key, version, Optional.empty(), Optional.empty(), key.messageType.newRequest());
     }
 
-    boolean isAllowed(Permissions rights) {
+    boolean isAllowed(Permissions permissions) {
       return (!(key == ApiKeys.TXN_OFFSET_COMMIT
                   || (key == ApiKeys.DESCRIBE_TRANSACTIONS
-                      && !rights.allowsEverywhere(Action.DESCRIBE)))
-              || rights.allowsTransactionalId("c1", "t"))
-          && rights.allows(
+                      && !permissions.allowsEverywhere(Action.DESCRIBE)))
+              || permissions.allowsTransactionalId("c1", "t"))
+          && permissions.allows(
               ApiPermission.of(key).action().orElseThrow(), Optional.of("c1"), topic, group);
     }
   }
 
   @BeforeAll
   static void start() throws IOException {
-    cluster = new ServedCluster(directory);
+    cluster = new KafkaClusterFixture(directory);
     server =
         KafkaServer.start(
             new KafkaServer.Config(
                 "127.0.0.1",
-                TestService.HTTP_URL,
-                AuthenticatorChain.of(List.of(new Trusting())),
+                KafkaServerFixture.HTTP_URL,
+                AuthenticatorChain.of(List.of(new TrustingAuthenticator())),
                 Optional.empty(),
                 100,
                 new MemoryPool(64 << 20),
-                KafkaServer.KafkaTimeouts.USUAL,
+                KafkaServer.Timeouts.DEFAULT,
                 Audit.NONE),
-            cluster.useCases(),
-            ApiTable.ofThisServer(AutoTopicCreation.createsNothing()));
+            cluster.services(),
+            ApiTable.standard(AutoTopicCreation.disabled()));
   }
 
   @AfterAll
@@ -157,18 +157,18 @@ class ApiRightsTest {
     cluster.close();
   }
 
-  private static List<Row> rows() {
-    List<Row> rows = new ArrayList<>();
-    rows.addAll(reads());
-    rows.addAll(members());
-    rows.addAll(groups());
-    rows.addAll(shareGroups());
-    rows.addAll(transactions());
-    rows.addAll(changes());
-    return rows;
+  private static List<ApiCase> allCases() {
+    List<ApiCase> cases = new ArrayList<>();
+    cases.addAll(dataCases());
+    cases.addAll(membershipCases());
+    cases.addAll(groupCases());
+    cases.addAll(shareGroupCases());
+    cases.addAll(transactionCases());
+    cases.addAll(adminCases());
+    return cases;
   }
 
-  private static List<Row> transactions() {
+  private static List<ApiCase> transactionCases() {
     var partitions = new AddPartitionsToTxnRequestData().setV3AndBelowTransactionalId("t");
     partitions
         .v3AndBelowTopics()
@@ -189,19 +189,19 @@ class ApiRightsTest {
                 .setName(TOPIC)
                 .setPartitionIndexes(List.of(0)));
     return List.of(
-        Row.ofTopic(ApiKeys.ADD_PARTITIONS_TO_TXN, 3, partitions),
-        Row.ofAll(ApiKeys.ADD_OFFSETS_TO_TXN, 4),
-        Row.ofAll(ApiKeys.END_TXN, 5),
-        Row.ofTopic(ApiKeys.DESCRIBE_PRODUCERS, 0, producers),
-        Row.ofAll(ApiKeys.LIST_TRANSACTIONS, 1),
-        Row.ofGroup(
+        ApiCase.ofTopic(ApiKeys.ADD_PARTITIONS_TO_TXN, 3, partitions),
+        ApiCase.ofCluster(ApiKeys.ADD_OFFSETS_TO_TXN, 4),
+        ApiCase.ofCluster(ApiKeys.END_TXN, 5),
+        ApiCase.ofTopic(ApiKeys.DESCRIBE_PRODUCERS, 0, producers),
+        ApiCase.ofCluster(ApiKeys.LIST_TRANSACTIONS, 1),
+        ApiCase.ofGroup(
             ApiKeys.TXN_OFFSET_COMMIT,
             5,
             new TxnOffsetCommitRequestData()
                 .setTransactionalId("t")
                 .setGroupId(GROUP)
                 .setTopics(List.of(offsets))),
-        new Row(
+        new ApiCase(
             ApiKeys.DESCRIBE_TRANSACTIONS,
             0,
             Optional.empty(),
@@ -209,8 +209,8 @@ class ApiRightsTest {
             new DescribeTransactionsRequestData().setTransactionalIds(List.of("t"))));
   }
 
-  private static List<Row> shareGroups() {
-    var joining =
+  private static List<ApiCase> shareGroupCases() {
+    var heartbeat =
         new ShareGroupHeartbeatRequestData()
             .setGroupId(GROUP)
             .setSubscribedTopicNames(List.of(TOPIC));
@@ -218,79 +218,83 @@ class ApiRightsTest {
         new DescribeShareGroupOffsetsRequestData.DescribeShareGroupOffsetsRequestGroup()
             .setGroupId(GROUP);
     return List.of(
-        new Row(ApiKeys.SHARE_GROUP_HEARTBEAT, 1, Optional.of(TOPIC), Optional.of(GROUP), joining),
-        Row.ofGroup(
+        new ApiCase(
+            ApiKeys.SHARE_GROUP_HEARTBEAT, 1, Optional.of(TOPIC), Optional.of(GROUP), heartbeat),
+        ApiCase.ofGroup(
             ApiKeys.SHARE_GROUP_DESCRIBE,
             1,
             new ShareGroupDescribeRequestData().setGroupIds(List.of(GROUP))),
-        Row.ofGroup(ApiKeys.SHARE_FETCH, 2, new ShareFetchRequestData().setGroupId(GROUP)),
-        Row.ofGroup(
+        ApiCase.ofGroup(ApiKeys.SHARE_FETCH, 2, new ShareFetchRequestData().setGroupId(GROUP)),
+        ApiCase.ofGroup(
             ApiKeys.SHARE_ACKNOWLEDGE, 2, new ShareAcknowledgeRequestData().setGroupId(GROUP)),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.DESCRIBE_SHARE_GROUP_OFFSETS,
             1,
             new DescribeShareGroupOffsetsRequestData().setGroups(List.of(offsets))),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.ALTER_SHARE_GROUP_OFFSETS,
             0,
             new AlterShareGroupOffsetsRequestData().setGroupId(GROUP)),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.DELETE_SHARE_GROUP_OFFSETS,
             0,
             new DeleteShareGroupOffsetsRequestData().setGroupId(GROUP)));
   }
 
-  private static List<Row> reads() {
-    var asked = new MetadataRequestData.MetadataRequestTopic().setName(TOPIC);
-    var listed = new ListOffsetsRequestData.ListOffsetsTopic().setName(TOPIC);
-    listed.partitions().add(new ListOffsetsRequestData.ListOffsetsPartition().setTimestamp(-1));
-    var epoch = new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic().setTopic(TOPIC);
-    epoch.partitions().add(new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition());
+  private static List<ApiCase> dataCases() {
+    var metadataTopic = new MetadataRequestData.MetadataRequestTopic().setName(TOPIC);
+    var offsetsTopic = new ListOffsetsRequestData.ListOffsetsTopic().setName(TOPIC);
+    offsetsTopic
+        .partitions()
+        .add(new ListOffsetsRequestData.ListOffsetsPartition().setTimestamp(-1));
+    var epochTopic = new OffsetForLeaderEpochRequestData.OffsetForLeaderTopic().setTopic(TOPIC);
+    epochTopic.partitions().add(new OffsetForLeaderEpochRequestData.OffsetForLeaderPartition());
     var epochs = new OffsetForLeaderEpochRequestData();
-    epochs.topics().add(epoch);
-    var fetched = new FetchRequestData.FetchTopic().setTopic(TOPIC);
-    fetched.partitions().add(new FetchRequestData.FetchPartition().setPartitionMaxBytes(1));
-    var produced = new ProduceRequestData.TopicProduceData().setName(TOPIC);
+    epochs.topics().add(epochTopic);
+    var fetchTopic = new FetchRequestData.FetchTopic().setTopic(TOPIC);
+    fetchTopic.partitions().add(new FetchRequestData.FetchPartition().setPartitionMaxBytes(1));
+    var produceTopic = new ProduceRequestData.TopicProduceData().setName(TOPIC);
     var partition = new ProduceRequestData.PartitionProduceData();
     Records.put(ByteBuffer.allocate(0), partition);
-    produced.partitionData().add(partition);
+    produceTopic.partitionData().add(partition);
     var produce = new ProduceRequestData().setAcks((short) -1).setTimeoutMs(1_000);
-    produce.topicData().add(produced);
+    produce.topicData().add(produceTopic);
     var configs = new DescribeConfigsRequestData.DescribeConfigsResource();
     configs.setResourceType(TOPIC_RESOURCE).setResourceName(TOPIC).setConfigurationKeys(null);
     return List.of(
-        Row.ofTopic(ApiKeys.METADATA, 9, new MetadataRequestData().setTopics(List.of(asked))),
-        Row.ofTopic(
+        ApiCase.ofTopic(
+            ApiKeys.METADATA, 9, new MetadataRequestData().setTopics(List.of(metadataTopic))),
+        ApiCase.ofTopic(
             ApiKeys.DESCRIBE_TOPIC_PARTITIONS,
             0,
             new DescribeTopicPartitionsRequestData()
                 .setTopics(
                     List.of(new DescribeTopicPartitionsRequestData.TopicRequest().setName(TOPIC)))),
-        Row.ofTopic(
-            ApiKeys.LIST_OFFSETS, 7, new ListOffsetsRequestData().setTopics(List.of(listed))),
-        Row.ofTopic(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 4, epochs),
-        Row.ofTopic(ApiKeys.FETCH, 12, new FetchRequestData().setTopics(List.of(fetched))),
-        Row.ofTopic(ApiKeys.PRODUCE, 9, produce),
-        Row.ofAll(ApiKeys.INIT_PRODUCER_ID, 4),
-        Row.ofAll(ApiKeys.DESCRIBE_CLUSTER, 0),
-        Row.ofAll(ApiKeys.DESCRIBE_LOG_DIRS, 4),
-        Row.ofTopic(
+        ApiCase.ofTopic(
+            ApiKeys.LIST_OFFSETS, 7, new ListOffsetsRequestData().setTopics(List.of(offsetsTopic))),
+        ApiCase.ofTopic(ApiKeys.OFFSET_FOR_LEADER_EPOCH, 4, epochs),
+        ApiCase.ofTopic(ApiKeys.FETCH, 12, new FetchRequestData().setTopics(List.of(fetchTopic))),
+        ApiCase.ofTopic(ApiKeys.PRODUCE, 9, produce),
+        ApiCase.ofCluster(ApiKeys.INIT_PRODUCER_ID, 4),
+        ApiCase.ofCluster(ApiKeys.DESCRIBE_CLUSTER, 0),
+        ApiCase.ofCluster(ApiKeys.DESCRIBE_LOG_DIRS, 4),
+        ApiCase.ofTopic(
             ApiKeys.DESCRIBE_CONFIGS,
             4,
             new DescribeConfigsRequestData().setResources(List.of(configs))));
   }
 
-  private static List<Row> members() {
+  private static List<ApiCase> membershipCases() {
     var protocols = new JoinGroupRequestData.JoinGroupRequestProtocolCollection();
     protocols.add(new JoinGroupRequestData.JoinGroupRequestProtocol().setName("range"));
     var commit = new OffsetCommitRequestData.OffsetCommitRequestTopic().setName(TOPIC);
     commit.partitions().add(new OffsetCommitRequestData.OffsetCommitRequestPartition());
     return List.of(
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.FIND_COORDINATOR,
             4,
             new FindCoordinatorRequestData().setCoordinatorKeys(List.of(GROUP))),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.JOIN_GROUP,
             9,
             new JoinGroupRequestData()
@@ -299,23 +303,23 @@ class ApiRightsTest {
                 .setSessionTimeoutMs(10_000)
                 .setRebalanceTimeoutMs(10_000)
                 .setProtocols(protocols)),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.SYNC_GROUP, 5, new SyncGroupRequestData().setGroupId(GROUP).setMemberId("m")),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.HEARTBEAT, 4, new HeartbeatRequestData().setGroupId(GROUP).setMemberId("m")),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.LEAVE_GROUP,
             5,
             new LeaveGroupRequestData()
                 .setGroupId(GROUP)
                 .setMembers(List.of(new LeaveGroupRequestData.MemberIdentity().setMemberId("m")))),
-        new Row(
+        new ApiCase(
             ApiKeys.OFFSET_COMMIT,
             8,
             Optional.of(TOPIC),
             Optional.of(GROUP),
             new OffsetCommitRequestData().setGroupId(GROUP).setTopics(List.of(commit))),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.OFFSET_FETCH,
             8,
             new OffsetFetchRequestData()
@@ -324,7 +328,7 @@ class ApiRightsTest {
                         new OffsetFetchRequestData.OffsetFetchRequestGroup()
                             .setGroupId(GROUP)
                             .setTopics(null)))),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.CONSUMER_GROUP_HEARTBEAT,
             1,
             new ConsumerGroupHeartbeatRequestData()
@@ -333,55 +337,56 @@ class ApiRightsTest {
                 .setMemberEpoch(5)));
   }
 
-  private static List<Row> groups() {
+  private static List<ApiCase> groupCases() {
     return List.of(
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.DESCRIBE_GROUPS, 5, new DescribeGroupsRequestData().setGroups(List.of(GROUP))),
-        Row.ofGroup(
+        ApiCase.ofGroup(
             ApiKeys.CONSUMER_GROUP_DESCRIBE,
             1,
             new ConsumerGroupDescribeRequestData().setGroupIds(List.of(GROUP))),
-        Row.ofAll(ApiKeys.LIST_GROUPS, 4),
-        Row.ofGroup(
+        ApiCase.ofCluster(ApiKeys.LIST_GROUPS, 4),
+        ApiCase.ofGroup(
             ApiKeys.DELETE_GROUPS, 2, new DeleteGroupsRequestData().setGroupsNames(List.of(GROUP))),
-        Row.ofGroup(ApiKeys.OFFSET_DELETE, 0, new OffsetDeleteRequestData().setGroupId(GROUP)));
+        ApiCase.ofGroup(ApiKeys.OFFSET_DELETE, 0, new OffsetDeleteRequestData().setGroupId(GROUP)));
   }
 
-  private static List<Row> changes() {
+  private static List<ApiCase> adminCases() {
     var topics = new CreateTopicsRequestData.CreatableTopicCollection();
     topics.add(new CreateTopicsRequestData.CreatableTopic().setName(TOPIC).setNumPartitions(1));
-    var more = new CreatePartitionsRequestData.CreatePartitionsTopicCollection();
-    more.add(
+    var partitions = new CreatePartitionsRequestData.CreatePartitionsTopicCollection();
+    partitions.add(
         new CreatePartitionsRequestData.CreatePartitionsTopic()
             .setName(TOPIC)
             .setCount(1)
             .setAssignments(null));
-    var altered = new AlterConfigsRequestData.AlterConfigsResourceCollection();
-    altered.add(
+    var configs = new AlterConfigsRequestData.AlterConfigsResourceCollection();
+    configs.add(
         new AlterConfigsRequestData.AlterConfigsResource()
             .setResourceType(TOPIC_RESOURCE)
             .setResourceName(TOPIC));
-    var changed = new IncrementalAlterConfigsRequestData.AlterConfigsResourceCollection();
-    changed.add(
+    var incremental = new IncrementalAlterConfigsRequestData.AlterConfigsResourceCollection();
+    incremental.add(
         new IncrementalAlterConfigsRequestData.AlterConfigsResource()
             .setResourceType(TOPIC_RESOURCE)
             .setResourceName(TOPIC));
-    var trimmed = new DeleteRecordsRequestData.DeleteRecordsTopic().setName(TOPIC);
-    trimmed.partitions().add(new DeleteRecordsRequestData.DeleteRecordsPartition());
+    var recordsTopic = new DeleteRecordsRequestData.DeleteRecordsTopic().setName(TOPIC);
+    recordsTopic.partitions().add(new DeleteRecordsRequestData.DeleteRecordsPartition());
     return List.of(
-        Row.ofTopic(ApiKeys.CREATE_TOPICS, 5, new CreateTopicsRequestData().setTopics(topics)),
-        Row.ofTopic(
-            ApiKeys.CREATE_PARTITIONS, 3, new CreatePartitionsRequestData().setTopics(more)),
-        Row.ofTopic(ApiKeys.ALTER_CONFIGS, 2, new AlterConfigsRequestData().setResources(altered)),
-        Row.ofTopic(
+        ApiCase.ofTopic(ApiKeys.CREATE_TOPICS, 5, new CreateTopicsRequestData().setTopics(topics)),
+        ApiCase.ofTopic(
+            ApiKeys.CREATE_PARTITIONS, 3, new CreatePartitionsRequestData().setTopics(partitions)),
+        ApiCase.ofTopic(
+            ApiKeys.ALTER_CONFIGS, 2, new AlterConfigsRequestData().setResources(configs)),
+        ApiCase.ofTopic(
             ApiKeys.INCREMENTAL_ALTER_CONFIGS,
             1,
-            new IncrementalAlterConfigsRequestData().setResources(changed)),
-        Row.ofTopic(
+            new IncrementalAlterConfigsRequestData().setResources(incremental)),
+        ApiCase.ofTopic(
             ApiKeys.DELETE_RECORDS,
             2,
-            new DeleteRecordsRequestData().setTopics(List.of(trimmed)).setTimeoutMs(1_000)),
-        Row.ofTopic(
+            new DeleteRecordsRequestData().setTopics(List.of(recordsTopic)).setTimeoutMs(1_000)),
+        ApiCase.ofTopic(
             ApiKeys.DELETE_TOPICS,
             5,
             new DeleteTopicsRequestData()
@@ -389,7 +394,7 @@ class ApiRightsTest {
                 .setTimeoutMs(1_000)));
   }
 
-  private static byte[] request(ApiKeys key, int version, ApiMessage body) {
+  private static byte[] serialize(ApiKeys key, int version, ApiMessage body) {
     ByteBuffer bytes = ByteBuffer.allocate(1_000);
     bytes.putInt(0).putShort(key.id).putShort((short) version).putInt(1).putShort((short) -1);
     if (key.requestHeaderVersion((short) version) > 1) {
@@ -402,73 +407,80 @@ class ApiRightsTest {
     return Arrays.copyOf(bytes.array(), bytes.position());
   }
 
-  /** Sends a request after the client has shown who it is. Returns the error of its answer. */
-  private static Errors error(Row row, String rights) {
-    return Audit.errorOf(answer(row, rights));
+  /**
+   * Authenticates with the given permissions, sends the request and returns the response's error.
+   */
+  private static Errors error(ApiCase apiCase, String permissions) {
+    return Audit.primaryError(send(apiCase, permissions));
   }
 
-  private static AbstractResponse answer(Row row, String rights) {
-    MemoryWire wire =
-        new MemoryWire(
-            request(
+  private static AbstractResponse send(ApiCase apiCase, String permissions) {
+    InMemoryTransportLayer transport =
+        new InMemoryTransportLayer(
+            serialize(
                 ApiKeys.SASL_HANDSHAKE, 1, new SaslHandshakeRequestData().setMechanism("PLAIN")),
-            request(
+            serialize(
                 ApiKeys.SASL_AUTHENTICATE,
                 2,
                 new SaslAuthenticateRequestData()
-                    .setAuthBytes(("\0me\0" + rights).getBytes(UTF_8))),
-            request(row.key(), row.version(), row.body()));
-    new KafkaConnection(wire, cluster.seat(), server.service()).run();
-    ByteBuffer answers = ByteBuffer.wrap(wire.answered());
+                    .setAuthBytes(("\0me\0" + permissions).getBytes(UTF_8))),
+            serialize(apiCase.key(), apiCase.version(), apiCase.body()));
+    new KafkaConnection(transport, cluster.listenerBroker(), server.context()).run();
+    ByteBuffer responses = ByteBuffer.wrap(transport.writtenBytes());
     for (int i = 0; i < 2; i++) {
-      answers.position(answers.getInt() + answers.position());
+      responses.position(responses.getInt() + responses.position());
     }
-    assertThat(answers.remaining()).as("%s with %s is answered", row.key(), rights).isPositive();
-    answers.position(
-        answers.position() + 8 + row.key().responseHeaderVersion((short) row.version()));
+    assertThat(responses.remaining())
+        .as("response to %s with %s", apiCase.key(), permissions)
+        .isPositive();
+    responses.position(
+        responses.position() + 8 + apiCase.key().responseHeaderVersion((short) apiCase.version()));
     return AbstractResponse.parseResponse(
-        row.key(), new ByteBufferAccessor(answers), (short) row.version());
+        apiCase.key(), new ByteBufferAccessor(responses), (short) apiCase.version());
   }
 
   @Test
-  void eachApiNeedsTheRightOfItsSibling() {
-    List<String> wrong = new ArrayList<>();
-    for (String text :
+  void eachApiRequiresPermissionOfEquivalentHttpRoute() {
+    List<String> mismatches = new ArrayList<>();
+    for (String grant :
         List.of("describe:another", "describe:*", "consume:*", "produce:*", "operator")) {
-      Permissions rights = Permissions.parse(text);
-      for (Row row : rows()) {
-        Errors error = error(row, text);
-        if (Audit.DENIED.contains(error) == row.isAllowed(rights)) {
-          wrong.add(row.key() + " with " + text + ": " + error);
+      Permissions permissions = Permissions.parse(grant);
+      for (ApiCase apiCase : allCases()) {
+        Errors error = error(apiCase, grant);
+        if (Audit.ACCESS_ERRORS.contains(error) == apiCase.isAllowed(permissions)) {
+          mismatches.add(apiCase.key() + " with " + grant + ": " + error);
         }
       }
     }
-    assertThat(wrong).isEmpty();
+    assertThat(mismatches).isEmpty();
   }
 
-  /** The caller may read the topic, and may use the group, but may not do both together. */
+  /**
+   * One grant covers the topic and another covers the group, but neither covers the combination.
+   */
   @Test
-  void twoGrantsAreNotPutTogether() {
-    String two = "consume:orders@billing-* consume:other@shop-*";
+  void separateGrantsAreNotCombined() {
+    String twoGrants = "consume:orders@billing-* consume:other@shop-*";
     var partition = new OffsetCommitRequestData.OffsetCommitRequestPartition();
     var topic = new OffsetCommitRequestData.OffsetCommitRequestTopic().setName(TOPIC);
     topic.partitions().add(partition.setCommittedOffset(5));
     var commit = new OffsetCommitRequestData().setGroupId("shop-1").setTopics(List.of(topic));
-    assertThat(error(Row.ofGroup(ApiKeys.OFFSET_COMMIT, 8, commit), "operator"))
+    assertThat(error(ApiCase.ofGroup(ApiKeys.OFFSET_COMMIT, 8, commit), "operator"))
         .isEqualTo(Errors.NONE);
     partition.setCommittedOffset(1);
-    var forgotten = new OffsetDeleteRequestData.OffsetDeleteRequestTopic().setName(TOPIC);
-    forgotten.partitions().add(new OffsetDeleteRequestData.OffsetDeleteRequestPartition());
+    var deleteTopic = new OffsetDeleteRequestData.OffsetDeleteRequestTopic().setName(TOPIC);
+    deleteTopic.partitions().add(new OffsetDeleteRequestData.OffsetDeleteRequestPartition());
     var delete = new OffsetDeleteRequestData().setGroupId("shop-1");
-    delete.topics().add(forgotten);
+    delete.topics().add(deleteTopic);
 
     List<Errors> errors =
         Stream.of(
-                Row.ofGroup(ApiKeys.OFFSET_COMMIT, 8, commit),
-                Row.ofGroup(ApiKeys.OFFSET_DELETE, 0, delete),
-                Row.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, joining("shop-2", TOPIC)),
-                Row.ofGroup(ApiKeys.JOIN_GROUP, 9, classicJoining("shop-3", TOPIC)))
-            .map(row -> error(row, two))
+                ApiCase.ofGroup(ApiKeys.OFFSET_COMMIT, 8, commit),
+                ApiCase.ofGroup(ApiKeys.OFFSET_DELETE, 0, delete),
+                ApiCase.ofGroup(
+                    ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, joinHeartbeat("shop-2", TOPIC)),
+                ApiCase.ofGroup(ApiKeys.JOIN_GROUP, 9, classicJoin("shop-3", TOPIC)))
+            .map(apiCase -> error(apiCase, twoGrants))
             .toList();
 
     assertThat(errors)
@@ -477,30 +489,30 @@ class ApiRightsTest {
             Errors.TOPIC_AUTHORIZATION_FAILED,
             Errors.TOPIC_AUTHORIZATION_FAILED,
             Errors.GROUP_AUTHORIZATION_FAILED);
-    assertThat(committed("shop-1", two).committedOffset()).isEqualTo(-1);
-    assertThat(committed("shop-1", two).errorCode())
+    assertThat(fetchOffset("shop-1", twoGrants).committedOffset()).isEqualTo(-1);
+    assertThat(fetchOffset("shop-1", twoGrants).errorCode())
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
-    assertThat(committed("shop-1", "operator").committedOffset()).isEqualTo(5);
+    assertThat(fetchOffset("shop-1", "operator").committedOffset()).isEqualTo(5);
   }
 
   @Test
-  void aPatternMatchesOnlyTopicsThatTheMemberMayReadInItsGroup() {
-    String two = "consume:orders@billing-* consume:other@shop-*";
+  void patternMatchesOnlyTopicsThatMemberMayReadInItsGroup() {
+    String twoGrants = "consume:orders@billing-* consume:other@shop-*";
 
-    assertThat(assignedByPattern("billing-1", two)).hasSize(1);
-    assertThat(assignedByPattern("shop-4", two)).isEmpty();
+    assertThat(assignedByPattern("billing-1", twoGrants)).hasSize(1);
+    assertThat(assignedByPattern("shop-4", twoGrants)).isEmpty();
   }
 
-  private static List<?> assignedByPattern(String group, String rights) {
-    var request = joining(group).setSubscribedTopicRegex("(^ord.*)");
-    var answer =
+  private static List<?> assignedByPattern(String group, String permissions) {
+    var request = joinHeartbeat(group).setSubscribedTopicRegex("(^ord.*)");
+    var response =
         (ConsumerGroupHeartbeatResponseData)
-            answer(Row.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, request), rights).data();
-    assertThat(Errors.forCode(answer.errorCode())).isEqualTo(Errors.NONE);
-    return answer.assignment().topicPartitions();
+            send(ApiCase.ofGroup(ApiKeys.CONSUMER_GROUP_HEARTBEAT, 1, request), permissions).data();
+    assertThat(Errors.forCode(response.errorCode())).isEqualTo(Errors.NONE);
+    return response.assignment().topicPartitions();
   }
 
-  private static ConsumerGroupHeartbeatRequestData joining(String group, String... topics) {
+  private static ConsumerGroupHeartbeatRequestData joinHeartbeat(String group, String... topics) {
     return new ConsumerGroupHeartbeatRequestData()
         .setGroupId(group)
         .setMemberId("m")
@@ -509,7 +521,7 @@ class ApiRightsTest {
         .setTopicPartitions(List.of());
   }
 
-  private static JoinGroupRequestData classicJoining(String group, String topic) {
+  private static JoinGroupRequestData classicJoin(String group, String topic) {
     var subscription = new ConsumerProtocolSubscription().setTopics(List.of(topic));
     var protocols = new JoinGroupRequestData.JoinGroupRequestProtocolCollection();
     protocols.add(
@@ -524,25 +536,25 @@ class ApiRightsTest {
         .setProtocols(protocols);
   }
 
-  /** Returns the group's commit in the topic's first partition. */
-  private static OffsetFetchResponseData.OffsetFetchResponsePartition committed(
-      String group, String rights) {
+  /** Returns the group's committed offset for partition 0 of the topic. */
+  private static OffsetFetchResponseData.OffsetFetchResponsePartition fetchOffset(
+      String group, String permissions) {
     var topic = new OffsetFetchRequestData.OffsetFetchRequestTopic().setName(TOPIC);
     var fetch =
         new OffsetFetchRequestData()
             .setGroupId(group)
             .setTopics(List.of(topic.setPartitionIndexes(List.of(0))));
-    var answer =
+    var response =
         (OffsetFetchResponseData)
-            answer(Row.ofGroup(ApiKeys.OFFSET_FETCH, 7, fetch), rights).data();
-    return answer.topics().getFirst().partitions().getFirst();
+            send(ApiCase.ofGroup(ApiKeys.OFFSET_FETCH, 7, fetch), permissions).data();
+    return response.topics().getFirst().partitions().getFirst();
   }
 
   @Test
-  void theTestKnowsEveryApi() {
-    assertThat(rows().stream().map(Row::key))
+  void casesCoverEveryApiThatRequiresPermission() {
+    assertThat(allCases().stream().map(ApiCase::key))
         .containsExactlyInAnyOrderElementsOf(
-            ApiTable.ofThisServer(AutoTopicCreation.createsNothing()).all().stream()
+            ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
                 .<ApiKeys>map(Api::key)
                 .filter(key -> ApiPermission.of(key).action().isPresent())
                 .toList());

@@ -33,16 +33,19 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
-/** A cluster of three brokers, each with a port for Kafka's clients. */
-final class ServedGroups implements AutoCloseable {
+/**
+ * An in-process cluster of three brokers with Kafka listeners, for tests of consumer and share
+ * groups.
+ */
+final class GroupClusterFixture implements AutoCloseable {
   private static final int BROKERS = 3;
 
   private final Deployment deployment;
   private final KafkaServer server;
   private final BrokerPorts ports;
-  final Services uses;
+  final Services services;
 
-  ServedGroups(Path directory) throws IOException {
+  GroupClusterFixture(Path directory) throws IOException {
     deployment =
         Deployment.open(
             new Deployment.Config(
@@ -57,11 +60,12 @@ final class ServedGroups implements AutoCloseable {
                     50,
                     Duration.ofMillis(50),
                     Duration.ofMillis(50))));
-    uses = Services.of(deployment, InstantSource.system());
-    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), uses);
+    services = Services.of(deployment, InstantSource.system());
+    server = KafkaServer.start(new KafkaServer.Config("127.0.0.1", "http://127.0.0.1:1"), services);
     ports = BrokerPorts.start(deployment, server::listen);
-    value(
-        uses.clusters()
+    unwrap(
+        services
+            .clusters()
             .create(
                 new Clusters.NewCluster(
                     "c1",
@@ -76,11 +80,11 @@ final class ServedGroups implements AutoCloseable {
     return deployment.clusters().getFirst();
   }
 
-  /** Returns the addresses that clients begin with. */
-  String addresses() {
+  /** Returns the value for {@code bootstrap.servers}. */
+  String bootstrapServers() {
     return cluster().endpoints().stream()
         .filter(broker -> broker.port().isPresent())
-        .map(ServedGroups::address)
+        .map(GroupClusterFixture::address)
         .collect(Collectors.joining(","));
   }
 
@@ -89,8 +93,9 @@ final class ServedGroups implements AutoCloseable {
   }
 
   void createTopic(String name, int partitions) {
-    value(
-        uses.topics()
+    unwrap(
+        services
+            .topics()
             .create(
                 new Topics.TopicRequest(
                     Optional.empty(),
@@ -105,21 +110,28 @@ final class ServedGroups implements AutoCloseable {
                     Optional.empty())));
   }
 
-  /** Appends events with these values to one partition. */
+  /**
+   * Appends {@code count} events to a partition. Their values are consecutive integers starting at
+   * {@code first}.
+   */
   void publish(String topic, int partition, int first, int count) {
     List<Event> events = new ArrayList<>();
     for (int i = first; i < first + count; i++) {
       ByteBuffer value = ByteBuffer.wrap(Integer.toString(i).getBytes(StandardCharsets.UTF_8));
       events.add(new Event(partition, null, value, List.of(), Event.NO_TIMESTAMP));
     }
-    value(
-        uses.produceEvents(Permissions.ALL)
+    unwrap(
+        services
+            .produceEvents(Permissions.ALL)
             .produce(
                 new ProduceRequest(
                     Optional.empty(), topic, events, Duration.ofSeconds(30), Optional.empty())));
   }
 
-  /** Crashes the broker that coordinates the group, and starts it again. */
+  /**
+   * Crashes and restarts the group's coordinator broker. Does nothing if there is currently no
+   * leader.
+   */
   void crashCoordinator(String group) {
     Optional<Leadership> leader =
         cluster()
@@ -128,15 +140,16 @@ final class ServedGroups implements AutoCloseable {
             .leadership();
     if (leader.isPresent()) {
       int broker = leader.get().brokerId();
-      value(uses.clusters().stopBroker("c1", broker, StopMode.CRASH));
-      value(uses.clusters().startBroker("c1", broker));
+      unwrap(services.clusters().stopBroker("c1", broker, StopMode.CRASH));
+      unwrap(services.clusters().startBroker("c1", broker));
     }
   }
 
-  static <T> T value(ServiceResult<T> answer) {
-    return switch (answer) {
+  static <T> T unwrap(ServiceResult<T> result) {
+    return switch (result) {
       case ServiceResult.Ok<T>(T value) -> value;
-      case ServiceResult.Rejected<T> refused -> throw new AssertionError("refused: " + refused);
+      case ServiceResult.Rejected<T> failure ->
+          throw new AssertionError("request failed: " + failure);
     };
   }
 
@@ -145,7 +158,7 @@ final class ServedGroups implements AutoCloseable {
     deployment.endLongPolls();
     ports.close();
     server.close();
-    uses.close();
+    services.close();
     deployment.close();
   }
 }

@@ -39,20 +39,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-class SettingsTest {
-  private static final byte TOPIC = 2;
-  private static final byte BROKER = 4;
+class TopicConfigApisTest {
+  private static final byte TOPIC_RESOURCE = 2;
+  private static final byte BROKER_RESOURCE = 4;
 
   private static final int SET = 0;
   private static final int DELETE = 1;
   private static final int APPEND = 2;
   private static final int SUBTRACT = 3;
 
-  private static AskedCluster cluster;
+  private static AdminApiFixture cluster;
 
   @BeforeAll
   static void open(@TempDir Path directory) throws IOException {
-    cluster = new AskedCluster(directory);
+    cluster = new AdminApiFixture(directory);
   }
 
   @AfterAll
@@ -69,8 +69,8 @@ class SettingsTest {
     }
     var request = new CreateTopicsRequestData().setTimeoutMs(30_000);
     request.topics().add(topic);
-    var made = cluster.ask(7, request, CreateTopicsResponseData.class).topics().find(name);
-    assertThat(made.errorMessage()).isNull();
+    var result = cluster.send(7, request, CreateTopicsResponseData.class).topics().find(name);
+    assertThat(result.errorMessage()).isNull();
   }
 
   private static TopicConfig config(String topic) {
@@ -89,7 +89,7 @@ class SettingsTest {
                         .setResourceType((byte) type)
                         .setResourceName(name)
                         .setConfigurationKeys(keys)));
-    return cluster.ask(version, request, DescribeConfigsResponseData.class).results().getFirst();
+    return cluster.send(version, request, DescribeConfigsResponseData.class).results().getFirst();
   }
 
   private static Map<String, String> values(DescribeConfigsResult result) {
@@ -99,8 +99,13 @@ class SettingsTest {
                 DescribeConfigsResourceResult::name, DescribeConfigsResourceResult::value));
   }
 
-  private static Errors change(String topic, boolean isTrial, Object... changes) {
-    var resource = new AlterConfigsResource().setResourceType(TOPIC).setResourceName(topic);
+  /**
+   * Sends IncrementalAlterConfigs. {@code changes} holds triples of operation, config name and
+   * value.
+   */
+  private static Errors alter(String topic, boolean validateOnly, Object... changes) {
+    var resource =
+        new AlterConfigsResource().setResourceType(TOPIC_RESOURCE).setResourceName(topic);
     for (int i = 0; i < changes.length; i += 3) {
       resource
           .configs()
@@ -110,17 +115,17 @@ class SettingsTest {
                   .setName((String) changes[i + 1])
                   .setValue((String) changes[i + 2]));
     }
-    var request = new IncrementalAlterConfigsRequestData().setValidateOnly(isTrial);
+    var request = new IncrementalAlterConfigsRequestData().setValidateOnly(validateOnly);
     request.resources().add(resource);
-    var first = cluster.ask(0, request, IncrementalAlterConfigsResponseData.class);
-    return Errors.forCode(first.responses().getFirst().errorCode());
+    var response = cluster.send(0, request, IncrementalAlterConfigsResponseData.class);
+    return Errors.forCode(response.responses().getFirst().errorCode());
   }
 
   @Test
-  void everyVersionShowsWhatWasChosenAndWhatIsUsual() {
+  void everyVersionDescribesOverridesAndDefaults() {
     createTopic("shown", "compression.type=lz4", "retention.ms=9223372036854775807");
     for (int version = 1; version <= 4; version++) {
-      DescribeConfigsResult result = describe(version, TOPIC, "shown", null);
+      DescribeConfigsResult result = describe(version, TOPIC_RESOURCE, "shown", null);
 
       assertThat(result.errorMessage()).isNull();
       assertThat(values(result))
@@ -130,82 +135,87 @@ class SettingsTest {
           .containsEntry("max.message.bytes", "1048576")
           .containsEntry("min.insync.replicas", "2");
       assertThat(result.configs())
-          .filteredOn(each -> each.configSource() == SettingValue.CHOSEN)
+          .filteredOn(entry -> entry.configSource() == SettingValue.DYNAMIC_TOPIC_CONFIG)
           .extracting(DescribeConfigsResourceResult::name)
           .containsExactly("compression.type", "retention.ms");
       assertThat(result.configs().get(1).synonyms())
-          .extracting(each -> each.value())
+          .extracting(entry -> entry.value())
           .containsExactly("lz4", "gzip");
     }
   }
 
   @Test
-  void onlyTheNamedSettingsAreShown() {
+  void describesOnlyRequestedConfigs() {
     createTopic("few");
 
-    DescribeConfigsResult result = describe(4, TOPIC, "few", List.of("segment.bytes", "colour"));
+    DescribeConfigsResult result =
+        describe(4, TOPIC_RESOURCE, "few", List.of("segment.bytes", "colour"));
 
     assertThat(values(result)).isEqualTo(Map.of("segment.bytes", "134217728"));
   }
 
   @Test
-  void aBrokerDescribesItselfOnly() {
-    assertThat(values(describe(4, BROKER, "1", null)))
+  void brokerDescribesOnlyItsOwnConfigs() {
+    assertThat(values(describe(4, BROKER_RESOURCE, "1", null)))
         .containsEntry("auto.create.topics.enable", "false")
         .containsEntry("default.replication.factor", "3");
-    assertThat(describe(1, BROKER, "2", null).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
-    assertThat(describe(1, BROKER, "", null).configs()).isEmpty();
-    assertThat(describe(1, TOPIC, "never-there", null).errorCode())
+    assertThat(describe(1, BROKER_RESOURCE, "2", null).errorCode())
+        .isEqualTo(Errors.INVALID_REQUEST.code());
+    assertThat(describe(1, BROKER_RESOURCE, "", null).configs()).isEmpty();
+    assertThat(describe(1, TOPIC_RESOURCE, "never-there", null).errorCode())
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
     assertThat(describe(1, 99, "", null).errorCode()).isEqualTo(Errors.INVALID_REQUEST.code());
   }
 
   @Test
-  void aChangeLeavesOtherSettingsAsTheyAre() {
+  void incrementalAlterLeavesOtherConfigsUnchanged() {
     createTopic("changed", "retention.bytes=5000", "compression.type=uncompressed");
 
     Errors error =
-        change("changed", false, SET, "retention.ms", "3600000", SET, "max.message.bytes", "99");
+        alter("changed", false, SET, "retention.ms", "3600000", SET, "max.message.bytes", "99");
 
     assertThat(error).isEqualTo(Errors.NONE);
     assertThat(config("changed"))
         .isEqualTo(new TopicConfig(1, 5000, 128 << 20, Compression.NONE, CleanupPolicy.DELETE, 99));
-    assertThat(change("changed", false, DELETE, "retention.bytes", null)).isEqualTo(Errors.NONE);
+    assertThat(alter("changed", false, DELETE, "retention.bytes", null)).isEqualTo(Errors.NONE);
     assertThat(config("changed").retentionBytes()).isEqualTo(-1);
   }
 
   @Test
-  void aTrialChangesNothing() {
+  void validateOnlyChangesNothing() {
     createTopic("tried");
 
-    assertThat(change("tried", true, SET, "retention.ms", "1000")).isEqualTo(Errors.NONE);
-    assertThat(change("tried", true, SET, "retention.ms", "-7")).isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(alter("tried", true, SET, "retention.ms", "1000")).isEqualTo(Errors.NONE);
+    assertThat(alter("tried", true, SET, "retention.ms", "-7")).isEqualTo(Errors.INVALID_CONFIG);
     assertThat(config("tried").retentionHours()).isEqualTo(168);
   }
 
   @Test
-  void whatCannotBeChangedIsRefused() {
+  void rejectsInvalidChanges() {
     createTopic("fixed", "cleanup.policy=compact");
     TopicConfig before = config("fixed");
 
-    assertThat(change("fixed", false, SUBTRACT, "retention.ms", "1"))
+    assertThat(alter("fixed", false, SUBTRACT, "retention.ms", "1"))
         .isEqualTo(Errors.INVALID_CONFIG);
-    assertThat(change("fixed", false, SET, "segment.bytes", "1")).isEqualTo(Errors.INVALID_CONFIG);
-    assertThat(change("fixed", false, SET, "min.insync.replicas", "3"))
+    assertThat(alter("fixed", false, SET, "segment.bytes", "1")).isEqualTo(Errors.INVALID_CONFIG);
+    assertThat(alter("fixed", false, SET, "min.insync.replicas", "3"))
         .isEqualTo(Errors.INVALID_CONFIG);
-    assertThat(change("fixed", false, SET, "retention.ms", null)).isEqualTo(Errors.INVALID_REQUEST);
-    assertThat(change("never-there", false, SET, "retention.ms", "1"))
+    assertThat(alter("fixed", false, SET, "retention.ms", null)).isEqualTo(Errors.INVALID_REQUEST);
+    assertThat(alter("never-there", false, SET, "retention.ms", "1"))
         .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION);
-    assertThat(change("__consumer_offsets", false, SET, "retention.ms", "1"))
+    assertThat(alter("__consumer_offsets", false, SET, "retention.ms", "1"))
         .isEqualTo(Errors.INVALID_TOPIC_EXCEPTION);
     assertThat(config("fixed")).isEqualTo(before);
 
-    // The same value again is no change.
-    assertThat(change("fixed", false, APPEND, "cleanup.policy", "compact")).isEqualTo(Errors.NONE);
-    assertThat(change("fixed", false, SET, "min.insync.replicas", "2")).isEqualTo(Errors.NONE);
+    // Setting the current value again is a no-op.
+    assertThat(alter("fixed", false, APPEND, "cleanup.policy", "compact")).isEqualTo(Errors.NONE);
+    assertThat(alter("fixed", false, SET, "min.insync.replicas", "2")).isEqualTo(Errors.NONE);
   }
 
-  /** A setting that promises more than is done here would lose what its topic was to keep. */
+  /**
+   * Accepting a compaction guarantee that is not implemented could lose data that the topic is
+   * meant to retain.
+   */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -213,44 +223,48 @@ class SettingsTest {
         "max.compaction.lag.ms=60000",
         "delete.retention.ms=86400001"
       })
-  void aPromiseThatIsNotKeptIsRefused(String setting) {
+  void rejectsUnsupportedCompactionGuarantee(String setting) {
     createTopic("kept-" + setting.substring(0, 3), "delete.retention.ms=1");
     String[] parts = setting.split("=", 2);
 
-    assertThat(change("kept-" + setting.substring(0, 3), false, SET, parts[0], parts[1]))
+    assertThat(alter("kept-" + setting.substring(0, 3), false, SET, parts[0], parts[1]))
         .isEqualTo(Errors.INVALID_CONFIG);
   }
 
-  /** Tools that copy topics set and delete all settings by name, those without an effect, too. */
+  /**
+   * Tools that copy topics set and delete every config by name, including those that have no effect
+   * in Ottla.
+   */
   @Test
-  void everySettingOfKafkasTopicsIsKnown() throws ReflectiveOperationException {
+  void recognizesEveryKafkaTopicConfig() throws ReflectiveOperationException {
     createTopic("copied");
     for (Field field : org.apache.kafka.common.config.TopicConfig.class.getFields()) {
       if (field.getName().endsWith("_CONFIG")) {
         String name = (String) field.get(null);
-        assertThat(change("copied", false, DELETE, name, null)).as(name).isEqualTo(Errors.NONE);
+        assertThat(alter("copied", false, DELETE, name, null)).as(name).isEqualTo(Errors.NONE);
       }
     }
   }
 
   /**
-   * MirrorMaker deletes each setting that its source has not chosen, also those of a newer Kafka.
+   * MirrorMaker deletes every config that the source topic does not override, including those of
+   * newer Kafka versions.
    */
   @Test
-  void anUnknownSettingIsDeletedAlreadyAndCannotBeSet() {
+  void unknownConfigCanBeDeletedButNotSet() {
     createTopic("mirrored");
 
     Errors error =
-        change("mirrored", false, DELETE, "no.such.setting", null, SET, "retention.ms", "3600000");
+        alter("mirrored", false, DELETE, "no.such.setting", null, SET, "retention.ms", "3600000");
 
     assertThat(error).isEqualTo(Errors.NONE);
     assertThat(config("mirrored").retentionHours()).isEqualTo(1);
-    assertThat(change("mirrored", false, SET, "no.such.setting", "1"))
+    assertThat(alter("mirrored", false, SET, "no.such.setting", "1"))
         .isEqualTo(Errors.INVALID_CONFIG);
   }
 
   @Test
-  void settingsOfOtherStoragesAreTakenOnCreation() {
+  void ignoresTieredStorageAndThrottleConfigsOnCreation() {
     createTopic(
         "exported",
         "local.retention.ms=1000",
@@ -264,17 +278,17 @@ class SettingsTest {
   }
 
   @Test
-  void aTopicBecomesCompactedAndGetsOtherSegments() {
+  void altersCleanupPolicyAndSegmentSize() {
     createTopic("state");
 
-    assertThat(change("state", false, SET, "cleanup.policy", "compact")).isEqualTo(Errors.NONE);
-    assertThat(change("state", false, APPEND, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
-    assertThat(change("state", false, SET, "segment.bytes", "1048576")).isEqualTo(Errors.NONE);
+    assertThat(alter("state", false, SET, "cleanup.policy", "compact")).isEqualTo(Errors.NONE);
+    assertThat(alter("state", false, APPEND, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
+    assertThat(alter("state", false, SET, "segment.bytes", "1048576")).isEqualTo(Errors.NONE);
 
     assertThat(config("state").cleanupPolicy()).isEqualTo(CleanupPolicy.COMPACT_AND_DELETE);
     assertThat(config("state").segmentBytes()).isEqualTo(1_048_576);
-    assertThat(describe(4, TOPIC, "state", null).configs())
-        .filteredOn(each -> !each.readOnly())
+    assertThat(describe(4, TOPIC_RESOURCE, "state", null).configs())
+        .filteredOn(entry -> !entry.readOnly())
         .extracting(DescribeConfigsResourceResult::name)
         .containsExactly(
             "cleanup.policy",
@@ -287,49 +301,49 @@ class SettingsTest {
   }
 
   @Test
-  void allReplicasGiveEventsTheSameTimeOfAppendingWhileTheTopicAsksForIt() {
+  void allReplicasStoreSameLogAppendTimeWhileItIsEnabled() {
     createTopic("timed", "message.timestamp.type=LogAppendTime");
-    long beforeMs = cluster.guardedMs();
+    long beforeMs = cluster.clusterTimeMs();
 
     cluster.append("timed", 0, 2);
-    assertThat(values(describe(4, TOPIC, "timed", null)))
+    assertThat(values(describe(4, TOPIC_RESOURCE, "timed", null)))
         .containsEntry("message.timestamp.type", "LogAppendTime");
-    assertThat(change("timed", false, DELETE, "message.timestamp.type", null))
+    assertThat(alter("timed", false, DELETE, "message.timestamp.type", null))
         .isEqualTo(Errors.NONE);
     cluster.append("timed", 0, 1);
 
-    List<ByteBuffer> replicas = cluster.bytesOfReplicas("timed", 3);
+    List<ByteBuffer> replicas = cluster.readReplicas("timed", 3);
     assertThat(replicas).hasSize(3).containsOnly(replicas.getFirst());
-    List<Long> times = new ArrayList<>();
+    List<Long> timestamps = new ArrayList<>();
     List<TimestampType> types = new ArrayList<>();
     for (var batch : MemoryRecords.readableRecords(replicas.getFirst()).batches()) {
       batch.ensureValid();
       types.add(batch.timestampType());
-      batch.forEach(record -> times.add(record.timestamp()));
+      batch.forEach(record -> timestamps.add(record.timestamp()));
     }
     assertThat(types).containsExactly(TimestampType.LOG_APPEND_TIME, TimestampType.CREATE_TIME);
-    assertThat(times.getFirst()).isBetween(beforeMs, cluster.guardedMs());
-    assertThat(times).containsExactly(times.getFirst(), times.getFirst(), 1L);
+    assertThat(timestamps.getFirst()).isBetween(beforeMs, cluster.clusterTimeMs());
+    assertThat(timestamps).containsExactly(timestamps.getFirst(), timestamps.getFirst(), 1L);
   }
 
   @Test
-  void aCompactedTopicIsCompactedNoMore() {
+  void compactionCanBeDisabled() {
     createTopic("table", "cleanup.policy=compact");
 
-    assertThat(change("table", false, SET, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
+    assertThat(alter("table", false, SET, "cleanup.policy", "delete")).isEqualTo(Errors.NONE);
 
     assertThat(config("table").cleanupPolicy()).isEqualTo(CleanupPolicy.DELETE);
-    cluster.append("table", 0, 1); // without a key
+    cluster.append("table", 0, 1); // an event without a key is now accepted
   }
 
   @Test
-  void everyVersionReplacesAllSettings() {
+  void everyAlterConfigsVersionReplacesAllConfigs() {
     createTopic("replaced", "segment.bytes=1048576");
     for (int version = 0; version <= 2; version++) {
-      change("replaced", false, SET, "retention.bytes", "77");
+      alter("replaced", false, SET, "retention.bytes", "77");
       var resource =
           new AlterConfigsRequestData.AlterConfigsResource()
-              .setResourceType(TOPIC)
+              .setResourceType(TOPIC_RESOURCE)
               .setResourceName("replaced");
       resource
           .configs()
@@ -343,36 +357,41 @@ class SettingsTest {
           .resources()
           .add(
               new AlterConfigsRequestData.AlterConfigsResource()
-                  .setResourceType(BROKER)
+                  .setResourceType(BROKER_RESOURCE)
                   .setResourceName("1"));
 
-      var answer = cluster.ask(version, request, AlterConfigsResponseData.class);
+      var response = cluster.send(version, request, AlterConfigsResponseData.class);
 
-      assertThat(answer.responses())
-          .extracting(each -> Errors.forCode(each.errorCode()))
+      assertThat(response.responses())
+          .extracting(entry -> Errors.forCode(entry.errorCode()))
           .containsExactly(Errors.NONE, Errors.INVALID_CONFIG);
       assertThat(config("replaced")).isEqualTo(TopicConfig.defaults(1));
     }
   }
 
   @Test
-  void settingsOfOtherPeoplesTopicsAreNotShown() {
+  void describeConfigsRequiresPermission() {
     createTopic("secret");
     var request =
         new DescribeConfigsRequestData()
             .setResources(
                 List.of(
-                    new DescribeConfigsResource().setResourceType(TOPIC).setResourceName("secret"),
-                    new DescribeConfigsResource().setResourceType(BROKER).setResourceName("1")));
+                    new DescribeConfigsResource()
+                        .setResourceType(TOPIC_RESOURCE)
+                        .setResourceName("secret"),
+                    new DescribeConfigsResource()
+                        .setResourceType(BROKER_RESOURCE)
+                        .setResourceName("1")));
 
-    var answer =
-        cluster.ask(
+    var response =
+        cluster.send(
             1, request, DescribeConfigsResponseData.class, 1, Permissions.parse("consume:open"));
-    var none = cluster.ask(1, request, DescribeConfigsResponseData.class, 1, Permissions.NONE);
+    var unauthorized =
+        cluster.send(1, request, DescribeConfigsResponseData.class, 1, Permissions.NONE);
 
-    assertThat(answer.results().getFirst().errorCode())
+    assertThat(response.results().getFirst().errorCode())
         .isEqualTo(Errors.TOPIC_AUTHORIZATION_FAILED.code());
-    assertThat(none.results().get(1).errorCode())
+    assertThat(unauthorized.results().get(1).errorCode())
         .isEqualTo(Errors.CLUSTER_AUTHORIZATION_FAILED.code());
   }
 }

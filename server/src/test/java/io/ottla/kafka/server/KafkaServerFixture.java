@@ -1,0 +1,109 @@
+package io.ottla.kafka.server;
+
+import io.ottla.kafka.handler.cluster.AutoTopicCreation;
+import io.ottla.kafka.request.Api;
+import io.ottla.kafka.request.Handler;
+import io.ottla.kafka.request.Response;
+import io.ottla.platform.memory.MemoryPool;
+import io.ottla.security.authentication.AuthenticatorChain;
+import io.ottla.security.tls.TlsIdentity;
+import java.io.IOException;
+import java.util.List;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ArrayBlockingQueue;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.common.requests.AbstractResponse;
+
+/** A Kafka server that runs test-supplied handlers without a cluster. */
+final class KafkaServerFixture implements AutoCloseable {
+  static final String HTTP_URL = "http://127.0.0.1:8080";
+
+  /** The APIs that every {@link ApiTable} adds implicitly. */
+  private static final Set<ApiKeys> BUILT_IN_APIS =
+      Set.of(ApiKeys.API_VERSIONS, ApiKeys.SASL_HANDSHAKE, ApiKeys.SASL_AUTHENTICATE);
+
+  final MemoryPool memory = new MemoryPool(64 << 20);
+
+  /** The first 100 audit log entries. */
+  final Queue<Audit.Entry> auditEntries = new ArrayBlockingQueue<>(100);
+
+  private final KafkaServer server;
+
+  KafkaServerFixture(List<Api<?>> apis) {
+    this(apis, KafkaServer.Timeouts.DEFAULT);
+  }
+
+  KafkaServerFixture(List<Api<?>> apis, KafkaServer.Timeouts timeouts) {
+    this(apis, timeouts, AuthenticatorChain.OPEN, Optional.empty());
+  }
+
+  KafkaServerFixture(
+      List<Api<?>> apis,
+      KafkaServer.Timeouts timeouts,
+      AuthenticatorChain authenticators,
+      Optional<TlsIdentity> tls) {
+    server =
+        KafkaServer.start(
+            new KafkaServer.Config(
+                "127.0.0.1",
+                HTTP_URL,
+                authenticators,
+                tls,
+                20_000,
+                memory,
+                timeouts,
+                auditEntries::offer),
+            null,
+            ApiTable.of(apis));
+  }
+
+  /**
+   * Returns all supported APIs except the built-in ones, with handlers that return an empty
+   * response.
+   */
+  static List<Api<?>> stubApis() {
+    return ApiTable.standard(AutoTopicCreation.disabled()).all().stream()
+        .filter(api -> !BUILT_IN_APIS.contains(api.key()))
+        .<Api<?>>map(KafkaServerFixture::withEmptyResponses)
+        .toList();
+  }
+
+  private static Api<?> withEmptyResponses(Api<?> api) {
+    Handler<ApiMessage> handler =
+        call -> {
+          ApiMessage empty = api.key().messageType.newResponse();
+          var bytes = MessageUtil.toByteBufferAccessor(empty, call.version());
+          return new Response.Ready(
+              AbstractResponse.parseResponse(api.key(), bytes, call.version()));
+        };
+    return Api.of(api.key(), api.minVersion(), api.maxVersion(), api.maxFrameBytes(), handler);
+  }
+
+  KafkaServer server() {
+    return server;
+  }
+
+  /** Starts a listener on an ephemeral port. */
+  KafkaListener listen() throws IOException {
+    return server.listen(null, 0);
+  }
+
+  /**
+   * Feeds the chunks to an in-memory connection, runs it until it closes, and returns all response
+   * bytes.
+   */
+  byte[] exchange(byte[]... chunks) {
+    InMemoryTransportLayer transport = new InMemoryTransportLayer(chunks);
+    new KafkaConnection(transport, null, server.context()).run();
+    return transport.writtenBytes();
+  }
+
+  @Override
+  public void close() {
+    server.close();
+  }
+}
