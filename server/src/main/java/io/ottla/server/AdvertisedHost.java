@@ -7,50 +7,51 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Chooses the host to which Kafka's clients are sent. After their first request, they connect to
- * that host and compare it with the certificate. Immutable.
+ * Chooses the host to advertise to Kafka clients. After bootstrapping, clients connect to that host
+ * and verify it against the server's certificate. Immutable.
  *
- * @param listening the address on which the server listens
- * @param peer the host at which other nodes reach this one; empty on a single server
- * @param certified the names of the server's certificate; empty without TLS
+ * @param bindHost the address on which the server listens
+ * @param peerHost the host at which other nodes reach this one; empty in a single-node deployment
+ * @param certificateNames the names in the server's certificate; empty without TLS
  */
-record AdvertisedHost(String listening, Optional<String> peer, Optional<HostNames> certified) {
+record AdvertisedHost(
+    String bindHost, Optional<String> peerHost, Optional<HostNames> certificateNames) {
 
-  /** Returns the host for a server without the setting {@code kafka_advertised}. */
+  /** Returns the host to advertise if {@code kafka_advertised} is not set. */
   String choose() throws IOException {
-    boolean listensOnAll = InetAddress.getByName(listening).isAnyLocalAddress();
-    if (peer.isPresent()) {
+    boolean isWildcardBind = InetAddress.getByName(bindHost).isAnyLocalAddress();
+    if (peerHost.isPresent()) {
       // Nodes may share a certificate, so its first name may be that of another node.
-      return listensOnAll ? peer.get() : listening;
+      return isWildcardBind ? peerHost.get() : bindHost;
     }
     List<String> names =
-        certified.map(HostNames::all).orElse(List.of()).stream()
+        certificateNames.map(HostNames::all).orElse(List.of()).stream()
             .filter(name -> !name.startsWith("*"))
             .toList();
-    Optional<String> first =
+    Optional<String> preferredName =
         names.stream()
-            .filter(name -> HostNames.isLoopback(name) == HostNames.isLoopback(listening))
+            .filter(name -> HostNames.isLoopback(name) == HostNames.isLoopback(bindHost))
             .findFirst();
-    if (!listensOnAll) {
-      return isCovered(listening) ? listening : first.orElse(listening);
+    if (!isWildcardBind) {
+      return isCovered(bindHost) ? bindHost : preferredName.orElse(bindHost);
     }
     return names.isEmpty()
         ? HostNames.localAddresses().stream().findFirst().orElse("127.0.0.1")
-        : first.orElse(names.getFirst());
+        : preferredName.orElse(names.getFirst());
   }
 
-  /** Returns a warning if the certificate does not cover a host to which clients are sent. */
-  Optional<String> warning(String host) {
+  /** Returns a warning if the certificate is not valid for the advertised host. */
+  Optional<String> certificateWarning(String host) {
     return isCovered(host)
         ? Optional.empty()
         : Optional.of(
-            ("Kafka's clients will fail the TLS handshake: they are sent to %s, but the certificate"
-                    + " covers only %s. Set kafka_advertised to a name that it covers, or make a"
-                    + " certificate with --host %1$s")
-                .formatted(host, certified.orElseThrow().all()));
+            ("Kafka clients will fail the TLS handshake: the advertised host is %s, but the"
+                    + " certificate covers only %s. Set kafka_advertised to a name that it"
+                    + " covers, or create a certificate with --host %1$s")
+                .formatted(host, certificateNames.orElseThrow().all()));
   }
 
   private boolean isCovered(String host) {
-    return certified.map(names -> names.covers(host)).orElse(true);
+    return certificateNames.map(names -> names.covers(host)).orElse(true);
   }
 }

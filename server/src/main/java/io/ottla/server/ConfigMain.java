@@ -16,8 +16,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * The program {@code ./ottla config}, which takes the options of {@code ./ottla serve}. Exit codes:
- * 0 if a server could use the settings, otherwise 2.
+ * Entry point of {@code ./ottla config}, which accepts the same options as {@code ./ottla serve}.
+ * Exits with 0 if the configuration is valid, and with 2 otherwise.
  */
 @Command(
     name = "./ottla config",
@@ -28,7 +28,7 @@ import picocli.CommandLine.Spec;
     description = {
       "Prints the settings that ./ottla serve would use with these options, as a configuration"
           + " file.",
-      "A comment behind each setting says where its value comes from."
+      "A comment after each setting shows the source of its value."
     },
     modelTransformer = SettingFlags.Transformer.class)
 public final class ConfigMain implements Callable<Integer> {
@@ -41,11 +41,11 @@ public final class ConfigMain implements Callable<Integer> {
     System.exit(SettingFlags.commandLine(new ConfigMain()).execute(arguments));
   }
 
-  /** Reads the tokens and certificates as a server does, whose warnings are printed, too. */
+  /** Loads the tokens and certificates as the server would, and logs the same warnings. */
   private static void checkFiles(Configuration configuration) throws IOException {
     ((Logger) LoggerFactory.getLogger("io.ottla")).setLevel(Level.WARN);
     SecuritySetup.open(configuration).close();
-    var _ = NodeJoin.identity(configuration);
+    var _ = NodeJoin.loadPeerTls(configuration);
   }
 
   @Override
@@ -55,7 +55,7 @@ public final class ConfigMain implements Callable<Integer> {
           Configuration.read(spec.commandLine().getParseResult(), System.getenv());
       checkFiles(configuration);
       PrintWriter out = spec.commandLine().getOut();
-      configuration.lines().forEach(out::println);
+      configuration.toYamlLines().forEach(out::println);
       return CommandLine.ExitCode.OK;
     } catch (InvalidConfigurationException e) {
       return e.report(spec.commandLine().getErr());

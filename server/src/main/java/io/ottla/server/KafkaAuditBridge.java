@@ -10,37 +10,40 @@ import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Brings what Kafka's clients do into the audit log and the metrics of HTTP. Stateless. */
+/**
+ * Adapts the Kafka server's audit events and counters to the HTTP server's audit log and metrics.
+ * Stateless.
+ */
 final class KafkaAuditBridge {
   private static final String PROTOCOL = "KAFKA";
   private static final String UNKNOWN = "-";
-  private static final int DONE = 200;
-  private static final int FAILED = 400;
-  private static final int DENIED = 403;
+  private static final int STATUS_OK = 200;
+  private static final int STATUS_BAD_REQUEST = 400;
+  private static final int STATUS_FORBIDDEN = 403;
 
   private KafkaAuditBridge() {}
 
-  /** Returns an entry of the audit log, with the status that HTTP would have. */
-  static AuditEntry entry(Audit.Entry noted) {
-    boolean isDenied = noted.outcome() == Audit.Outcome.DENIED;
+  /** Converts a Kafka audit event to an audit log entry with the equivalent HTTP status. */
+  static AuditEntry toAuditEntry(Audit.Entry event) {
+    boolean isDenied = event.outcome() == Audit.Outcome.DENIED;
     return new AuditEntry(
         Instant.now().truncatedTo(ChronoUnit.MILLIS),
         isDenied ? AuditEntry.AuditKind.DENIED : AuditEntry.AuditKind.CHANGED,
-        noted.principal().map(Principal::name).orElse(UNKNOWN),
-        noted.principal().map(Principal::credentialId).orElse(UNKNOWN),
-        noted.clientAddress().getHostAddress(),
+        event.principal().map(Principal::name).orElse(UNKNOWN),
+        event.principal().map(Principal::credentialId).orElse(UNKNOWN),
+        event.clientAddress().getHostAddress(),
         PROTOCOL,
-        noted.api(),
-        noted.fields(),
-        switch (noted.outcome()) {
-          case DONE -> DONE;
-          case FAILED -> FAILED;
-          case DENIED -> DENIED;
+        event.api(),
+        event.fields(),
+        switch (event.outcome()) {
+          case DONE -> STATUS_OK;
+          case FAILED -> STATUS_BAD_REQUEST;
+          case DENIED -> STATUS_FORBIDDEN;
         });
   }
 
-  /** Returns the counts of a server at this moment. */
-  static KafkaStats numbers(KafkaServer server) {
+  /** Returns the current statistics of the Kafka server. */
+  static KafkaStats stats(KafkaServer server) {
     return new KafkaStats(
         server.openConnections(),
         server.counts().rejectedConnections(),

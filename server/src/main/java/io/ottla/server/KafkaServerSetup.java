@@ -25,113 +25,118 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The part of a server that Kafka's clients see, as the configuration wants it. One owner.
+ * Configures and runs the Kafka protocol server and its listeners. Not thread-safe.
  *
- * <p>The library with Kafka's messages takes a moment to load. So it is not used before the first
+ * <p>The Kafka message classes are slow to load, so the server is created lazily when the first
  * port is opened.
  */
 final class KafkaServerSetup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(KafkaServerSetup.class);
 
   private final Deployment deployment;
-  private final Supplier<KafkaServer> starter;
+  private final Supplier<KafkaServer> serverFactory;
   private final BrokerPorts ports;
 
-  /** The server; null before the first port. */
+  /** The Kafka server; null until the first port is opened. */
   private volatile @Nullable KafkaServer server;
 
-  private KafkaServerSetup(Deployment deployment, Supplier<KafkaServer> starter) {
+  private KafkaServerSetup(Deployment deployment, Supplier<KafkaServer> serverFactory) {
     this.deployment = deployment;
-    this.starter = starter;
+    this.serverFactory = serverFactory;
     this.ports = BrokerPorts.start(deployment, this::listen);
   }
 
-  /** Opens a port. Only one thread calls at a time. */
-  private KafkaListener listen(ListenerBroker seat, int port) throws IOException {
-    KafkaServer now = server;
-    if (now == null) {
-      now = starter.get();
-      server = now;
+  /** Opens a listener for a broker. Never called concurrently. */
+  private KafkaListener listen(ListenerBroker broker, int port) throws IOException {
+    KafkaServer current = server;
+    if (current == null) {
+      current = serverFactory.get();
+      server = current;
     }
-    return now.listen(seat, port);
+    return current.listen(broker, port);
   }
 
-  /** Opens the ports of all brokers that run. Others follow as they start. */
+  /**
+   * Opens the ports of all running brokers. The ports of other brokers are opened when they start.
+   */
   static KafkaServerSetup start(
       KafkaServer.Config config,
       HttpServer http,
       Deployment deployment,
-      Services useCases,
-      boolean createsTopics) {
+      Services services,
+      boolean autoCreateTopics) {
     return new KafkaServerSetup(
         deployment,
         () -> {
-          KafkaServer server = KafkaServer.start(config, useCases, createsTopics);
-          http.registerKafkaStats(() -> KafkaAuditBridge.numbers(server));
+          KafkaServer server = KafkaServer.start(config, services, autoCreateTopics);
+          http.registerKafkaStats(() -> KafkaAuditBridge.stats(server));
           return server;
         });
   }
 
   /**
-   * Returns the settings of a server beside this one for HTTP, with the same protection. Requests
-   * of both share their memory.
+   * Returns the configuration of a Kafka server that shares authentication, TLS, request memory and
+   * the audit log with the HTTP server.
    */
   static KafkaServer.Config config(
-      String host, HttpServer http, SecuritySetup protection, int connections) {
+      String host, HttpServer http, SecuritySetup securitySetup, int maxConnections) {
     return new KafkaServer.Config(
         host,
         http.url(),
-        protection.security().authenticators(),
-        protection.security().tls(),
-        connections,
+        securitySetup.security().authenticators(),
+        securitySetup.security().tls(),
+        maxConnections,
         http.requestPool(),
         KafkaServer.Timeouts.DEFAULT,
-        noted -> http.audit(KafkaAuditBridge.entry(noted)));
+        event -> http.audit(KafkaAuditBridge.toAuditEntry(event)));
   }
 
   /**
-   * Returns where the server listens for Kafka's clients, and where it sends them. Warns if they
-   * will not accept the certificate there.
+   * Returns the bind address and the advertised addresses for Kafka clients. Logs a warning if the
+   * certificate does not cover an advertised host.
    */
   static KafkaAddress address(Configuration configuration, Optional<TlsIdentity> tls)
       throws IOException {
     String host = configuration.get(Settings.HOST);
-    OptionalInt usualPort = configuration.get(Settings.KAFKA_PORT);
-    AdvertisedHost advertised =
+    OptionalInt defaultPort = configuration.get(Settings.KAFKA_PORT);
+    AdvertisedHost hostSelector =
         new AdvertisedHost(
             host,
             configuration
                 .find(Settings.PEER)
                 .map(peer -> NodeConfig.parseAddress(peer).getHostString()),
             tls.isPresent() ? Optional.of(tls.get().names()) : Optional.empty());
-    Optional<List<AdvertisedAddress>> set = configuration.find(Settings.KAFKA_ADVERTISED);
+    Optional<List<AdvertisedAddress>> configured = configuration.find(Settings.KAFKA_ADVERTISED);
     KafkaAddress address =
-        set.isPresent()
-            ? new KafkaAddress(host, set.get(), usualPort)
-            : new KafkaAddress(host, advertised.choose(), usualPort);
-    if (usualPort.isPresent()) {
-      for (String told :
+        configured.isPresent()
+            ? new KafkaAddress(host, configured.get(), defaultPort)
+            : new KafkaAddress(host, hostSelector.choose(), defaultPort);
+    if (defaultPort.isPresent()) {
+      for (String advertisedHost :
           address.advertised().stream().map(AdvertisedAddress::host).distinct().toList()) {
-        Optional<String> warning = advertised.warning(told);
+        Optional<String> warning = hostSelector.certificateWarning(advertisedHost);
         if (warning.isPresent()) {
           LOG.warn("{}", warning.get());
-        } else if (set.isEmpty() && !told.equals(host)) {
+        } else if (configured.isEmpty() && !advertisedHost.equals(host)) {
           LOG.info(
-              "Kafka's clients are told to connect to {}; kafka_advertised changes this", told);
+              "advertising host {} to Kafka clients; set kafka_advertised to override it",
+              advertisedHost);
         }
       }
     }
     return address;
   }
 
-  /** Returns where Kafka's clients find each cluster, for people. */
-  List<String> places() {
+  /**
+   * Returns a human-readable Kafka bootstrap address for each cluster that has a reachable broker.
+   */
+  List<String> describeEndpoints() {
     return deployment.onlineClusters().stream()
-        .flatMap(cluster -> place(cluster).stream())
+        .flatMap(cluster -> describeEndpoint(cluster).stream())
         .toList();
   }
 
-  private static Optional<String> place(Cluster cluster) {
+  private static Optional<String> describeEndpoint(Cluster cluster) {
     return cluster.endpoints().stream()
         .filter(BrokerEndpoint::isReachable)
         .map(BrokerEndpoint::address)
@@ -142,9 +147,9 @@ final class KafkaServerSetup implements AutoCloseable {
   @Override
   public void close() {
     ports.close();
-    KafkaServer now = server;
-    if (now != null) {
-      now.close();
+    KafkaServer current = server;
+    if (current != null) {
+      current.close();
     }
   }
 }

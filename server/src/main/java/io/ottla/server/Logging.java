@@ -31,32 +31,35 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.bridge.SLF4JBridgeHandler;
 
 /**
- * Sets up the log as the settings want it. Before that, {@code logback.xml} alone holds. Used once,
- * by the main thread.
+ * Applies the logging settings on top of the defaults in {@code logback.xml}. Used once, by the
+ * main thread.
  */
 final class Logging {
-  private static final String OURS = "io.ottla";
+  private static final String OTTLA_LOGGER = "io.ottla";
 
-  /** The value of a setting for a log that is not written. */
+  /** The setting value that disables a log. */
   private static final String OFF = "off";
 
-  /** The appender in {@code logback.xml} that cuts messages. */
-  private static final String BRIEF = "STDERR_WITHOUT_TRACES";
+  /** The appender in {@code logback.xml} that truncates messages and omits stack traces. */
+  private static final String BRIEF_APPENDER = "STDERR_WITHOUT_TRACES";
 
   private static final String ACCESS_PATTERN =
       "%d{yyyy-MM-dd'T'HH:mm:ss.SSS,UTC}Z %-5level %logger %kvp{NONE}%n";
 
   private static final String AUDIT_PATTERN = ACCESS_PATTERN.replace("%logger", "%logger %msg");
 
-  /** The lines of the access log that wait to be written; beyond them, lines are left out. */
-  private static final int MOST_WAITING_LINES = 8_192;
+  /** The maximum number of queued access log lines. Further lines are dropped. */
+  private static final int ACCESS_LOG_QUEUE_SIZE = 8_192;
 
-  private static final String FILE_SIZE = "100MB";
+  private static final String MAX_FILE_SIZE = "100MB";
 
-  /** The size that all files of the access log have together, and their age; logback needs both. */
-  private static final String ALL_FILES_SIZE = "1GB";
+  /**
+   * The limit on the total size of a log's files. Logback enforces it only if a maximum age is also
+   * set.
+   */
+  private static final String MAX_TOTAL_SIZE = "1GB";
 
-  private static final int MOST_DAYS = 365;
+  private static final int MAX_HISTORY_DAYS = 365;
 
   private final LoggerContext context = (LoggerContext) LoggerFactory.getILoggerFactory();
   private final Configuration configuration;
@@ -65,127 +68,138 @@ final class Logging {
     this.configuration = configuration;
   }
 
-  /** Sets up the log, and sends it the messages of {@code java.util.logging} of libraries. */
+  /** Configures logging, and redirects {@code java.util.logging} output of libraries to SLF4J. */
   static void install(Configuration configuration) throws InvalidConfigurationException {
     LogManager.getLogManager().reset();
     SLF4JBridgeHandler.install();
     Logging logging = new Logging(configuration);
-    logging.setLevels();
-    logging.setFormat();
-    logging.setAccessLog();
-    logging.setAuditLog();
+    logging.configureLevels();
+    logging.configureFormat();
+    logging.configureAccessLog();
+    logging.configureAuditLog();
   }
 
-  /** Writes what waits to be written. Nothing is logged afterwards. */
-  static void end() {
+  /** Flushes and stops all appenders. Nothing is logged afterwards. */
+  static void shutDown() {
     ((LoggerContext) LoggerFactory.getILoggerFactory()).stop();
   }
 
-  private void setLevels() {
-    Level level = level(configuration.get(Settings.LOG_LEVEL));
-    context.getLogger(OURS).setLevel(level);
-    // Libraries say little, and less if even less is wanted.
+  private void configureLevels() {
+    Level level = toLogbackLevel(configuration.get(Settings.LOG_LEVEL));
+    context.getLogger(OTTLA_LOGGER).setLevel(level);
+    // Libraries log at WARN, or at the configured level if that is less verbose.
     context
         .getLogger(Logger.ROOT_LOGGER_NAME)
         .setLevel(level.isGreaterOrEqual(Level.WARN) ? level : Level.WARN);
     configuration
         .find(Settings.LOG_LEVELS)
         .ifPresent(
-            levels -> levels.forEach((name, of) -> context.getLogger(name).setLevel(level(of))));
+            levels ->
+                levels.forEach(
+                    (name, loggerLevel) ->
+                        context.getLogger(name).setLevel(toLogbackLevel(loggerLevel))));
   }
 
-  private static Level level(LogLevel level) {
+  private static Level toLogbackLevel(LogLevel level) {
     return Level.toLevel(level.name());
   }
 
-  private void setFormat() {
+  private void configureFormat() {
     if (configuration.get(Settings.LOG_FORMAT) == LogFormat.JSON) {
       for (Logger logger : context.getLoggerList()) {
         Iterator<Appender<ILoggingEvent>> appenders = logger.iteratorForAppenders();
         while (appenders.hasNext()) {
           if (appenders.next() instanceof OutputStreamAppender<ILoggingEvent> appender) {
-            appender.setEncoder(json(appender.getName().equals(BRIEF)));
+            appender.setEncoder(jsonEncoder(appender.getName().equals(BRIEF_APPENDER)));
           }
         }
       }
     }
   }
 
-  private void setAccessLog() throws InvalidConfigurationException {
+  private void configureAccessLog() throws InvalidConfigurationException {
     if (configuration.get(Settings.LOG_ACCESS).equals(OFF)) {
       return;
     }
-    OutputStreamAppender<ILoggingEvent> lines = linesFor(Settings.LOG_ACCESS, ACCESS_PATTERN);
-    // A request never waits for the disk or the terminal of the log.
-    AsyncAppender queue = new AsyncAppender();
-    queue.setContext(context);
-    queue.setQueueSize(MOST_WAITING_LINES);
-    queue.setDiscardingThreshold(0);
-    queue.setNeverBlock(true);
-    queue.addAppender(lines);
-    queue.start();
-    write(AccessLog.LOGGER, queue);
-  }
-
-  /** Sets up the log of changes. A change waits until its line is written. */
-  private void setAuditLog() throws InvalidConfigurationException {
-    if (configuration.get(Settings.LOG_AUDIT).equals(OFF)) {
-      context.getLogger(AuditLog.LOGGER).setLevel(Level.OFF);
-    } else {
-      write(AuditLog.LOGGER, linesFor(Settings.LOG_AUDIT, AUDIT_PATTERN));
-    }
-  }
-
-  private void write(String logger, Appender<ILoggingEvent> to) {
-    Logger own = context.getLogger(logger);
-    own.setAdditive(false);
-    own.addAppender(to);
-    own.setLevel(Level.INFO);
-  }
-
-  /** Returns an appender to where the setting says: the log, or a file. */
-  private OutputStreamAppender<ILoggingEvent> linesFor(Setting<String> setting, String pattern)
-      throws InvalidConfigurationException {
-    String target = configuration.get(setting);
-    OutputStreamAppender<ILoggingEvent> lines = target.equals("log") ? console() : file(target);
-    lines.setContext(context);
-    lines.setEncoder(encoder(pattern));
-    lines.start();
-    if (!lines.isStarted()) {
-      throw configuration.refusal(setting, target + " cannot be written");
-    }
-    return lines;
-  }
-
-  private static OutputStreamAppender<ILoggingEvent> console() {
-    ConsoleAppender<ILoggingEvent> console = new ConsoleAppender<>();
-    console.setTarget("System.err");
-    return console;
-  }
-
-  /** Returns an appender to a file that is renamed each day, and when it is large. */
-  private OutputStreamAppender<ILoggingEvent> file(String name) {
-    RollingFileAppender<ILoggingEvent> file = new RollingFileAppender<>();
-    file.setContext(context);
-    file.setFile(name);
-    SizeAndTimeBasedRollingPolicy<ILoggingEvent> policy = new SizeAndTimeBasedRollingPolicy<>();
-    policy.setContext(context);
-    policy.setParent(file);
-    policy.setFileNamePattern(name + ".%d{yyyy-MM-dd}.%i");
-    policy.setMaxFileSize(FileSize.valueOf(FILE_SIZE));
-    policy.setTotalSizeCap(FileSize.valueOf(ALL_FILES_SIZE));
-    policy.setMaxHistory(MOST_DAYS);
-    policy.start();
-    file.setRollingPolicy(policy);
-    return file;
+    OutputStreamAppender<ILoggingEvent> appender =
+        createAppender(Settings.LOG_ACCESS, ACCESS_PATTERN);
+    // Requests must never block on writing the access log.
+    AsyncAppender asyncAppender = new AsyncAppender();
+    asyncAppender.setContext(context);
+    asyncAppender.setQueueSize(ACCESS_LOG_QUEUE_SIZE);
+    asyncAppender.setDiscardingThreshold(0);
+    asyncAppender.setNeverBlock(true);
+    asyncAppender.addAppender(appender);
+    asyncAppender.start();
+    attachAppender(AccessLog.LOGGER, asyncAppender);
   }
 
   /**
-   * Returns an encoder that writes a JSON object per line. Values that a message names are fields.
-   *
-   * @param isBrief whether long messages are cut, and the traces of errors are left out
+   * Configures the audit log. It is synchronous: an audited request blocks until its line is
+   * written.
    */
-  private LogstashEncoder json(boolean isBrief) {
+  private void configureAuditLog() throws InvalidConfigurationException {
+    if (configuration.get(Settings.LOG_AUDIT).equals(OFF)) {
+      context.getLogger(AuditLog.LOGGER).setLevel(Level.OFF);
+    } else {
+      attachAppender(AuditLog.LOGGER, createAppender(Settings.LOG_AUDIT, AUDIT_PATTERN));
+    }
+  }
+
+  private void attachAppender(String loggerName, Appender<ILoggingEvent> appender) {
+    Logger logger = context.getLogger(loggerName);
+    logger.setAdditive(false);
+    logger.addAppender(appender);
+    logger.setLevel(Level.INFO);
+  }
+
+  /**
+   * Creates and starts an appender for the destination in the setting: standard error or a file.
+   */
+  private OutputStreamAppender<ILoggingEvent> createAppender(
+      Setting<String> setting, String pattern) throws InvalidConfigurationException {
+    String target = configuration.get(setting);
+    OutputStreamAppender<ILoggingEvent> appender =
+        target.equals("log") ? consoleAppender() : fileAppender(target);
+    appender.setContext(context);
+    appender.setEncoder(encoder(pattern));
+    appender.start();
+    if (!appender.isStarted()) {
+      throw configuration.invalidValue(setting, target + " is not writable");
+    }
+    return appender;
+  }
+
+  private static OutputStreamAppender<ILoggingEvent> consoleAppender() {
+    ConsoleAppender<ILoggingEvent> appender = new ConsoleAppender<>();
+    appender.setTarget("System.err");
+    return appender;
+  }
+
+  /** Returns a file appender that rolls over daily and at the maximum file size. */
+  private OutputStreamAppender<ILoggingEvent> fileAppender(String name) {
+    RollingFileAppender<ILoggingEvent> appender = new RollingFileAppender<>();
+    appender.setContext(context);
+    appender.setFile(name);
+    SizeAndTimeBasedRollingPolicy<ILoggingEvent> policy = new SizeAndTimeBasedRollingPolicy<>();
+    policy.setContext(context);
+    policy.setParent(appender);
+    policy.setFileNamePattern(name + ".%d{yyyy-MM-dd}.%i");
+    policy.setMaxFileSize(FileSize.valueOf(MAX_FILE_SIZE));
+    policy.setTotalSizeCap(FileSize.valueOf(MAX_TOTAL_SIZE));
+    policy.setMaxHistory(MAX_HISTORY_DAYS);
+    policy.start();
+    appender.setRollingPolicy(policy);
+    return appender;
+  }
+
+  /**
+   * Returns an encoder that writes one JSON object per line, with an event's key-value pairs as
+   * fields.
+   *
+   * @param isBrief whether to truncate long messages and omit stack traces
+   */
+  private LogstashEncoder jsonEncoder(boolean isBrief) {
     LogstashFieldNames fields = new LogstashFieldNames();
     fields.setVersion(LogstashCommonFieldNames.IGNORE_FIELD_INDICATOR);
     fields.setLevelValue(LogstashCommonFieldNames.IGNORE_FIELD_INDICATOR);
@@ -196,19 +210,22 @@ final class Logging {
     if (isBrief) {
       fields.setMessage(LogstashCommonFieldNames.IGNORE_FIELD_INDICATOR);
       fields.setStackTrace(LogstashCommonFieldNames.IGNORE_FIELD_INDICATOR);
-      LoggingEventPatternJsonProvider cut = new LoggingEventPatternJsonProvider();
-      cut.setContext(context);
-      cut.setPattern("{\"message\":\"%.-300msg\"}");
-      encoder.addProvider(cut);
+      LoggingEventPatternJsonProvider truncatedMessage = new LoggingEventPatternJsonProvider();
+      truncatedMessage.setContext(context);
+      truncatedMessage.setPattern("{\"message\":\"%.-300msg\"}");
+      encoder.addProvider(truncatedMessage);
     }
     encoder.start();
     return encoder;
   }
 
-  /** Returns an encoder that writes JSON if it is wanted, and else lines of this pattern. */
+  /**
+   * Returns a JSON encoder if that format is configured, and otherwise a text encoder with the
+   * given pattern.
+   */
   private Encoder<ILoggingEvent> encoder(String pattern) {
     if (configuration.get(Settings.LOG_FORMAT) == LogFormat.JSON) {
-      return json(false);
+      return jsonEncoder(false);
     }
     PatternLayoutEncoder encoder = new PatternLayoutEncoder();
     encoder.setContext(context);

@@ -10,8 +10,8 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
 /**
- * The program {@code ./ottla serve}. Exit codes: 0 after a requested and clean stop, 1 if it cannot
- * run, 2 for settings that it cannot use.
+ * Entry point of {@code ./ottla serve}. Exits with 0 after a requested, clean shutdown, with 1 if
+ * the server fails, and with 2 if the configuration is invalid.
  */
 @Command(
     name = "./ottla serve",
@@ -19,10 +19,10 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
-    description = "Runs the server until it is told to stop (Ctrl-C or SIGTERM).",
+    description = "Runs the server until it is stopped with Ctrl-C or SIGTERM.",
     modelTransformer = SettingFlags.Transformer.class)
 public final class Main implements Callable<Integer> {
-  private static final String CARRIERS = "jdk.virtualThreadScheduler.parallelism";
+  private static final String PARALLELISM_PROPERTY = "jdk.virtualThreadScheduler.parallelism";
   private static final int CARRIERS_PER_PROCESSOR = 2;
 
   @Spec private CommandSpec spec;
@@ -30,22 +30,24 @@ public final class Main implements Callable<Integer> {
   Main() {}
 
   public static void main(String[] arguments) {
-    // Numbers in answers, files and logs are written with 0 to 9 wherever this runs.
+    // Format numbers in responses, files and logs with ASCII digits, whatever the system locale.
     Locale.setDefault(Locale.ROOT);
-    shareProcessors();
+    configureCarrierThreads();
     System.exit(SettingFlags.commandLine(new Main()).execute(arguments));
   }
 
   /**
-   * Gives virtual threads two carrier threads per processor. Java never interrupts a virtual thread
-   * that computes: with one carrier per processor, two costly requests hold up all others. The
-   * operating system shares the processors among the carriers, if there are more. Must be called
-   * before the first virtual thread.
+   * Configures two carrier threads per processor, unless the parallelism is set explicitly. Must be
+   * called before the first virtual thread is created.
+   *
+   * <p>The JVM does not preempt CPU-bound virtual threads, so with one carrier per processor a few
+   * expensive requests can starve all others. With more carriers, the operating system time-slices
+   * between them.
    */
-  private static void shareProcessors() {
-    if (System.getProperty(CARRIERS) == null) {
+  private static void configureCarrierThreads() {
+    if (System.getProperty(PARALLELISM_PROPERTY) == null) {
       int carriers = CARRIERS_PER_PROCESSOR * Runtime.getRuntime().availableProcessors();
-      System.setProperty(CARRIERS, Integer.toString(carriers));
+      System.setProperty(PARALLELISM_PROPERTY, Integer.toString(carriers));
     }
   }
 
@@ -58,8 +60,8 @@ public final class Main implements Callable<Integer> {
     } catch (InvalidConfigurationException e) {
       return e.report(spec.commandLine().getErr());
     }
-    int code = new RunningServer(configuration).run();
-    Logging.end();
-    return code;
+    int exitCode = new RunningServer(configuration).run();
+    Logging.shutDown();
+    return exitCode;
   }
 }

@@ -19,63 +19,65 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Joins the other nodes, if the configuration names any. Stateless. */
+/** Joins this node to a multi-node deployment, if one is configured. Stateless. */
 final class NodeJoin {
   private NodeJoin() {}
 
   /**
-   * Waits until this node belongs to a deployment. Meanwhile, {@code /health/ready} says what it
-   * waits for.
+   * Blocks until this node has joined the deployment. Meanwhile, {@code /health/ready} reports what
+   * the node is waiting for.
    *
-   * @param tokens this server's tokens, if it has any
-   * @param stopping returns whether to give up
+   * @param tokens this server's tokens; empty without token authentication
+   * @param isStopping returns true to abort the join
+   * @return the deployment's nodes, or empty if the server is standalone
    */
   static Optional<Nodes> join(
       Configuration configuration,
       HttpServer http,
       Optional<Tokens> tokens,
-      BooleanSupplier stopping)
+      BooleanSupplier isStopping)
       throws IOException {
-    Optional<String> own = configuration.find(Settings.PEER);
-    if (own.isEmpty()) {
+    Optional<String> peerAddress = configuration.find(Settings.PEER);
+    if (peerAddress.isEmpty()) {
       return Optional.empty();
     }
-    List<String> join = configuration.find(Settings.JOIN).orElse(List.of());
+    List<String> joinAddresses = configuration.find(Settings.JOIN).orElse(List.of());
     List<Path> directories = new ArrayList<>();
     for (Path directory : configuration.get(Settings.DATA_DIR)) {
       directories.add(directory.toRealPath());
     }
-    Optional<PeerTls> identity = identity(configuration);
-    identity.ifPresent(tls -> http.registerPeerCertificate(tls::expiresAt));
+    Optional<PeerTls> peerTls = loadPeerTls(configuration);
+    peerTls.ifPresent(tls -> http.registerPeerCertificate(tls::expiresAt));
     try {
       return Optional.of(
           Nodes.open(
               new NodeConfig(
-                  own.get(),
-                  join,
-                  identity,
-                  url(configuration, own.get(), http.port()),
+                  peerAddress.get(),
+                  joinAddresses,
+                  peerTls,
+                  clientUrl(configuration, peerAddress.get(), http.port()),
                   directories,
                   () ->
                       tokens.isEmpty()
                           ? ""
-                          : SharedTokens.first(tokens.get().file(), new SystemDisk()),
+                          : TokenSynchronizer.bootstrapTokens(
+                              tokens.get().file(), new SystemDisk()),
                   new SystemDisk(),
                   Clock.systemUTC(),
                   ReplicationSettings.production(),
                   new NodeConfig.NodePolicy(
                       configuration.find(Settings.ZONE).orElse(""),
                       configuration.get(Settings.NODE_LOST_AFTER))),
-              stopping,
+              isStopping,
               http::setStartupStatus));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("interrupted while it joined the other nodes", e);
+      throw new IOException("interrupted while joining the deployment", e);
     }
   }
 
-  /** Returns what this node shows its peers; empty if nodes are called without TLS. */
-  static Optional<PeerTls> identity(Configuration configuration) throws IOException {
+  /** Loads this node's TLS identity for peer connections; empty if they do not use TLS. */
+  static Optional<PeerTls> loadPeerTls(Configuration configuration) throws IOException {
     Optional<Path> directory = configuration.find(Settings.PEER_TLS);
     return directory.isEmpty()
         ? Optional.empty()
@@ -87,11 +89,15 @@ final class NodeJoin {
                     directory.get().resolve("ca.pem"))));
   }
 
-  /** Returns where clients reach this node. If it listens everywhere, its peers know the host. */
-  private static String url(Configuration configuration, String peer, int port) throws IOException {
+  /**
+   * Returns the URL at which clients reach this node. If the node listens on the wildcard address,
+   * the host of its peer address is used.
+   */
+  private static String clientUrl(Configuration configuration, String peerAddress, int port)
+      throws IOException {
     String host = configuration.get(Settings.HOST);
     if (InetAddress.getByName(host).isAnyLocalAddress()) {
-      host = NodeConfig.parseAddress(peer).getHostString();
+      host = NodeConfig.parseAddress(peerAddress).getHostString();
     }
     return (configuration.find(Settings.TLS_CERT).isPresent() ? "https://" : "http://")
         + (host.contains(":") ? "[" + host + "]" : host)

@@ -18,9 +18,8 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The program {@code ./ottla recover}. The exit code is 0 if the report or the recovery is
- * complete. It is 1 if the recovery fails, or fails for some of the groups that need it. It is 2
- * for options that the program does not understand.
+ * Entry point of {@code ./ottla recover}. Exits with 0 if the report or recovery completes, with 1
+ * if the recovery fails entirely or for some groups, and with 2 for invalid options.
  */
 @Command(
     name = "./ottla recover",
@@ -28,102 +27,114 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
     description = {
-      "Says what lies in the data directories of a server that is not running, makes a directory a"
-          + " broker's own where no start would, and makes one replica of a group all of them.",
-      "Without --execute nothing is changed."
+      "Offline disaster recovery. Reports on the data directories of a stopped server, assigns a"
+          + " directory to a broker when startup would reject it, or rebuilds all replicas of a"
+          + " group from a single replica.",
+      "Without --execute, this is a dry run that changes nothing."
     })
 public final class RecoverMain implements Callable<Integer> {
   @Option(
       names = "--data-dir",
       paramLabel = "DIR",
       defaultValue = "ottla-data",
-      description = "As the server gets them, all of them. Default: ./${DEFAULT-VALUE}.")
+      description =
+          "A data directory of the server. Specify all of them, as for ./ottla serve. Default:"
+              + " ./${DEFAULT-VALUE}.")
   private List<Path> dataDirectories;
 
-  @ArgGroup private @Nullable Recovery recovery;
+  @ArgGroup private @Nullable RecoveryMode mode;
 
-  @Option(names = "--execute", description = "Do it. Make a copy of the data directories before.")
+  @Option(
+      names = "--execute",
+      description = "Apply the changes. Back up the data directories first.")
   private boolean execute;
 
   private RecoverMain() {}
 
-  /** The ways to recover, at most one of which is chosen. */
-  private static final class Recovery {
+  /** The mutually exclusive recovery modes. */
+  private static final class RecoveryMode {
     @Option(
         names = "--standalone",
         required = true,
         description =
-            "Make one of several nodes a server of its own, if all others are lost for good.")
+            "Convert this node to a standalone server. Use only if all other nodes are"
+                + " permanently lost.")
     private boolean standalone;
 
     @ArgGroup(exclusive = false)
-    private @Nullable Adoption adoption;
+    private @Nullable AdoptionOptions adoption;
 
     @ArgGroup(exclusive = false)
-    private @Nullable Salvage salvage;
+    private @Nullable UncleanRecoveryOptions uncleanRecovery;
   }
 
-  /** The options that give one broker's replica of a group to all members of the group. */
-  private static final class Salvage {
+  /**
+   * Options for unclean recovery, which copies one broker's replica of a group to all its members.
+   */
+  private static final class UncleanRecoveryOptions {
     @Option(
         names = "--cluster",
         paramLabel = "NAME",
         required = true,
-        description = "In this cluster, for a group that nothing else can save,")
+        description =
+            "The cluster in which to run an unclean recovery. This is a last resort for groups"
+                + " that cannot be recovered otherwise.")
     private String cluster;
 
     @ArgGroup(multiplicity = "1")
-    private Groups groups;
+    private GroupSelection groups;
 
     @Option(
         names = "--from-broker",
         paramLabel = "B",
         required = true,
         description =
-            "get what this broker holds of it. Acked events that it lacks are GIVEN UP: what is"
-                + " printed says how many at most.")
-    private int from;
+            "The broker whose replica replaces all other replicas of the group. Acknowledged"
+                + " events that it lacks are LOST; the output gives an upper bound on their"
+                + " number.")
+    private int sourceBroker;
   }
 
-  /** The options that name one group, or all groups that need a recovery. */
-  private static final class Groups {
+  /** Selects either one group or all groups that need recovery. */
+  private static final class GroupSelection {
     @Option(
         names = "--group",
         paramLabel = "N",
         required = true,
-        description = "all members of this group (0 is the metadata group)")
+        description = "The group to recover (0 is the metadata group).")
     private int group;
 
     @Option(
         names = "--all-groups",
         required = true,
         description =
-            "(or of each group that the next start would find no leader for, one after the other;"
-                + " exit code 1 if one of them cannot be, the others are done all the same)")
+            "Recover, one at a time, every group that could not elect a leader at the next"
+                + " startup. If a group fails, the others are still recovered and the exit code"
+                + " is 1.")
     private boolean all;
   }
 
-  /** The options that make a directory the directory of a broker. */
-  private static final class Adoption {
+  /** Options for assigning an existing directory to a broker. */
+  private static final class AdoptionOptions {
     @Option(
         names = "--adopt",
         paramLabel = "DIR",
         required = true,
-        description = "This directory, for example one that was set aside,")
+        description = "The directory to assign to a broker, for example a quarantined one.")
     private Path directory;
 
     @Option(
         names = "--log-directory",
         paramLabel = "NAME",
         required = true,
-        description = "becomes, in the cluster with this log_directory,")
+        description = "With --adopt: the log_directory of the broker's cluster.")
     private String logDirectory;
 
     @Option(
         names = "--broker",
         paramLabel = "K",
         required = true,
-        description = "the one of this broker.")
+        description = "With --adopt: the id of the broker.")
     private int broker;
   }
 
@@ -139,38 +150,39 @@ public final class RecoverMain implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    List<Path> absolute =
+    List<Path> absolutePaths =
         dataDirectories.stream().map(path -> path.toAbsolutePath().normalize()).toList();
-    try (var recover = OfflineRecovery.open(absolute, new SystemDisk(), Clock.systemUTC())) {
-      if (recovery == null) {
-        recover.report().forEach(System.out::println);
+    try (var recovery = OfflineRecovery.open(absolutePaths, new SystemDisk(), Clock.systemUTC())) {
+      if (mode == null) {
+        recovery.report().forEach(System.out::println);
         return 0;
       }
-      return switch (answer(recover, recovery)) {
+      return switch (runRecovery(recovery, mode)) {
         case ServiceResult.Ok<List<String>>(List<String> lines) -> {
           lines.forEach(System.out::println);
           yield 0;
         }
-        case ServiceResult.Rejected<List<String>>(ServiceError refusal) -> fail(refusal.detail());
+        case ServiceResult.Rejected<List<String>>(ServiceError error) -> fail(error.detail());
       };
     } catch (IOException e) {
       return fail(e.getMessage());
     }
   }
 
-  private ServiceResult<List<String>> answer(OfflineRecovery recover, Recovery chosen)
-      throws IOException {
-    if (chosen.standalone) {
-      return recover.convertToStandalone(execute);
+  private ServiceResult<List<String>> runRecovery(
+      OfflineRecovery recovery, RecoveryMode selectedMode) throws IOException {
+    if (selectedMode.standalone) {
+      return recovery.convertToStandalone(execute);
     }
-    Salvage salvage = chosen.salvage;
-    if (salvage != null) {
-      return salvage.groups.all
-          ? recover.recoverAllGroups(salvage.cluster, salvage.from, execute)
-          : recover.recoverGroup(salvage.cluster, salvage.groups.group, salvage.from, execute);
+    UncleanRecoveryOptions options = selectedMode.uncleanRecovery;
+    if (options != null) {
+      return options.groups.all
+          ? recovery.recoverAllGroups(options.cluster, options.sourceBroker, execute)
+          : recovery.recoverGroup(
+              options.cluster, options.groups.group, options.sourceBroker, execute);
     }
-    Adoption adoption = Objects.requireNonNull(chosen.adoption);
-    return recover.adopt(
+    AdoptionOptions adoption = Objects.requireNonNull(selectedMode.adoption);
+    return recovery.adopt(
         adoption.logDirectory, adoption.broker, adoption.directory.toAbsolutePath(), execute);
   }
 

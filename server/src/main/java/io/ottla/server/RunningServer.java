@@ -20,24 +20,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A server from its start to its end. One owner, the main thread; signals only open the latch at
- * which it waits.
+ * Runs a server from startup to shutdown. Confined to the main thread; signal handlers only release
+ * the latch on which it waits.
  */
 final class RunningServer {
   private static final Logger LOG = LoggerFactory.getLogger(RunningServer.class);
-  private static final Duration STOP_WITHIN = Duration.ofSeconds(20);
-  private static final Duration READY_COMPLAINT = Duration.ofSeconds(30);
-  private static final Duration SPREAD_WITHIN = Duration.ofSeconds(3);
-  private static final int DEAF = 1;
-  private static final int USUAL_PORT = 8080;
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration NOT_READY_WARNING_DELAY = Duration.ofSeconds(30);
+  private static final Duration PREFERRED_LEADER_TIMEOUT = Duration.ofSeconds(3);
+  private static final int EXIT_LISTENER_FAILED = 1;
+  private static final int DEFAULT_PORT = 8080;
 
-  /** The pause between two looks at all groups; some reasons, as a stalled disk, signal nothing. */
-  private static final Duration READY_POLL = Duration.ofMillis(10);
+  /**
+   * The interval between readiness checks. Polling is needed because some conditions, such as a
+   * stalled disk, trigger no notification.
+   */
+  private static final Duration READINESS_POLL_INTERVAL = Duration.ofMillis(10);
 
   private final Configuration configuration;
   private final CountDownLatch stopRequested = new CountDownLatch(1);
   private final AtomicBoolean wasSignalled = new AtomicBoolean();
-  private volatile boolean deaf;
+  private volatile boolean listenerFailed;
 
   RunningServer(Configuration configuration) {
     this.configuration = configuration;
@@ -46,18 +49,20 @@ final class RunningServer {
   /** Runs the server until it is stopped, and returns the exit code. */
   int run() {
     StopSignals.handle(List.of("TERM", "INT"), this::requestStop);
-    // A terminal that is closed sends this twice, and systemd may send it with SIGTERM.
+    // SIGHUP never forces a halt: a closing terminal sends it twice, and systemd may send it along
+    // with SIGTERM.
     StopSignals.handle(List.of("HUP"), stopRequested::countDown);
     Wiring wiring;
     try {
-      wiring = Wiring.open(configuration, this::stopDeaf, () -> stopRequested.getCount() == 0);
+      wiring =
+          Wiring.open(configuration, this::onListenerFailure, () -> stopRequested.getCount() == 0);
     } catch (IOException | UncheckedIOException e) {
-      LOG.debug("the server cannot start", e);
+      LOG.debug("server failed to start", e);
       System.err.println("ottla: cannot start: " + StartFailure.reason(e));
       return 1;
     }
     if (awaitReady(wiring)) {
-      // One write, so that no log line gets into the line for which other programs wait.
+      // Scripts wait for this line. Print it in one write so that log output cannot interleave.
       System.out.println(
           "Ottla is ready at %s://%s:%d (data: %s%s)"
               .formatted(
@@ -67,41 +72,45 @@ final class RunningServer {
                   configuration.get(Settings.DATA_DIR).stream()
                       .map(Object::toString)
                       .collect(Collectors.joining(", ")),
-                  wiring.kafkaPlaces().stream().map("; "::concat).collect(Collectors.joining())));
-      sayWhatIsNext(wiring.port());
+                  wiring.describeKafkaEndpoints().stream()
+                      .map("; "::concat)
+                      .collect(Collectors.joining())));
+      printNextSteps(wiring.port());
     }
     awaitStop();
-    int code = stop(wiring::close);
-    return deaf ? DEAF : code;
+    int exitCode = stop(wiring::close);
+    return listenerFailed ? EXIT_LISTENER_FAILED : exitCode;
   }
 
   /**
-   * Prints the next steps if a person at the terminal tries a server out. A log needs no advice,
-   * and whoever has made certificates or tokens knows how to go on.
+   * Prints getting-started hints if the server runs in a terminal without TLS or tokens. The hints
+   * are of no use in a log file or to a user who has already set up security.
    */
-  private void sayWhatIsNext(int port) {
-    boolean isTriedOut =
+  private void printNextSteps(int port) {
+    boolean isUnsecured =
         configuration.find(Settings.TLS_CERT).isEmpty()
             && configuration.find(Settings.TOKENS).isEmpty();
-    if (isTriedOut
+    if (isUnsecured
         && Optional.ofNullable(System.console()).filter(Console::isTerminal).isPresent()) {
-      String url = port == USUAL_PORT ? "" : " --url http://127.0.0.1:" + port;
+      String urlOption = port == DEFAULT_PORT ? "" : " --url http://127.0.0.1:" + port;
       System.out.println(
           "Next, in another terminal: ./ottla"
-              + url
+              + urlOption
               + " status\n"
               + "README.md shows how to publish and read events. Ctrl-C stops the server.");
     }
   }
 
-  /** Stops a server that nobody can reach any more, so that its supervisor starts it again. */
-  private void stopDeaf() {
-    deaf = true;
-    LOG.error("ending: nobody can connect any more");
+  /**
+   * Shuts down a server that can no longer accept connections, so that its supervisor restarts it.
+   */
+  private void onListenerFailure() {
+    listenerFailed = true;
+    LOG.error("shutting down: the HTTP listener can no longer accept connections");
     stopRequested.countDown();
   }
 
-  /** Stops the server at the first signal, and ends the process at once at the second one. */
+  /** Starts a graceful shutdown on the first signal, and halts the process on the second. */
   private void requestStop() {
     if (wasSignalled.getAndSet(true)) {
       Runtime.getRuntime().halt(1);
@@ -113,26 +122,26 @@ final class RunningServer {
     return host.contains(":") ? "[" + host + "]" : host;
   }
 
-  /** Waits until the server is ready. Returns false if the server is to stop before that. */
+  /** Blocks until the server is ready. Returns false if shutdown is requested first. */
   private boolean awaitReady(Wiring wiring) {
     long startedNanos = System.nanoTime();
-    boolean complained = false;
-    awaitSpreadLeaders(wiring);
+    boolean hasWarned = false;
+    awaitPreferredLeaders(wiring);
     List<String> reasons = wiring.reasonsNotReady();
     while (!reasons.isEmpty() && stopRequested.getCount() > 0) {
-      if (!complained && System.nanoTime() - startedNanos > READY_COMPLAINT.toNanos()) {
-        LOG.warn("not ready: waitedFor={} reasons={}", READY_COMPLAINT, reasons);
-        complained = true;
+      if (!hasWarned && System.nanoTime() - startedNanos > NOT_READY_WARNING_DELAY.toNanos()) {
+        LOG.warn("not ready: waitedFor={} reasons={}", NOT_READY_WARNING_DELAY, reasons);
+        hasWarned = true;
       }
-      LockSupport.parkNanos(READY_POLL.toNanos());
+      LockSupport.parkNanos(READINESS_POLL_INTERVAL.toNanos());
       reasons = wiring.reasonsNotReady();
     }
     return reasons.isEmpty();
   }
 
-  private static void awaitSpreadLeaders(Wiring wiring) {
+  private static void awaitPreferredLeaders(Wiring wiring) {
     try {
-      wiring.awaitSpreadLeaders(SPREAD_WITHIN);
+      wiring.awaitPreferredLeaders(PREFERRED_LEADER_TIMEOUT);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -142,56 +151,59 @@ final class RunningServer {
     try {
       stopRequested.await();
     } catch (InterruptedException e) {
-      LOG.warn("interrupted: stopping");
+      LOG.warn("interrupted, shutting down");
     }
   }
 
-  /** Closes the server and returns the exit code, even if no thread can be started any more. */
+  /**
+   * Closes the server and returns the exit code. Returns even if the JVM can no longer start
+   * threads.
+   */
   static int stop(Closeable wiring) {
-    LOG.info("stopping: asked to");
+    LOG.info("stopping: shutdown requested");
     CountDownLatch stopped = new CountDownLatch(1);
     try {
-      Thread.ofPlatform().daemon().name("stop-watchdog").start(() -> haltUnless(stopped));
+      Thread.ofPlatform().daemon().name("stop-watchdog").start(() -> haltOnTimeout(stopped));
       wiring.close();
-      LOG.info("stopped: everything handed over and forced");
+      LOG.info("stopped: leadership transferred and all data fsynced");
       return 0;
     } catch (IOException | RuntimeException | Error e) {
-      LOG.error("stopped, but not cleanly: the next start repairs it", e);
+      LOG.error("unclean shutdown: recovery will run at the next startup", e);
       return 1;
     } finally {
       stopped.countDown();
     }
   }
 
-  private static void haltUnless(CountDownLatch stopped) {
+  private static void haltOnTimeout(CountDownLatch stopped) {
     try {
-      if (!stopped.await(STOP_WITHIN.toMillis(), TimeUnit.MILLISECONDS)) {
-        LOG.error("not stopped in time: ending anyway, the next start repairs it");
+      if (!stopped.await(SHUTDOWN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
+        LOG.error("shutdown timed out, halting: recovery will run at the next startup");
         Runtime.getRuntime().halt(1);
       }
     } catch (InterruptedException e) {
-      LOG.warn("watchdog interrupted");
+      LOG.warn("shutdown watchdog interrupted");
     }
   }
 
   /**
-   * Turns signals into calls. A shutdown hook would do the same, but with the wrong exit code. Java
-   * would end with 143, which hides that the server has stopped cleanly. And a second signal could
-   * not end the process at once, since Java ignores it while hooks run.
+   * Installs signal handlers. A shutdown hook is not suitable: the JVM would exit with 143 even
+   * after a clean shutdown, and it ignores signals while hooks run, so a second signal could not
+   * halt the process.
    *
-   * <p>The class {@code sun.misc.Signal} is in every JDK, but not in its API. The compiler's
-   * warning about it cannot be suppressed, so the class is looked up by its name.
+   * <p>{@code sun.misc.Signal} is present in every JDK but is not a supported API. It is accessed
+   * by reflection because the compiler warning about it cannot be suppressed.
    */
   private static final class StopSignals {
     private StopSignals() {}
 
     /**
-     * Makes each of these signals call {@code action} from now on, on a thread of the JVM. A signal
-     * that the process was started to ignore, as by {@code nohup}, stays ignored.
+     * Registers an action that runs on a JVM thread whenever one of the named signals arrives. A
+     * signal that was ignored at process start, for example by {@code nohup}, stays ignored.
      */
     static void handle(List<String> names, Runnable action) {
       try {
-        Class<?> signal = Class.forName("sun.misc.Signal");
+        Class<?> signalType = Class.forName("sun.misc.Signal");
         Class<?> handlerType = Class.forName("sun.misc.SignalHandler");
         Object handler =
             Proxy.newProxyInstance(
@@ -201,14 +213,15 @@ final class RunningServer {
                   action.run();
                   return null;
                 });
-        var handle = signal.getMethod("handle", signal, handlerType);
+        var handleMethod = signalType.getMethod("handle", signalType, handlerType);
         for (String name : names) {
-          handle.invoke(null, signal.getConstructor(String.class).newInstance(name), handler);
+          handleMethod.invoke(
+              null, signalType.getConstructor(String.class).newInstance(name), handler);
         }
       } catch (InvocationTargetException e) {
-        throw new IllegalStateException("signals cannot be handled", e.getCause());
+        throw new IllegalStateException("cannot install signal handlers", e.getCause());
       } catch (ReflectiveOperationException e) {
-        throw new IllegalStateException("signals cannot be handled", e);
+        throw new IllegalStateException("cannot install signal handlers", e);
       }
     }
   }

@@ -27,13 +27,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps strangers out of a server: its tokens, its identity provider and its certificate, as the
- * configuration names them. Closing it ends the watches on their files. One owner.
+ * Sets up authentication and TLS from the configuration: tokens, the identity provider and
+ * certificates. Closing it stops the threads that reload their files. Not thread-safe.
  */
 final class SecuritySetup implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SecuritySetup.class);
 
-  private final List<AutoCloseable> watches = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private HttpServer.Security security;
 
   private SecuritySetup(String host) {
@@ -41,22 +41,22 @@ final class SecuritySetup implements AutoCloseable {
   }
 
   /**
-   * Reads the files that the configuration names.
+   * Loads the configured token and certificate files.
    *
-   * @throws IOException if a file is missing or not right; the message says which and why
+   * @throws IOException if a file is missing or invalid; the message gives the file and the reason
    */
   static SecuritySetup open(Configuration configuration) throws IOException {
-    SecuritySetup protection = new SecuritySetup(configuration.get(Settings.HOST));
+    SecuritySetup setup = new SecuritySetup(configuration.get(Settings.HOST));
     try {
-      protection.read(configuration);
-      return protection;
+      setup.load(configuration);
+      return setup;
     } catch (IOException | RuntimeException e) {
-      protection.close();
+      setup.close();
       throw e;
     }
   }
 
-  private void read(Configuration configuration) throws IOException {
+  private void load(Configuration configuration) throws IOException {
     Clock clock = Clock.systemUTC();
     List<Authenticator> authenticators = new ArrayList<>();
     Optional<Tokens> tokens = Optional.empty();
@@ -65,17 +65,18 @@ final class SecuritySetup implements AutoCloseable {
       TokenFile file = new TokenFile(new SystemDisk(), tokenFile.get());
       if (!file.exists()) {
         throw new IOException(
-            "there is no file of tokens %s yet: ./ottla token create me --role admin --tokens %s"
+            ("token file %s does not exist; create it with: ./ottla token create me --role admin"
+                    + " --tokens %s")
                 .formatted(file.path(), file.path()));
       }
-      TokenRegistry watch = TokenRegistry.start(file, clock);
-      watches.add(watch);
-      authenticators.add(watch);
+      TokenRegistry registry = TokenRegistry.start(file, clock);
+      resources.add(registry);
+      authenticators.add(registry);
       tokens = Optional.of(new Tokens(file, clock));
     }
-    provider(configuration)
+    providerConfig(configuration)
         .ifPresent(config -> authenticators.add(new IdentityProvider(config, clock)));
-    Optional<TlsIdentity> tls = tls(configuration);
+    Optional<TlsIdentity> tls = startTls(configuration);
     Optional<ClientCertificates> certificates =
         configuration
             .find(Settings.TLS_CLIENT_CA)
@@ -86,10 +87,10 @@ final class SecuritySetup implements AutoCloseable {
                         identity.clientAuthorities(),
                         configuration.find(Settings.TLS_CLIENT_RIGHTS).orElse(Map.of()),
                         clock));
-    boolean isGuarded = !authenticators.isEmpty() || certificates.isPresent();
+    boolean requiresAuthentication = !authenticators.isEmpty() || certificates.isPresent();
     security =
         new HttpServer.Security(
-            isGuarded
+            requiresAuthentication
                 ? AuthenticatorChain.of(authenticators, certificates)
                 : AuthenticatorChain.OPEN,
             tokens,
@@ -104,7 +105,7 @@ final class SecuritySetup implements AutoCloseable {
     }
   }
 
-  private static Optional<ProviderConfig> provider(Configuration configuration) {
+  private static Optional<ProviderConfig> providerConfig(Configuration configuration) {
     return configuration
         .find(Settings.OIDC_ISSUER)
         .map(
@@ -117,7 +118,7 @@ final class SecuritySetup implements AutoCloseable {
                     configuration.find(Settings.OIDC_RIGHTS).orElse(Map.of())));
   }
 
-  private Optional<TlsIdentity> tls(Configuration configuration) throws IOException {
+  private Optional<TlsIdentity> startTls(Configuration configuration) throws IOException {
     Optional<Path> certificate = configuration.find(Settings.TLS_CERT);
     Optional<Path> key = configuration.find(Settings.TLS_KEY);
     if (certificate.isEmpty() || key.isEmpty()) {
@@ -126,7 +127,7 @@ final class SecuritySetup implements AutoCloseable {
     TlsIdentity identity =
         TlsIdentity.start(
             new TlsFiles(certificate.get(), key.get(), configuration.find(Settings.TLS_CLIENT_CA)));
-    watches.add(identity);
+    resources.add(identity);
     return Optional.of(identity);
   }
 
@@ -134,18 +135,18 @@ final class SecuritySetup implements AutoCloseable {
     return security;
   }
 
-  /** Has something closed with this protection. */
-  void closeToo(AutoCloseable watch) {
-    watches.add(watch);
+  /** Registers a resource to be closed by {@link #close}. */
+  void registerCloseable(AutoCloseable resource) {
+    resources.add(resource);
   }
 
   @Override
   public void close() {
-    for (AutoCloseable watch : watches) {
+    for (AutoCloseable resource : resources) {
       try {
-        watch.close();
+        resource.close();
       } catch (Exception e) {
-        LOG.warn("a watch did not end cleanly", e);
+        LOG.warn("failed to close a security component", e);
       }
     }
   }

@@ -6,23 +6,27 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.nio.file.NoSuchFileException;
 
-/** Explains in words why a server cannot start. For some failures Java names only the file. */
+/**
+ * Formats startup failures for users. Some file system exceptions contain only a path and no
+ * reason.
+ */
 final class StartFailure {
   private StartFailure() {}
 
   static String reason(Exception failure) {
     return switch (failure) {
       case UncheckedIOException e -> reason(e.getCause());
-      case FileSystemException e when e.getReason() == null -> e.getFile() + ": " + kind(e);
+      case FileSystemException e when e.getReason() == null ->
+          e.getFile() + ": " + defaultReason(e);
       default -> failure.getMessage();
     };
   }
 
-  private static String kind(FileSystemException failure) {
+  private static String defaultReason(FileSystemException failure) {
     return switch (failure) {
       case AccessDeniedException _ -> "permission denied";
-      case NoSuchFileException _ -> "it does not exist";
-      case FileAlreadyExistsException _ -> "it is there already, and not what it should be";
+      case NoSuchFileException _ -> "no such file or directory";
+      case FileAlreadyExistsException _ -> "already exists and is not of the expected type";
       default -> failure.getClass().getSimpleName();
     };
   }

@@ -21,39 +21,39 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Runs a server through the first steps of most servers, and under a short load. Java records the
- * classes that this needs and which of the code is hot, and keeps them in a cache ({@code
- * -XX:AOTCacheOutput}, JEP 514 and 515). Servers start with this cache.
+ * The training run for the JVM's ahead-of-time cache ({@code -XX:AOTCacheOutput}, JEP 514 and 515).
+ * It starts a server, sends typical first requests and applies a short load. The JVM records the
+ * loaded classes and method profiles, which speed up later server startups.
  */
 public final class StartUpTraining {
-  /** The bound of the whole training, whichever of its steps hangs. */
-  private static final Duration DONE_WITHIN = Duration.ofMinutes(2);
+  /** The timeout for the entire training run, in case any step hangs. */
+  private static final Duration TRAINING_TIMEOUT = Duration.ofMinutes(2);
 
-  private static final Duration READY_WITHIN = Duration.ofMinutes(1);
-  private static final Duration ANSWER_WITHIN = Duration.ofSeconds(30);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(1);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
-  /** How long each load takes. Loads of 6 and 12 s made servers no quicker. */
-  private static final Duration LOAD = Duration.ofSeconds(1);
+  /** The duration of each load phase. Durations of 6 s and 12 s gave no further speedup. */
+  private static final Duration LOAD_DURATION = Duration.ofSeconds(1);
 
   private static final Pattern KAFKA_PORT = Pattern.compile("\"kafka_port\":(\\d+)");
 
   private StartUpTraining() {}
 
   /**
-   * Runs the training, which needs no arguments. A failure does not fail the build: the cache knows
-   * less or is missing, and servers start without it.
+   * Runs the training; arguments are ignored. A failure does not fail the build, because servers
+   * also start with an incomplete or missing cache.
    */
   public static void main(String[] arguments) throws InterruptedException {
     if (!Thread.ofPlatform()
         .name("training")
-        .start(StartUpTraining::tryToTrain)
-        .join(DONE_WITHIN)) {
-      System.err.println("ottla: the training is given up after " + DONE_WITHIN);
+        .start(StartUpTraining::tryTrain)
+        .join(TRAINING_TIMEOUT)) {
+      System.err.println("ottla: the training run timed out after " + TRAINING_TIMEOUT);
     }
-    System.exit(0); // a thread that a failed server left would keep the launcher waiting
+    System.exit(0); // threads leaked by a failed server would otherwise block the launcher
   }
 
-  private static void tryToTrain() {
+  private static void tryTrain() {
     try {
       train();
     } catch (IOException
@@ -61,7 +61,7 @@ public final class StartUpTraining {
         | InvalidConfigurationException
         | RuntimeException
         | Error e) {
-      System.err.println("ottla: the training ends early: " + e);
+      System.err.println("ottla: the training run failed: " + e);
     }
   }
 
@@ -69,28 +69,28 @@ public final class StartUpTraining {
       throws IOException, InterruptedException, InvalidConfigurationException {
     Path directory = Files.createTempDirectory("ottla-training-");
     try {
-      Path file =
+      Path configFile =
           Files.writeString(
               directory.resolve("ottla.yaml"), "port: 0\nkafka_port: off\ndata_dir: data\n");
       Configuration configuration =
           Configuration.read(
-              SettingFlags.commandLine(new Main()).parseArgs("--config", file.toString()),
-              Map.of()); // the variables may name a real server's data
+              SettingFlags.commandLine(new Main()).parseArgs("--config", configFile.toString()),
+              Map.of()); // ignore the environment, which may point to real data
       Logging.install(configuration);
       runOnce(configuration, true);
-      runOnce(configuration, false); // a start that recovers
+      runOnce(configuration, false); // restart to exercise recovery
     } finally {
       new SystemDisk().deleteTree(directory);
     }
   }
 
-  private static void runOnce(Configuration configuration, boolean isFirst)
+  private static void runOnce(Configuration configuration, boolean isFirstRun)
       throws IOException, InterruptedException {
     Wiring wiring = Wiring.open(configuration, () -> {}, () -> false);
     try (HttpClient client = HttpClient.newHttpClient()) {
       awaitReady(wiring);
       URI url = URI.create("http://127.0.0.1:" + wiring.port() + "/");
-      if (isFirst) {
+      if (isFirstRun) {
         post(client, url, "cluster", "{\"name\":\"c\",\"kafka_port\":0}");
         post(client, url, "topic", "{\"name\":\"t\"}");
       }
@@ -98,8 +98,8 @@ public final class StartUpTraining {
       post(client, url, "events", "{\"topic\":\"t\",\"events\":[{\"value\":\"x\"},{\"value\":1}]}");
       get(client, url, "events?topic=t&partition=0&offset=0");
       get(client, url, "topic/t");
-      if (isFirst) {
-        load(client, url);
+      if (isFirstRun) {
+        generateLoad(client, url);
       }
       get(client, url, "health/live");
     } finally {
@@ -110,7 +110,7 @@ public final class StartUpTraining {
   private static void awaitReady(Wiring wiring) throws IOException {
     long startedNanos = System.nanoTime();
     while (!wiring.reasonsNotReady().isEmpty()) {
-      if (System.nanoTime() - startedNanos > READY_WITHIN.toNanos()) {
+      if (System.nanoTime() - startedNanos > READY_TIMEOUT.toNanos()) {
         throw new IOException("not ready: " + wiring.reasonsNotReady());
       }
       LockSupport.parkNanos(10_000_000);
@@ -122,7 +122,7 @@ public final class StartUpTraining {
     HttpRequest request =
         HttpRequest.newBuilder(url.resolve(path))
             .header("Content-Type", "application/json")
-            .timeout(ANSWER_WITHIN)
+            .timeout(REQUEST_TIMEOUT)
             .POST(BodyPublishers.ofString(json))
             .build();
     expectSuccess(client.send(request, BodyHandlers.ofString()));
@@ -130,19 +130,21 @@ public final class StartUpTraining {
 
   private static String get(HttpClient client, URI url, String path)
       throws IOException, InterruptedException {
-    HttpRequest request = HttpRequest.newBuilder(url.resolve(path)).timeout(ANSWER_WITHIN).build();
+    HttpRequest request =
+        HttpRequest.newBuilder(url.resolve(path)).timeout(REQUEST_TIMEOUT).build();
     HttpResponse<String> response = client.send(request, BodyHandlers.ofString());
     expectSuccess(response);
     return response.body();
   }
 
-  private static void load(HttpClient client, URI url) throws IOException, InterruptedException {
-    Matcher port = KAFKA_PORT.matcher(get(client, url, "cluster"));
-    if (!port.find()) {
-      throw new IOException("no port for Kafka's clients");
+  private static void generateLoad(HttpClient client, URI url)
+      throws IOException, InterruptedException {
+    Matcher portMatcher = KAFKA_PORT.matcher(get(client, url, "cluster"));
+    if (!portMatcher.find()) {
+      throw new IOException("the cluster has no Kafka port");
     }
-    KafkaLoad.run("127.0.0.1:" + port.group(1), "t", LOAD);
-    new TrainingLoad(client, url, LOAD).run("t");
+    KafkaLoad.run("127.0.0.1:" + portMatcher.group(1), "t", LOAD_DURATION);
+    new TrainingLoad(client, url, LOAD_DURATION).run("t");
   }
 
   private static void expectSuccess(HttpResponse<String> response) throws IOException {

@@ -15,108 +15,117 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The directory to which partly native libraries (zstd, snappy, lz4, SQLite) unpack their native
- * part, to load it from there. It is usually Java's directory for temporary files. If nothing can
- * be written or loaded there (full, missing, mounted {@code noexec}), it is a directory of our own.
- * Immutable.
+ * The directory into which zstd, snappy, lz4 and SQLite extract their native libraries. This is
+ * normally {@code java.io.tmpdir}. If that is full, missing or mounted {@code noexec}, a fallback
+ * directory inside a data directory is used. Immutable.
  *
  * <pre>{@code
- * <data-dir>/.native/process-*    a process' own; of killed ones until the next start
+ * <data-dir>/.native/process-*    one per process; stale ones are deleted at the next startup
  * }</pre>
  */
 final class TemporaryDirectory {
   private static final Logger LOG = LoggerFactory.getLogger(TemporaryDirectory.class);
-  private static final String PROPERTY = "java.io.tmpdir";
+  private static final String TMPDIR_PROPERTY = "java.io.tmpdir";
 
   /**
-   * The properties that tell libraries where to unpack. Java itself uses the directory that was set
-   * at its start; lz4 works without its native part.
+   * The system properties that set each library's extraction directory. The JDK keeps using the
+   * temporary directory that was set at JVM startup; lz4 works without its native library.
    */
-  private static final List<String> OF_LIBRARIES =
+  private static final List<String> LIBRARY_PROPERTIES =
       List.of("ZstdTempFolder", "org.xerial.snappy.tempdir", "org.sqlite.tmpdir");
 
-  /** The parent of our own directories. No cluster's directory can have this name. */
-  private static final String PARENT = ".native";
+  /** The parent of the fallback directories. No cluster directory can have this name. */
+  private static final String FALLBACK_PARENT = ".native";
 
-  /** The approximate size of the native parts. */
+  /** The approximate total size of the native libraries. */
   private static final int NEEDED_BYTES = 8 << 20;
 
   private final SystemDisk disk = new SystemDisk();
   private final List<Path> dataDirectories;
-  private final Optional<Path> own;
+  private final Optional<Path> fallback;
 
-  private TemporaryDirectory(List<Path> dataDirectories, Optional<Path> own) {
+  private TemporaryDirectory(List<Path> dataDirectories, Optional<Path> fallback) {
     this.dataDirectories = dataDirectories;
-    this.own = own;
+    this.fallback = fallback;
   }
 
   /**
-   * Chooses a usable directory before anything is unpacked. If there is none, the server runs
-   * without the libraries that need one. Other processes' directories are not touched, since the
-   * data directories may belong to another server.
+   * Chooses a usable directory. Must be called before any native library is loaded. If no directory
+   * is usable, the server runs without those libraries.
+   *
+   * <p>Does not touch the directories of other processes, because another server may be using the
+   * data directories.
    */
   static TemporaryDirectory choose(List<Path> dataDirectories) {
-    TemporaryDirectory chosen = find(Path.of(System.getProperty(PROPERTY)), dataDirectories);
-    chosen.own.ifPresent(
-        own -> {
-          System.setProperty(PROPERTY, own.toString());
-          for (String library : OF_LIBRARIES) {
-            System.setProperty(library, System.getProperty(library, own.toString()));
+    TemporaryDirectory chosen = find(Path.of(System.getProperty(TMPDIR_PROPERTY)), dataDirectories);
+    chosen.fallback.ifPresent(
+        fallback -> {
+          System.setProperty(TMPDIR_PROPERTY, fallback.toString());
+          for (String property : LIBRARY_PROPERTIES) {
+            System.setProperty(property, System.getProperty(property, fallback.toString()));
           }
         });
     return chosen;
   }
 
-  static TemporaryDirectory find(Path usual, List<Path> dataDirectories) {
-    if (isUsable(usual)) {
+  static TemporaryDirectory find(Path defaultDirectory, List<Path> dataDirectories) {
+    if (isUsable(defaultDirectory)) {
       return new TemporaryDirectory(dataDirectories, Optional.empty());
     }
     for (Path dataDirectory : dataDirectories) {
-      Path own;
+      Path fallback;
       try {
-        Path parent = dataDirectory.resolve(PARENT);
+        Path parent = dataDirectory.resolve(FALLBACK_PARENT);
         Files.createDirectories(parent, OwnerOnlyPermissions.directory());
-        own = Files.createTempDirectory(parent, "process-", OwnerOnlyPermissions.directory());
+        fallback = Files.createTempDirectory(parent, "process-", OwnerOnlyPermissions.directory());
       } catch (IOException e) {
-        LOG.warn("directory cannot be made: directory={}", dataDirectory.resolve(PARENT), e);
+        LOG.warn(
+            "failed to create directory: directory={}", dataDirectory.resolve(FALLBACK_PARENT), e);
         continue;
       }
-      if (isUsable(own)) {
-        LOG.warn("nothing can be loaded from {}: libraries are unpacked to {}", usual, own);
-        return new TemporaryDirectory(dataDirectories, Optional.of(own));
+      if (isUsable(fallback)) {
+        LOG.warn(
+            "cannot load native libraries from the temporary directory, using a fallback:"
+                + " directory={} fallback={}",
+            defaultDirectory,
+            fallback);
+        return new TemporaryDirectory(dataDirectories, Optional.of(fallback));
       }
     }
-    LOG.error("nothing can be loaded from {} nor below the data directories", usual);
+    LOG.error(
+        "cannot load native libraries from the temporary directory or any data directory:"
+            + " directory={}",
+        defaultDirectory);
     return new TemporaryDirectory(dataDirectories, Optional.empty());
   }
 
-  /** The directory below a data directory, if Java's usual one cannot be used. */
-  Optional<Path> own() {
-    return own;
+  /** Returns the fallback directory, or empty if none is in use. */
+  Optional<Path> fallback() {
+    return fallback;
   }
 
   /**
-   * Deletes the directories that killed processes left. Only the holder of the data directories'
-   * lock may do this.
+   * Deletes the fallback directories of earlier processes. The caller must hold the lock on the
+   * data directories.
    */
-  void deleteLeftOvers() {
+  void deleteStaleDirectories() {
     for (Path dataDirectory : dataDirectories) {
-      Path parent = dataDirectory.resolve(PARENT);
+      Path parent = dataDirectory.resolve(FALLBACK_PARENT);
       try {
         for (Path entry : disk.list(parent)) {
-          if (!own.equals(Optional.of(entry))) {
+          if (!fallback.equals(Optional.of(entry))) {
             disk.deleteTree(entry);
           }
         }
       } catch (IOException e) {
-        LOG.warn("what killed processes left cannot be removed: directory={}", parent, e);
+        LOG.warn("failed to delete stale native library directories: directory={}", parent, e);
       }
     }
   }
 
   /**
    * Returns whether native libraries can be written to the directory and loaded from it. On a
-   * {@code noexec} mount no file is executable, whatever its mode says.
+   * {@code noexec} mount, no file is executable regardless of its mode.
    */
   private static boolean isUsable(Path directory) {
     Path probe = directory.resolve("ottla-probe-" + ProcessHandle.current().pid());
@@ -132,7 +141,7 @@ final class TemporaryDirectory {
       }
       return Files.isExecutable(probe);
     } catch (IOException | UnsupportedOperationException e) {
-      LOG.debug("not usable: directory={}", directory, e);
+      LOG.debug("directory is not usable for native libraries: directory={}", directory, e);
       return e instanceof UnsupportedOperationException;
     } finally {
       deleteQuietly(probe);
@@ -143,7 +152,7 @@ final class TemporaryDirectory {
     try {
       Files.deleteIfExists(probe);
     } catch (IOException e) {
-      LOG.debug("probe not deleted: file={}", probe, e);
+      LOG.debug("failed to delete probe file: file={}", probe, e);
     }
   }
 }

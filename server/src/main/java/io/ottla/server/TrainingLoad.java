@@ -11,53 +11,53 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Loads a server over HTTP as many callers do, so that Java notes which code is hot and how it
- * branches. One owner at a time.
+ * Generates concurrent HTTP load for {@link StartUpTraining}, so that the JVM can profile hot
+ * methods and branches. Not thread-safe.
  */
 final class TrainingLoad {
-  private static final int CALLERS_WITH_ONE_EVENT = 24;
-  private static final int CALLERS_WITH_BATCHES = 4;
-  private static final int BATCH_EVENTS = 200;
+  private static final int SINGLE_EVENT_PRODUCERS = 24;
+  private static final int BATCH_PRODUCERS = 4;
+  private static final int EVENTS_PER_BATCH = 200;
 
   private static final String EVENT =
       """
       {"key":"user-17","value":{"page":"/prices","took_ms":12.5,"tags":["a","b"]}}\
       """;
 
-  /** An answer may take this long. A user's first start waits for the training. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /** Bounds each request, because a user's first server startup waits for the training run. */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
   private final HttpClient client;
   private final URI url;
-  private final Duration time;
+  private final Duration duration;
   private final long startNanos = System.nanoTime();
 
-  TrainingLoad(HttpClient client, URI url, Duration time) {
+  TrainingLoad(HttpClient client, URI url, Duration duration) {
     this.client = client;
     this.url = url;
-    this.time = time;
+    this.duration = duration;
   }
 
-  /** Publishes and reads events of a topic until the time is over. */
+  /** Publishes to and reads from a topic, and blocks until the duration has elapsed. */
   void run(String topic) throws InterruptedException {
-    List<Thread> callers = new ArrayList<>();
-    for (int i = 0; i < CALLERS_WITH_ONE_EVENT; i++) {
-      callers.add(repeatedly(publish(topic, 1)));
+    List<Thread> threads = new ArrayList<>();
+    for (int i = 0; i < SINGLE_EVENT_PRODUCERS; i++) {
+      threads.add(startRequestLoop(publishRequest(topic, 1)));
     }
-    for (int i = 0; i < CALLERS_WITH_BATCHES; i++) {
-      callers.add(repeatedly(publish(topic, BATCH_EVENTS)));
+    for (int i = 0; i < BATCH_PRODUCERS; i++) {
+      threads.add(startRequestLoop(publishRequest(topic, EVENTS_PER_BATCH)));
     }
-    String first = "events?partition=0&offset=0&topic=" + topic;
-    callers.add(repeatedly(request(first).build()));
-    for (Thread caller : callers) {
-      caller.join();
+    String fetchPath = "events?partition=0&offset=0&topic=" + topic;
+    threads.add(startRequestLoop(request(fetchPath).build()));
+    for (Thread thread : threads) {
+      thread.join();
     }
   }
 
-  private HttpRequest publish(String topic, int events) {
+  private HttpRequest publishRequest(String topic, int eventCount) {
     String body =
         "{\"topic\":\"%s\",\"events\":[%s%s]}"
-            .formatted(topic, EVENT, ("," + EVENT).repeat(events - 1));
+            .formatted(topic, EVENT, ("," + EVENT).repeat(eventCount - 1));
     return request("events")
         .header("Content-Type", "application/json")
         .POST(BodyPublishers.ofString(body))
@@ -65,18 +65,18 @@ final class TrainingLoad {
   }
 
   private HttpRequest.Builder request(String path) {
-    return HttpRequest.newBuilder(url.resolve(path)).timeout(PATIENCE);
+    return HttpRequest.newBuilder(url.resolve(path)).timeout(REQUEST_TIMEOUT);
   }
 
-  private Thread repeatedly(HttpRequest request) {
+  private Thread startRequestLoop(HttpRequest request) {
     return Thread.startVirtualThread(
         () -> {
           try {
-            while (System.nanoTime() - startNanos < time.toNanos()) {
+            while (System.nanoTime() - startNanos < duration.toNanos()) {
               client.send(request, BodyHandlers.discarding());
             }
           } catch (IOException | InterruptedException e) {
-            System.err.println("ottla: a caller of the training ends early: " + e);
+            System.err.println("ottla: a training client failed: " + e);
           }
         });
   }

@@ -38,59 +38,64 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** All parts of a server, which are created and connected only here. One owner. */
+/** The composition root, which creates and connects all components of a server. Not thread-safe. */
 final class Wiring {
   private static final Logger LOG = LoggerFactory.getLogger(Wiring.class);
 
   /**
-   * The memory that a server needs whatever its heap is; {@code docs/internals/bounds.md} has the
-   * figures.
+   * The off-heap memory that a server needs regardless of its heap size. See {@code
+   * docs/internals/bounds.md} for measurements.
    */
-  private static final long BESIDE_HEAP_BYTES = 512L * 1024 * 1024;
+  private static final long FIXED_OFF_HEAP_BYTES = 512L * 1024 * 1024;
 
   private final Deployment deployment;
-  private final Services useCases;
+  private final Services services;
   private final HttpServer http;
   private final KafkaServerSetup kafka;
-  private final SecuritySetup protection;
+  private final SecuritySetup securitySetup;
 
   private Wiring(
       Deployment deployment,
-      Services useCases,
+      Services services,
       HttpServer http,
       KafkaServerSetup kafka,
-      SecuritySetup protection) {
+      SecuritySetup securitySetup) {
     this.deployment = deployment;
-    this.useCases = useCases;
+    this.services = services;
     this.http = http;
     this.kafka = kafka;
-    this.protection = protection;
+    this.securitySetup = securitySetup;
   }
 
   /**
-   * Listens on the port and starts the brokers. Until the brokers are started, requests are told
-   * that the server is starting. The port comes first, since brokers are described with it, and
-   * since a server that cannot be reached should not touch its data.
+   * Binds the HTTP port and starts the brokers. Until they have started, responses report that the
+   * server is starting.
    *
-   * @param onDeaf is called if the port cannot be listened on any more
-   * @param stopping returns whether the start is to be given up
+   * <p>The port is bound first because it is part of the brokers' addresses, and because a server
+   * that cannot be reached should not touch its data.
+   *
+   * @param onListenerFailure called if the HTTP listener can no longer accept connections
+   * @param isStopping returns true to abort the startup
    */
-  static Wiring open(Configuration configuration, Runnable onDeaf, BooleanSupplier stopping)
+  static Wiring open(
+      Configuration configuration, Runnable onListenerFailure, BooleanSupplier isStopping)
       throws IOException {
     configuration.find(Settings.MEMORY).ifPresent(Wiring::checkHeap);
     MemoryBudget memory = MemoryBudget.ofThisProcess();
-    LOG.debug("memory: {}", memory);
+    LOG.debug("memory budget: {}", memory);
     if (ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system) {
       memoryWarning(Runtime.getRuntime().maxMemory(), system.getTotalMemorySize())
           .ifPresent(warning -> LOG.warn("{}", warning));
     }
-    // A node keeps descriptors for the requests that it passes on, and for those of others.
+    // Reserve descriptors for requests that are forwarded to and from other nodes.
     int nodes = configuration.find(Settings.PEER).isPresent() ? ClusterLayout.CELL_BROKERS : 1;
-    DescriptorBudget shares =
+    DescriptorBudget descriptors =
         DescriptorBudget.of(
-            Descriptors.limit(), connectionsOfAll(configuration, nodes, memory), memory.brokers());
-    LOG.debug("descriptors: limit={} shares={}", Descriptors.limit(), shares);
-    int connections = connectionsHere(configuration, nodes, shares);
+            Descriptors.limit(),
+            totalConnectionLimit(configuration, nodes, memory),
+            memory.brokers());
+    LOG.debug("file descriptors: limit={} budget={}", Descriptors.limit(), descriptors);
+    int connections = localConnectionLimit(configuration, nodes, descriptors);
     LOG.info(
         "starting: heapMiB={} openFileLimit={} connectionLimit={}",
         Runtime.getRuntime().maxMemory() >> 20,
@@ -98,8 +103,8 @@ final class Wiring {
         connections);
     String host = configuration.get(Settings.HOST);
     int port = configuration.get(Settings.PORT);
-    ListeningPort.requireFree(host, port);
-    SecuritySetup protection = SecuritySetup.open(configuration);
+    PortCheck.requireFree(host, port);
+    SecuritySetup securitySetup = SecuritySetup.open(configuration);
     HttpServer http;
     try {
       http =
@@ -109,96 +114,108 @@ final class Wiring {
                   port,
                   connections,
                   memory,
-                  onDeaf,
-                  limits(configuration, connections, shares.connections()),
-                  protection.security()));
+                  onListenerFailure,
+                  clientLimits(configuration, connections, descriptors.connections()),
+                  securitySetup.security()));
     } catch (RuntimeException e) {
-      protection.close();
+      securitySetup.close();
       throw e;
     }
     try {
       BrokerSettings settings =
-          BrokerSettings.production(memory, shares.groupReplicas(), shares.filesPerBroker())
+          BrokerSettings.production(
+                  memory, descriptors.groupReplicas(), descriptors.filesPerBroker())
               .withMaxTopicPartitions(configuration.get(Settings.LIMIT_TOPIC_PARTITIONS));
       KafkaServer.Config kafka =
-          KafkaServerSetup.config(host, http, protection, shares.kafkaConnections());
-      return open(configuration, settings, http, kafka, protection, stopping);
+          KafkaServerSetup.config(host, http, securitySetup, descriptors.kafkaConnections());
+      return open(configuration, settings, http, kafka, securitySetup, isStopping);
     } catch (IOException | RuntimeException e) {
       http.stop();
-      protection.close();
+      securitySetup.close();
       throw e;
     }
   }
 
-  /** Returns the most connections that all nodes have together. Any node may have to serve them. */
-  private static int connectionsOfAll(Configuration configuration, int nodes, MemoryBudget memory) {
-    long wanted =
+  /**
+   * Returns the combined connection limit of the given number of nodes. Because of forwarding, one
+   * node may have to serve all of these connections.
+   */
+  private static int totalConnectionLimit(
+      Configuration configuration, int nodes, MemoryBudget memory) {
+    long configured =
         configuration.find(Settings.LIMIT_CONNECTIONS).orElse(Integer.MAX_VALUE) * (long) nodes;
-    return (int) Math.min(wanted, memory.connections());
+    return (int) Math.min(configured, memory.connections());
   }
 
-  /** Returns the number of connections that this node accepts. */
-  private static int connectionsHere(
-      Configuration configuration, int nodes, DescriptorBudget shares) {
-    int allowed = Math.max(1, shares.connections() / nodes);
-    int wanted = configuration.find(Settings.LIMIT_CONNECTIONS).orElse(allowed);
-    if (wanted > allowed) {
+  /** Returns the maximum number of client connections that this node accepts. */
+  private static int localConnectionLimit(
+      Configuration configuration, int nodes, DescriptorBudget descriptors) {
+    int allowed = Math.max(1, descriptors.connections() / nodes);
+    int configured = configuration.find(Settings.LIMIT_CONNECTIONS).orElse(allowed);
+    if (configured > allowed) {
       LOG.warn(
-          "the heap and the file descriptors allow fewer connections: wanted={} allowed={}",
-          wanted,
+          "connection limit reduced to fit the heap and the open file limit: configured={}"
+              + " allowed={}",
+          configured,
           allowed);
     }
     return allowed;
   }
 
   /**
-   * Returns a warning if the machine or container has less than a full server needs. Outside of the
-   * heap are Java itself, and buffers of replicas, whose number grows with the heap.
+   * Returns a warning if the machine or container has less memory than a fully loaded server needs.
+   * Off-heap memory is used by the JVM and by the buffers of replicas, whose number grows with the
+   * heap.
    */
   static Optional<String> memoryWarning(long heapBytes, long machineBytes) {
-    long neededBytes = heapBytes + heapBytes / 2 + BESIDE_HEAP_BYTES;
+    long neededBytes = heapBytes + heapBytes / 2 + FIXED_OFF_HEAP_BYTES;
     return machineBytes >= neededBytes
         ? Optional.empty()
         : Optional.of(
-            ("the server may be killed for its memory under load; give it more, or a smaller heap:"
-                    + " availableBytes=%d neededBytes=%d heapBytes=%d")
+            ("the server may run out of memory and be killed under load; add memory or"
+                    + " reduce the heap: availableBytes=%d neededBytes=%d heapBytes=%d")
                 .formatted(machineBytes, neededBytes, heapBytes));
   }
 
   /**
-   * Warns if the heap is not as large as wanted. The launcher sets it before Java starts, and finds
-   * the setting in a file only on a line of its own.
+   * Warns if the heap size differs from the {@code memory} setting. The launcher applies that
+   * setting before the JVM starts, and recognizes it in a configuration file only if it is on a
+   * separate line.
    */
-  private static void checkHeap(long wantedBytes) {
+  private static void checkHeap(long configuredBytes) {
     long heapBytes = Runtime.getRuntime().maxMemory();
-    // Some collectors do not count all of the heap that they are given.
-    if (Math.abs(heapBytes - wantedBytes) > wantedBytes / 8) {
+    // Some garbage collectors report less than the configured heap size.
+    if (Math.abs(heapBytes - configuredBytes) > configuredBytes / 8) {
       LOG.warn(
-          "the heap has another size than the setting memory: heapBytes={} memoryBytes={};"
-              + " ./ottla serve sets it, unless OTTLA_JAVA_OPTS has -Xmx",
+          "heap size differs from the memory setting: heapBytes={} memoryBytes={}; ./ottla serve"
+              + " applies the setting unless OTTLA_JAVA_OPTS contains -Xmx",
           heapBytes,
-          wantedBytes);
+          configuredBytes);
     }
   }
 
   /**
-   * @param connections the connections that this node accepts
-   * @param ofAllNodes the connections of all nodes, whose streams this one may have to serve
+   * Returns the limits for HTTP clients.
+   *
+   * @param connections the connection limit of this node
+   * @param totalConnections the combined limit of all nodes, whose streams may be forwarded to this
+   *     one
    */
-  private static HttpServer.ClientLimits limits(
-      Configuration configuration, int connections, int ofAllNodes) {
+  private static HttpServer.ClientLimits clientLimits(
+      Configuration configuration, int connections, int totalConnections) {
     List<InetAddress> proxies = configuration.find(Settings.PROXIES).orElse(List.of());
-    // Some connections are left for requests that end.
-    int streams = configuration.find(Settings.LIMIT_STREAMS).orElse(ofAllNodes - ofAllNodes / 10);
+    // By default, reserve a tenth of the connections for non-streaming requests.
+    int streams =
+        configuration.find(Settings.LIMIT_STREAMS).orElse(totalConnections - totalConnections / 10);
     return new HttpServer.ClientLimits(
         streams,
         configuration
             .find(Settings.LIMIT_CONNECTIONS_PER_ADDRESS)
-            .map(most -> AddressLimit.of(most, proxies))
+            .map(limit -> AddressLimit.of(limit, proxies))
             .orElse(AddressLimit.halfOf(connections, proxies)),
         configuration
             .find(Settings.LIMIT_STREAMS_PER_ADDRESS)
-            .map(most -> AddressLimit.of(most, proxies))
+            .map(limit -> AddressLimit.of(limit, proxies))
             .orElse(AddressLimit.halfOf(streams, proxies)),
         Math.toIntExact(configuration.get(Settings.LIMIT_REQUEST_BODY)),
         configuration.get(Settings.LIMIT_REQUEST_TIMEOUT),
@@ -211,11 +228,11 @@ final class Wiring {
       BrokerSettings settings,
       HttpServer http,
       KafkaServer.Config kafkaConfig,
-      SecuritySetup protection,
-      BooleanSupplier stopping)
+      SecuritySetup securitySetup,
+      BooleanSupplier isStopping)
       throws IOException {
     List<Path> dataDirectories = configuration.get(Settings.DATA_DIR);
-    TemporaryDirectory temporary = TemporaryDirectory.choose(dataDirectories);
+    TemporaryDirectory tempDirectory = TemporaryDirectory.choose(dataDirectories);
     Clock clock = Clock.systemUTC();
     Deployment deployment =
         Deployment.open(
@@ -224,7 +241,7 @@ final class Wiring {
                 new ServerAddress(
                     configuration.get(Settings.HOST),
                     http.port(),
-                    KafkaServerSetup.address(configuration, protection.security().tls())),
+                    KafkaServerSetup.address(configuration, securitySetup.security().tls())),
                 new SystemDisk(),
                 clock,
                 settings,
@@ -232,67 +249,68 @@ final class Wiring {
                     .find(Settings.DISK_RESERVE)
                     .map(bytes -> new DiskReserve(OptionalLong.of(bytes)))
                     .orElseGet(DiskReserve::automatic)),
-            () -> NodeJoin.join(configuration, http, protection.security().tokens(), stopping));
-    temporary.deleteLeftOvers(); // the lock of the data directories is held
-    var targets =
+            () ->
+                NodeJoin.join(configuration, http, securitySetup.security().tokens(), isStopping));
+    tempDirectory.deleteStaleDirectories(); // safe now that the data directories are locked
+    var webhookRules =
         new EndpointPolicy(
             HostNames.isLoopback(configuration.get(Settings.HOST)),
             configuration.find(Settings.WEBHOOK_HOSTS).orElse(List.of()));
-    Services useCases = Services.of(deployment, clock, new WebhookClient(targets));
-    http.serve(useCases);
-    // The start does not wait until the libraries are unpacked. Only requests that need one wait.
+    Services services = Services.of(deployment, clock, new WebhookClient(webhookRules));
+    http.serve(services);
+    // Load the native codecs in the background. Only requests that need a codec wait for it.
     Thread.ofPlatform()
         .daemon()
         .name("codecs")
-        .start(() -> LOG.debug("codecs: {}", Compression.available()));
+        .start(() -> LOG.debug("available codecs: {}", Compression.available()));
     KafkaServerSetup kafka =
         KafkaServerSetup.start(
             kafkaConfig,
             http,
             deployment,
-            useCases,
+            services,
             configuration.get(Settings.KAFKA_AUTO_CREATE_TOPICS));
-    Wiring wiring = new Wiring(deployment, useCases, http, kafka, protection);
-    wiring.shareTokens();
+    Wiring wiring = new Wiring(deployment, services, http, kafka, securitySetup);
+    wiring.startTokenSync();
     return wiring;
   }
 
-  /** Keeps the tokens of all nodes equal, if there are several nodes. */
-  private void shareTokens() {
-    Optional<Tokens> tokens = protection.security().tokens();
-    if (useCases.nodes().isPresent() && tokens.isPresent()) {
-      Nodes nodes = useCases.nodes().get();
-      SharedTokens sharing =
-          new SharedTokens(
+  /** Starts synchronizing the token file, if this is a multi-node deployment that uses tokens. */
+  private void startTokenSync() {
+    Optional<Tokens> tokens = securitySetup.security().tokens();
+    if (services.nodes().isPresent() && tokens.isPresent()) {
+      Nodes nodes = services.nodes().get();
+      TokenSynchronizer synchronizer =
+          new TokenSynchronizer(
               tokens.get().file(),
               new SystemDisk(),
-              new SharedTokens.TokenExchange() {
+              new TokenSynchronizer.ReplicatedStore() {
                 @Override
-                public Optional<String> shared() {
+                public Optional<String> committedTokens() {
                   return nodes.quorum().isInSync()
                       ? Optional.of(nodes.quorum().view().tokens())
                       : Optional.empty();
                 }
 
                 @Override
-                public void share(String before, String after)
+                public void commit(String expected, String updated)
                     throws IOException, InterruptedException {
-                  nodes.controller().replicateTokens(before, after);
-                  nodes.peers().queryAll(new SharedTokens.TakeTokens());
+                  nodes.controller().replicateTokens(expected, updated);
+                  nodes.peers().queryAll(new TokenSynchronizer.SyncTokens());
                 }
               });
       nodes
           .peers()
           .registerHandler(
-              SharedTokens.TakeTokens.class,
+              TokenSynchronizer.SyncTokens.class,
               _ -> {
                 var _ = nodes.quorum().awaitCurrentView();
-                sharing.stepNow();
+                synchronizer.syncNow();
                 return new EmptyResponse();
               });
-      tokens.get().setReplicator(sharing);
-      sharing.start();
-      protection.closeToo(sharing);
+      tokens.get().setReplicator(synchronizer);
+      synchronizer.start();
+      securitySetup.registerCloseable(synchronizer);
     }
   }
 
@@ -300,63 +318,63 @@ final class Wiring {
     return http.port();
   }
 
-  /** Returns where Kafka's clients find each cluster, for people. */
-  List<String> kafkaPlaces() {
-    return kafka.places();
+  /** Returns a human-readable Kafka bootstrap address for each cluster. */
+  List<String> describeKafkaEndpoints() {
+    return kafka.describeEndpoints();
   }
 
   /** Returns the reasons why the server is not ready; empty once every group has a leader. */
   List<String> reasonsNotReady() {
-    return useCases.readiness().reasonsNotReady();
+    return services.readiness().reasonsNotReady();
   }
 
-  /** Waits until each group is led by its preferred broker, for at most {@code limit}. */
-  void awaitSpreadLeaders(Duration limit) throws InterruptedException {
-    useCases.readiness().awaitPreferredLeaders(limit);
+  /** Blocks until the preferred broker of each group is its leader, or the timeout expires. */
+  void awaitPreferredLeaders(Duration timeout) throws InterruptedException {
+    services.readiness().awaitPreferredLeaders(timeout);
   }
 
   /**
-   * Answers the requests in flight first. Then hands leadership over and forces all data to disk.
+   * Shuts down gracefully: completes in-flight requests, then transfers leadership and fsyncs all
+   * data.
    */
   void close() throws IOException {
-    useCases.nodes().ifPresent(local -> local.quorum().stepDown());
+    services.nodes().ifPresent(local -> local.quorum().stepDown());
     deployment.endLongPolls();
     http.stop();
     kafka.close();
-    useCases.close();
+    services.close();
     deployment.close();
-    protection.close();
+    securitySetup.close();
   }
 
   /**
-   * Reports in plain words that a port is taken, before anything is started. The web server would
-   * log a stack trace. It still does, and ends the start, if another process takes the port in
-   * between.
+   * Detects a port conflict before startup, to report it clearly instead of with the web server's
+   * stack trace. If another process binds the port after the check, startup still fails with that
+   * stack trace.
    */
-  private static final class ListeningPort {
-    private ListeningPort() {}
+  private static final class PortCheck {
+    private PortCheck() {}
 
     /**
-     * Throws an exception if the port cannot be listened on. Does nothing for port 0, which stands
-     * for any free port. The listening socket chooses that port itself, since another process could
-     * take it in between.
+     * Throws if the port cannot be bound. Port 0 is skipped: the real listener must choose the
+     * ephemeral port, because another process could bind one that was chosen here.
      */
-    static void requireFree(String host, int wanted) throws IOException {
-      if (wanted == 0) {
+    static void requireFree(String host, int port) throws IOException {
+      if (port == 0) {
         return;
       }
       try (ServerSocket socket = new ServerSocket()) {
         socket.setReuseAddress(true);
-        socket.bind(new InetSocketAddress(InetAddress.getByName(host), wanted));
+        socket.bind(new InetSocketAddress(InetAddress.getByName(host), port));
       } catch (BindException e) {
         throw new IOException(
-            "port "
-                + wanted
+            "cannot listen on port "
+                + port
                 + " of "
                 + host
-                + " cannot be listened on ("
+                + " ("
                 + e.getMessage()
-                + "); stop what uses it, or choose another with --port",
+                + "); stop the process that uses it, or choose another port with --port",
             e);
       }
     }

@@ -1,4 +1,7 @@
-/** The main program: configuration, start and stop. Only this layer connects the others. */
+/**
+ * The server's entry point: configuration, startup and shutdown. This is the only package that
+ * wires the other layers together.
+ */
 @NullMarked
 package io.ottla.server;
 

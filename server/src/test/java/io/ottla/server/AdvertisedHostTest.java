@@ -10,11 +10,12 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class AdvertisedHostTest {
-  private static AdvertisedHost server(String listening, String peer, String names) {
+  private static AdvertisedHost advertisedHost(
+      String bindHost, String peerHost, String certificateNames) {
     return new AdvertisedHost(
-        listening,
-        Optional.ofNullable(peer),
-        Optional.ofNullable(names).map(text -> new HostNames(List.of(text.split(" ")))));
+        bindHost,
+        Optional.ofNullable(peerHost),
+        Optional.ofNullable(certificateNames).map(text -> new HostNames(List.of(text.split(" ")))));
   }
 
   @ParameterizedTest
@@ -30,12 +31,13 @@ class AdvertisedHostTest {
     "0.0.0.0,   N2.a.org, *.a.org,                  N2.a.org",
     "::1,       ,         0:0:0:0:0:0:0:1,          ::1"
   })
-  void clientsAreSentToAHostThatTheCertificateCovers(
-      String listening, String peer, String names, String expected) throws IOException {
-    AdvertisedHost host = server(listening, peer, names);
+  void advertisesHostCoveredByCertificate(
+      String bindHost, String peerHost, String certificateNames, String expected)
+      throws IOException {
+    AdvertisedHost host = advertisedHost(bindHost, peerHost, certificateNames);
 
     assertThat(host.choose()).isEqualTo(expected);
-    assertThat(host.warning(expected)).isEmpty();
+    assertThat(host.certificateWarning(expected)).isEmpty();
   }
 
   @ParameterizedTest
@@ -46,11 +48,11 @@ class AdvertisedHostTest {
     "0.0.0.0,  ,          *.a.org",
     "10.0.0.5, ,          localhost"
   })
-  void withoutSuchAHostTheWarningNamesBothSidesAndTheSetting(
-      String listening, String peer, String name) throws IOException {
-    AdvertisedHost host = server(listening, peer, name);
+  void mismatchWarningNamesHostCertificateAndSetting(
+      String bindHost, String peerHost, String certificateName) throws IOException {
+    AdvertisedHost host = advertisedHost(bindHost, peerHost, certificateName);
 
-    assertThat(host.warning(host.choose()).orElseThrow())
-        .contains("sent to " + host.choose(), "[" + name + "]", "kafka_advertised");
+    assertThat(host.certificateWarning(host.choose()).orElseThrow())
+        .contains("sent to " + host.choose(), "[" + certificateName + "]", "kafka_advertised");
   }
 }

@@ -19,49 +19,51 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The script {@code ./ottla}, with scripts in place of Java and Maven. */
+/** Tests the {@code ./ottla} launcher, with shell scripts as stubs for Java and Maven. */
 class LauncherTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  /** Never ends, and has a child, as Java has while it writes its cache. */
-  private static final String ENDLESS =
+  /** A script that hangs and has a child process, as the JVM has while it writes its AOT cache. */
+  private static final String HANGING_SCRIPT =
       "/bin/sleep 600 & echo $$ $! >\"$WORK/pids.new\"; mv \"$WORK/pids.new\" \"$WORK/pids\"; wait";
 
-  @TempDir private Path work;
+  @TempDir private Path workDirectory;
 
-  private final List<ProcessHandle> started = new ArrayList<>();
+  private final List<ProcessHandle> startedProcesses = new ArrayList<>();
   private Path bin;
 
   @BeforeEach
   void install() throws IOException {
-    Files.copy(Path.of("../ottla"), work.resolve("ottla"));
-    Files.createFile(Files.createDirectory(work.resolve("lib")).resolve("ottla-server-1.jar"));
-    Files.createDirectory(work.resolve("tmp"));
-    bin = Files.createDirectories(work.resolve("jdk/bin"));
+    Files.copy(Path.of("../ottla"), workDirectory.resolve("ottla"));
+    Files.createFile(
+        Files.createDirectory(workDirectory.resolve("lib")).resolve("ottla-server-1.jar"));
+    Files.createDirectory(workDirectory.resolve("tmp"));
+    bin = Files.createDirectories(workDirectory.resolve("jdk/bin"));
     Files.writeString(bin.resolveSibling("release"), "JAVA_VERSION=\"25\"\n");
-    trainBy("exit 0");
+    stubAotTraining("exit 0");
   }
 
   @AfterEach
-  void endWhatIsLeft() {
-    started.forEach(ProcessHandle::destroyForcibly);
+  void killRemainingProcesses() {
+    startedProcesses.forEach(ProcessHandle::destroyForcibly);
   }
 
-  private void program(String name, String script) throws IOException {
-    Path file = Files.writeString(bin.resolve(name), "#!/bin/sh\n" + script + "\n");
+  private void stubProgram(String name, String body) throws IOException {
+    Path file = Files.writeString(bin.resolve(name), "#!/bin/sh\n" + body + "\n");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
   }
 
-  private void trainBy(String script) throws IOException {
-    program("java", "case \"$*\" in *AOTCacheOutput*) " + script + ";; *) echo \"ran $*\";; esac");
+  private void stubAotTraining(String body) throws IOException {
+    stubProgram(
+        "java", "case \"$*\" in *AOTCacheOutput*) " + body + ";; *) echo \"ran $*\";; esac");
   }
 
-  private Process serve(Map<String, String> variables) throws IOException {
-    return launch("serve", variables);
+  private Process serve(Map<String, String> environment) throws IOException {
+    return launch("serve", environment);
   }
 
   private Path createOldFile(String name) throws IOException {
-    Path file = work.resolve(name);
+    Path file = workDirectory.resolve(name);
     Files.createDirectories(file.getParent());
     return Files.setLastModifiedTime(Files.createFile(file), FileTime.fromMillis(0));
   }
@@ -69,14 +71,14 @@ class LauncherTest {
   /** Turns the installation into an unbuilt checkout with one nested module. */
   private void createCheckout() throws IOException {
     Files.writeString(
-        work.resolve("pom.xml"),
+        workDirectory.resolve("pom.xml"),
         "<version>1.0.0-rc.1</version><modules><module>clients/java</module></modules>");
-    Files.setLastModifiedTime(work.resolve("pom.xml"), FileTime.fromMillis(0));
+    Files.setLastModifiedTime(workDirectory.resolve("pom.xml"), FileTime.fromMillis(0));
     createOldFile("clients/java/pom.xml");
-    Files.createDirectory(work.resolve("build"));
-    Files.copy(Path.of("../build/checkout.sh"), work.resolve("build/checkout.sh"));
-    program("javac", "exit 1");
-    program("mvn", "echo \"$*\"");
+    Files.createDirectory(workDirectory.resolve("build"));
+    Files.copy(Path.of("../build/checkout.sh"), workDirectory.resolve("build/checkout.sh"));
+    stubProgram("javac", "exit 1");
+    stubProgram("mvn", "echo \"$*\"");
   }
 
   private void createBuiltCheckout() throws IOException {
@@ -87,69 +89,76 @@ class LauncherTest {
     createOldFile("qa/tools/target/lib/ottla-client-1.jar");
   }
 
-  private Process launch(String command, Map<String, String> variables) throws IOException {
+  private Process launch(String command, Map<String, String> environment) throws IOException {
     ProcessBuilder builder =
-        new ProcessBuilder("bash", work.resolve("ottla").toString(), command)
+        new ProcessBuilder("bash", workDirectory.resolve("ottla").toString(), command)
             .redirectErrorStream(true)
-            .redirectOutput(work.resolve("printed").toFile());
+            .redirectOutput(workDirectory.resolve("printed").toFile());
     builder.environment().clear();
     builder.environment().put("PATH", bin + ":" + System.getenv("PATH"));
-    builder.environment().put("WORK", work.toString());
-    builder.environment().put("TMPDIR", work.resolve("tmp").toString());
-    builder.environment().put("CACHE_DIRECTORY", work.resolve("cache").toString());
-    builder.environment().putAll(variables);
-    Process script = builder.start();
-    started.add(script.toHandle());
-    return script;
+    builder.environment().put("WORK", workDirectory.toString());
+    builder.environment().put("TMPDIR", workDirectory.resolve("tmp").toString());
+    builder.environment().put("CACHE_DIRECTORY", workDirectory.resolve("cache").toString());
+    builder.environment().putAll(environment);
+    Process launcher = builder.start();
+    startedProcesses.add(launcher.toHandle());
+    return launcher;
   }
 
-  private String printedBy(Process script) throws IOException, InterruptedException {
-    assertThat(script.waitFor(PATIENCE.toSeconds(), TimeUnit.SECONDS)).as("it has ended").isTrue();
-    return Files.readString(work.resolve("printed"));
+  private String awaitOutput(Process launcher) throws IOException, InterruptedException {
+    assertThat(launcher.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
+        .as("launcher exited")
+        .isTrue();
+    return Files.readString(workDirectory.resolve("printed"));
   }
 
-  /** Returns the processes of {@link #ENDLESS} that still run, once it has begun. */
-  private List<ProcessHandle> endless() throws IOException {
-    await().atMost(PATIENCE).until(() -> Files.exists(work.resolve("pids")));
-    List<ProcessHandle> found =
-        Stream.of(Files.readString(work.resolve("pids")).strip().split(" ", -1))
+  /**
+   * Waits until {@link #HANGING_SCRIPT} has started, and returns those of its processes that are
+   * still running.
+   */
+  private List<ProcessHandle> hangingProcesses() throws IOException {
+    await().atMost(TIMEOUT).until(() -> Files.exists(workDirectory.resolve("pids")));
+    List<ProcessHandle> processes =
+        Stream.of(Files.readString(workDirectory.resolve("pids")).strip().split(" ", -1))
             .flatMap(pid -> ProcessHandle.of(Long.parseLong(pid)).stream())
-            .filter(process -> process.info().command().isPresent()) // a zombie has none
+            .filter(process -> process.info().command().isPresent()) // excludes zombies
             .toList();
-    started.addAll(found);
-    return found;
+    startedProcesses.addAll(processes);
+    return processes;
   }
 
   @Test
-  void javaIsFoundWithoutAHomeDirectory() throws IOException, InterruptedException {
-    // The JDK is only in a usual place, and the one on the PATH is none.
-    Path usual = Files.createDirectory(work.resolve("jvm"));
-    Files.move(bin.getParent(), usual.resolve("25"));
+  void findsJavaWhenHomeVariableIsUnset() throws IOException, InterruptedException {
+    // The only JDK is in a standard install location; the java on the PATH is unusable.
+    Path jvmDirectory = Files.createDirectory(workDirectory.resolve("jvm"));
+    Files.move(bin.getParent(), jvmDirectory.resolve("25"));
     Files.createDirectories(bin);
-    program("java", "exit 1");
-    Path script = work.resolve("ottla");
-    Files.writeString(script, Files.readString(script).replace("/usr/lib/jvm", usual.toString()));
+    stubProgram("java", "exit 1");
+    Path launcher = workDirectory.resolve("ottla");
+    Files.writeString(
+        launcher, Files.readString(launcher).replace("/usr/lib/jvm", jvmDirectory.toString()));
 
-    assertThat(printedBy(serve(Map.of()))).contains("ran ").doesNotContain("unbound variable");
+    assertThat(awaitOutput(serve(Map.of()))).contains("ran ").doesNotContain("unbound variable");
   }
 
   @Test
-  void aPackageUsesItsOwnJavaWhateverJavaHomeSays() throws IOException, InterruptedException {
-    Path other = bin.getParent();
-    bin = Files.createDirectories(work.resolve("runtime/bin"));
-    Files.copy(other.resolve("release"), bin.resolveSibling("release"));
-    program("java", "echo its own Java");
+  void bundledRuntimeTakesPrecedenceOverJavaHome() throws IOException, InterruptedException {
+    Path systemJdk = bin.getParent();
+    bin = Files.createDirectories(workDirectory.resolve("runtime/bin"));
+    Files.copy(systemJdk.resolve("release"), bin.resolveSibling("release"));
+    stubProgram("java", "echo its own Java");
 
-    assertThat(printedBy(serve(Map.of("JAVA_HOME", other.toString())))).contains("its own Java");
+    assertThat(awaitOutput(serve(Map.of("JAVA_HOME", systemJdk.toString()))))
+        .contains("its own Java");
   }
 
   @Test
-  void theFirstServeBuildsTheCommandLineToo() throws IOException, InterruptedException {
+  void firstServeAlsoBuildsCli() throws IOException, InterruptedException {
     createCheckout();
 
-    assertThat(printedBy(serve(Map.of()))).contains("-Dottla.version=1.0.0-rc.1 ");
+    assertThat(awaitOutput(serve(Map.of()))).contains("-Dottla.version=1.0.0-rc.1 ");
 
-    assertThat(work.resolve("target/ottla-build.log"))
+    assertThat(workDirectory.resolve("target/ottla-build.log"))
         .content()
         .contains("-pl server,cli,qa/tools ");
   }
@@ -161,94 +170,97 @@ class LauncherTest {
     Path compilerState =
         createOldFile(
             "clients/java/target/maven-status/maven-compiler-plugin/compile/main/inputFiles.lst");
-    assertThat(printedBy(launch("demo", Map.of())))
+    assertThat(awaitOutput(launch("demo", Map.of())))
         .contains("qa/tools/target/ottla-tools.jar")
         .doesNotContain("building");
 
     Files.writeString(source, "changed");
 
-    assertThat(printedBy(launch("demo", Map.of()))).contains("building");
+    assertThat(awaitOutput(launch("demo", Map.of()))).contains("building");
     assertThat(compilerState).doesNotExist();
   }
 
   @Test
   void missingModuleIsNotTreatedAsUpToDate() throws IOException, InterruptedException {
     createBuiltCheckout();
-    Files.delete(work.resolve("clients/java/pom.xml"));
+    Files.delete(workDirectory.resolve("clients/java/pom.xml"));
 
-    assertThat(printedBy(serve(Map.of()))).contains("clients/java/pom.xml", "building");
+    assertThat(awaitOutput(serve(Map.of()))).contains("clients/java/pom.xml", "building");
   }
 
   @Test
   void helpInUnbuiltCheckoutDoesNotBuild() throws IOException, InterruptedException {
     createCheckout();
 
-    assertThat(printedBy(launch("help", Map.of()))).contains("./ottla serve", "./ottla demo");
-    assertThat(work.resolve("target")).doesNotExist();
+    assertThat(awaitOutput(launch("help", Map.of()))).contains("./ottla serve", "./ottla demo");
+    assertThat(workDirectory.resolve("target")).doesNotExist();
   }
 
   @Test
   void packageRejectsTorture() throws IOException, InterruptedException {
-    Process script = launch("torture", Map.of());
+    Process launcher = launch("torture", Map.of());
 
-    assertThat(printedBy(script)).contains("source checkout").doesNotContain("ran ");
-    assertThat(script.exitValue()).isOne();
+    assertThat(awaitOutput(launcher)).contains("source checkout").doesNotContain("ran ");
+    assertThat(launcher.exitValue()).isOne();
   }
 
   /**
-   * Java would take the former classes from the cache. A package's files are as old as its build.
+   * A stale cache would make the JVM load the old classes. Modification times cannot detect an
+   * upgrade, because packaged files carry their build time.
    */
   @Test
-  void aCacheIsMadeAgainForOtherJarsHoweverOldTheyAre() throws IOException, InterruptedException {
-    Files.setLastModifiedTime(work.resolve("lib/ottla-server-1.jar"), FileTime.fromMillis(0));
-    Path library = Files.writeString(work.resolve("lib/library.jar"), "before");
-    Map<String, String> variables = Map.of("HOME", work.toString());
-    assertThat(printedBy(serve(variables))).contains("preparing Java");
-    assertThat(printedBy(serve(variables))).doesNotContain("preparing Java");
+  void aotCacheIsRebuiltWhenJarsChangeRegardlessOfTimestamps()
+      throws IOException, InterruptedException {
+    Files.setLastModifiedTime(
+        workDirectory.resolve("lib/ottla-server-1.jar"), FileTime.fromMillis(0));
+    Path library = Files.writeString(workDirectory.resolve("lib/library.jar"), "before");
+    Map<String, String> environment = Map.of("HOME", workDirectory.toString());
+    assertThat(awaitOutput(serve(environment))).contains("preparing Java");
+    assertThat(awaitOutput(serve(environment))).doesNotContain("preparing Java");
 
     Files.setLastModifiedTime(Files.writeString(library, "behind"), FileTime.fromMillis(0));
 
-    assertThat(printedBy(serve(variables))).contains("preparing Java");
+    assertThat(awaitOutput(serve(environment))).contains("preparing Java");
   }
 
   @Test
-  void aSignalEndsTheTrainingWithTheScript() throws IOException, InterruptedException {
-    trainBy(ENDLESS);
+  void signalToLauncherTerminatesAotTraining() throws IOException, InterruptedException {
+    stubAotTraining(HANGING_SCRIPT);
 
-    assertThatASignalEndsEverything();
+    assertSignalTerminatesChildProcesses();
 
-    assertThat(work.resolve("cache")).isEmptyDirectory();
-    assertThat(work.resolve("tmp")).isEmptyDirectory();
+    assertThat(workDirectory.resolve("cache")).isEmptyDirectory();
+    assertThat(workDirectory.resolve("tmp")).isEmptyDirectory();
   }
 
   @Test
-  void aSignalEndsTheBuildWithTheScript() throws IOException, InterruptedException {
+  void signalToLauncherTerminatesBuild() throws IOException, InterruptedException {
     createCheckout();
-    program("mvn", ENDLESS);
+    stubProgram("mvn", HANGING_SCRIPT);
 
-    assertThatASignalEndsEverything();
+    assertSignalTerminatesChildProcesses();
   }
 
-  private void assertThatASignalEndsEverything() throws IOException, InterruptedException {
-    Process script = serve(Map.of("HOME", work.toString()));
-    assertThat(endless()).isNotEmpty();
+  private void assertSignalTerminatesChildProcesses() throws IOException, InterruptedException {
+    Process launcher = serve(Map.of("HOME", workDirectory.toString()));
+    assertThat(hangingProcesses()).isNotEmpty();
 
-    script.destroy();
+    launcher.destroy();
 
-    assertThat(printedBy(script)).doesNotContain("ran ");
-    await().atMost(PATIENCE).until(() -> endless().isEmpty());
+    assertThat(awaitOutput(launcher)).doesNotContain("ran ");
+    await().atMost(TIMEOUT).until(() -> hangingProcesses().isEmpty());
   }
 
   @Test
-  void aTrainingThatHangsIsGivenUp() throws IOException, InterruptedException {
-    trainBy(ENDLESS);
-    // Any time is over as soon as the training has begun.
-    program("sleep", "until [ -e \"$WORK/pids\" ]; do /bin/sleep 0.05; done");
+  void hangingAotTrainingTimesOut() throws IOException, InterruptedException {
+    stubAotTraining(HANGING_SCRIPT);
+    // Stub sleep so that any timeout expires as soon as the training has started.
+    stubProgram("sleep", "until [ -e \"$WORK/pids\" ]; do /bin/sleep 0.05; done");
 
-    Process script = serve(Map.of("HOME", work.toString()));
-    endless();
+    Process launcher = serve(Map.of("HOME", workDirectory.toString()));
+    hangingProcesses();
 
-    assertThat(printedBy(script)).contains("io.ottla.server.Main").doesNotContain("AOTCache");
-    await().atMost(PATIENCE).until(() -> endless().isEmpty());
+    assertThat(awaitOutput(launcher)).contains("io.ottla.server.Main").doesNotContain("AOTCache");
+    await().atMost(TIMEOUT).until(() -> hangingProcesses().isEmpty());
   }
 }

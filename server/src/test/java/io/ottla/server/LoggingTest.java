@@ -15,44 +15,45 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import org.junit.jupiter.api.parallel.Resources;
 
 class LoggingTest {
-  /** In the trace of what is thrown here. */
-  private static final String FRAME = "LoggingTest.said";
+  /** A frame in the stack trace of the exception that these tests log. */
+  private static final String STACK_FRAME = "LoggingTest.captureLog";
 
-  private static String said(String logger, String message) throws JoranException {
-    // The tests have a quiet log of their own, so the server's is set up beside it.
-    LoggerContext log = new LoggerContext();
-    log.setMDCAdapter(new LogbackMDCAdapter());
+  private static String captureLog(String logger, String message) throws JoranException {
+    // Tests use a quiet logging configuration, so load the server's into a separate context.
+    LoggerContext context = new LoggerContext();
+    context.setMDCAdapter(new LogbackMDCAdapter());
     JoranConfigurator configurator = new JoranConfigurator();
-    configurator.setContext(log);
+    configurator.setContext(context);
     configurator.doConfigure(Logging.class.getResource("/logback.xml"));
-    PrintStream before = System.err;
+    PrintStream originalErr = System.err;
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     System.setErr(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     try {
-      log.getLogger(logger).error(message, new IOException("No space left on device"));
+      context.getLogger(logger).error(message, new IOException("No space left on device"));
     } finally {
-      System.setErr(before);
+      System.setErr(originalErr);
     }
     return bytes.toString(StandardCharsets.UTF_8);
   }
 
   @Test
   @ResourceLock(Resources.SYSTEM_ERR)
-  void anEntryThatAJournalCouldNotWriteIsOneLine() throws JoranException {
-    String said = said("org.apache.ratis.server.raftlog.RaftLog", "entry 7: " + "x".repeat(5_000));
+  void journalWriteFailureIsLoggedAsOneShortLine() throws JoranException {
+    String output =
+        captureLog("org.apache.ratis.server.raftlog.RaftLog", "entry 7: " + "x".repeat(5_000));
 
-    // Others may say something meanwhile.
-    assertThat(said.lines().filter(line -> line.contains("entry 7: xxx")))
+    // Other threads may write to stderr concurrently.
+    assertThat(output.lines().filter(line -> line.contains("entry 7: xxx")))
         .singleElement()
         .asString()
         .hasSizeLessThan(400);
-    assertThat(said).doesNotContain(FRAME);
+    assertThat(output).doesNotContain(STACK_FRAME);
   }
 
   @Test
   @ResourceLock(Resources.SYSTEM_ERR)
-  void whyABrokerFailedIsToldWithItsTrace() throws JoranException {
-    assertThat(said("io.ottla.replication.RaftBroker", "broker failed"))
-        .contains("broker failed", "No space left on device", FRAME);
+  void brokerFailureIsLoggedWithStackTrace() throws JoranException {
+    assertThat(captureLog("io.ottla.replication.RaftBroker", "broker failed"))
+        .contains("broker failed", "No space left on device", STACK_FRAME);
   }
 }

@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 class RunningServerTest {
-  /** An error that escaped would end the main thread only, and leave a deaf process behind. */
+  /** An uncaught error would terminate only the main thread and leave an unresponsive process. */
   @Test
-  void aStopThatCannotStartAThreadStillGivesAnExitCode() {
-    int code =
+  void stopReturnsExitCodeEvenIfThreadCannotStart() {
+    int exitCode =
         RunningServer.stop(
             () -> {
               throw new OutOfMemoryError("unable to create native thread");
             });
 
-    assertThat(code).isEqualTo(1);
+    assertThat(exitCode).isEqualTo(1);
   }
 }

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class StartFailureTest {
   @Test
-  void aFileThatJavaNamesAloneGetsItsReason() {
+  void addsReasonToExceptionThatOnlyNamesFile() {
     assertThat(StartFailure.reason(new AccessDeniedException("/d")))
         .isEqualTo("/d: permission denied");
     assertThat(StartFailure.reason(new UncheckedIOException(new AccessDeniedException("/d"))))

@@ -10,56 +10,64 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Where native libraries are unpacked, when nothing can be loaded from the usual place. */
+/**
+ * Tests the fallback directory for native libraries, which is used when they cannot be loaded from
+ * the default temporary directory.
+ */
 class TemporaryDirectoryTest {
   @TempDir Path directory;
 
-  private TemporaryDirectory find() {
+  private TemporaryDirectory findFallback() {
     return TemporaryDirectory.find(
         directory.resolve("missing"), List.of(directory.resolve("data")));
   }
 
   @Test
-  void aSecondProcessRemovesNothingOfTheFirstOnes() throws IOException {
-    Path first = find().own().orElseThrow();
+  void secondProcessDoesNotDeleteFilesOfFirst() throws IOException {
+    Path first = findFallback().fallback().orElseThrow();
     Files.createFile(first.resolve("library.so"));
 
-    Path second = find().own().orElseThrow();
+    Path second = findFallback().fallback().orElseThrow();
 
     assertThat(first.resolve("library.so")).exists();
     assertThat(second).isNotEqualTo(first);
   }
 
   @Test
-  void whoHoldsTheLockRemovesWhatKilledProcessesLeft() throws IOException {
-    Path killed = find().own().orElseThrow();
-    Files.createFile(killed.resolve("library.so"));
-    Files.createFile(killed.resolveSibling("of-an-older-build.so"));
+  void lockHolderDeletesFilesLeftByKilledProcesses() throws IOException {
+    Path staleDirectory = findFallback().fallback().orElseThrow();
+    Files.createFile(staleDirectory.resolve("library.so"));
+    Files.createFile(staleDirectory.resolveSibling("of-an-older-build.so"));
 
-    TemporaryDirectory next = find();
-    next.deleteLeftOvers();
+    TemporaryDirectory current = findFallback();
+    current.deleteStaleDirectories();
 
-    assertThat(killed.getParent()).isDirectoryContaining(next.own().orElseThrow()::equals);
-    assertThat(killed.getParent().toFile().list()).hasSize(1);
+    assertThat(staleDirectory.getParent())
+        .isDirectoryContaining(current.fallback().orElseThrow()::equals);
+    assertThat(staleDirectory.getParent().toFile().list()).hasSize(1);
   }
 
   @Test
-  void whatIsMadeIsItsOwnersOnly() throws IOException {
-    Path own = find().own().orElseThrow();
+  void createdDirectoriesAreAccessibleOnlyByOwner() throws IOException {
+    Path processDirectory = findFallback().fallback().orElseThrow();
 
-    for (Path made : List.of(own, own.getParent(), own.getParent().getParent())) {
-      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(made)))
-          .as(made.toString())
+    for (Path created :
+        List.of(
+            processDirectory,
+            processDirectory.getParent(),
+            processDirectory.getParent().getParent())) {
+      assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(created)))
+          .as(created.toString())
           .isEqualTo("rwx------");
     }
   }
 
   @Test
-  void theUsualPlaceIsUsedWhereItCanBe() {
-    TemporaryDirectory found =
+  void usesDefaultDirectoryWhenPossible() {
+    TemporaryDirectory temporaryDirectory =
         TemporaryDirectory.find(directory, List.of(directory.resolve("data")));
 
-    assertThat(found.own()).isEmpty();
+    assertThat(temporaryDirectory.fallback()).isEmpty();
     assertThat(directory.resolve("data")).doesNotExist();
   }
 }

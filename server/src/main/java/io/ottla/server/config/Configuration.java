@@ -9,67 +9,69 @@ import java.util.Optional;
 import picocli.CommandLine.ParseResult;
 
 /**
- * The settings of a server, checked, with the origin of each. A flag comes before a variable, a
- * variable before the configuration file, and the file before the default. Immutable.
+ * The validated settings of a server, with the origin of each value. In order of precedence, values
+ * come from flags, environment variables, the configuration file and defaults. Immutable.
  */
 public final class Configuration {
-  /** A value with its origin, and the beginning of messages about it. */
-  private record ConfiguredValue(Object object, String origin, String subject) {}
+  /** A parsed value with its origin and the prefix for error messages about it. */
+  private record ConfiguredValue(Object parsed, String origin, String errorPrefix) {}
 
-  private static final int MOST_SHOWN = 100;
+  private static final int MAX_DISPLAY_CHARS = 100;
 
   private final Map<Setting<?>, ConfiguredValue> values = new HashMap<>();
 
   private Configuration() {}
 
   /**
-   * Reads the settings of a command with {@link SettingFlags}.
+   * Reads and validates the configuration from all sources.
    *
+   * @param flags the parsed arguments of a command that uses {@link SettingFlags}
    * @param environment the environment variables
-   * @throws InvalidConfigurationException if anything is wrong, with all mistakes at once
+   * @throws InvalidConfigurationException if the configuration is invalid; it lists all errors
+   *     found
    */
   public static Configuration read(ParseResult flags, Map<String, String> environment)
       throws InvalidConfigurationException {
     Configuration configuration = new Configuration();
-    List<String> mistakes = new ArrayList<>();
+    List<String> errors = new ArrayList<>();
     for (Setting<?> setting : Settings.all()) {
       setting
           .defaultText()
-          .map(text -> GivenValue.outsideOfFiles("default", List.of(text)))
-          .ifPresent(given -> configuration.put(setting, given, mistakes));
+          .map(text -> RawSettingValue.of("default", List.of(text)))
+          .ifPresent(raw -> configuration.put(setting, raw, errors));
     }
-    Optional<Path> file = SettingFlags.file(flags, environment);
+    Optional<Path> file = SettingFlags.configFile(flags, environment);
     if (file.isPresent()) {
-      configuration.putAll(ConfigurationFile.read(file.get(), mistakes), mistakes);
+      configuration.putAll(ConfigurationFile.read(file.get(), errors), errors);
     }
-    configuration.putAll(SettingVariables.read(environment, mistakes), mistakes);
-    configuration.putAll(SettingFlags.read(flags), mistakes);
-    if (mistakes.isEmpty()) {
-      mistakes.addAll(Consistency.mistakesIn(configuration));
+    configuration.putAll(SettingVariables.read(environment, errors), errors);
+    configuration.putAll(SettingFlags.read(flags), errors);
+    if (errors.isEmpty()) {
+      errors.addAll(ConfigurationValidator.validate(configuration));
     }
-    if (!mistakes.isEmpty()) {
-      throw new InvalidConfigurationException(mistakes);
+    if (!errors.isEmpty()) {
+      throw new InvalidConfigurationException(errors);
     }
     return configuration;
   }
 
-  /** Returns the configuration for these flags alone, without a file and without variables. */
+  /** Returns the configuration for the given flags, ignoring environment variables. */
   static Configuration of(String... flags) throws InvalidConfigurationException {
     return read(SettingFlags.parse(flags), Map.of());
   }
 
-  private void putAll(Map<Setting<?>, GivenValue> given, List<String> mistakes) {
-    given.forEach((setting, value) -> put(setting, value, mistakes));
+  private void putAll(Map<Setting<?>, RawSettingValue> rawValues, List<String> errors) {
+    rawValues.forEach((setting, value) -> put(setting, value, errors));
   }
 
-  private void put(Setting<?> setting, GivenValue given, List<String> mistakes) {
+  private void put(Setting<?> setting, RawSettingValue raw, List<String> errors) {
     try {
-      Object object = setting.type().read(given.texts(), given.directory());
-      values.put(setting, new ConfiguredValue(object, given.origin(), given.subject()));
+      Object parsed = setting.type().parse(raw.texts(), raw.baseDirectory());
+      values.put(setting, new ConfiguredValue(parsed, raw.origin(), raw.errorPrefix()));
     } catch (IllegalArgumentException e) {
-      mistakes.add(
+      errors.add(
           "%s must be %s, not \"%s\""
-              .formatted(given.subject(), setting.type().form(), shown(given.texts())));
+              .formatted(raw.errorPrefix(), setting.type().description(), abbreviate(raw.texts())));
     }
   }
 
@@ -79,42 +81,45 @@ public final class Configuration {
   }
 
   /** Returns the value of a setting; empty if it has no default and is not set. */
-  @SuppressWarnings("unchecked") // the setting's own type has read the object
+  @SuppressWarnings("unchecked") // the value was parsed by this setting's type
   public <T> Optional<T> find(Setting<T> setting) {
-    return Optional.ofNullable(values.get(setting)).map(value -> (T) value.object());
+    return Optional.ofNullable(values.get(setting)).map(value -> (T) value.parsed());
   }
 
   /**
-   * Returns the lines of a configuration file with these settings. A comment behind each value has
-   * its origin, and secrets are masked.
+   * Renders these settings as the lines of a configuration file. A comment after each value shows
+   * its origin.
    */
-  public List<String> lines() {
-    return ConfigurationText.lines(this);
+  public List<String> toYamlLines() {
+    return ConfigurationRenderer.render(this);
   }
 
-  /** Returns the origin of a value, such as a file with a line; empty if there is no value. */
+  /**
+   * Returns the origin of a value, such as a file and line number; empty if the setting has no
+   * value.
+   */
   Optional<String> origin(Setting<?> setting) {
     return Optional.ofNullable(values.get(setting)).map(ConfiguredValue::origin);
   }
 
   /**
-   * Returns the refusal of a value that has the right type and still cannot be used.
+   * Returns an exception for a value that is well-formed but cannot be used.
    *
-   * @param reason the rest of the sentence, behind the place and the name of the setting
+   * @param reason the rest of the message, which follows the origin and name of the setting
    */
-  public InvalidConfigurationException refusal(Setting<?> setting, String reason) {
-    return new InvalidConfigurationException(List.of(mistake(setting, reason)));
+  public InvalidConfigurationException invalidValue(Setting<?> setting, String reason) {
+    return new InvalidConfigurationException(List.of(errorMessage(setting, reason)));
   }
 
-  /** Returns the sentence of a {@link #refusal}. */
-  String mistake(Setting<?> setting, String reason) {
+  /** Formats an error message for a setting, as in {@link #invalidValue}. */
+  String errorMessage(Setting<?> setting, String reason) {
     ConfiguredValue value = values.get(setting);
-    return (value == null ? setting.key() : value.subject()) + " " + reason;
+    return (value == null ? setting.key() : value.errorPrefix()) + " " + reason;
   }
 
-  /** Returns a text for a message: on one line, and not long. */
-  private static String shown(List<String> texts) {
+  /** Formats raw values for an error message, as one line of bounded length. */
+  private static String abbreviate(List<String> texts) {
     String text = String.join(",", texts).replaceAll("\\p{Cntrl}", "?");
-    return text.length() > MOST_SHOWN ? text.substring(0, MOST_SHOWN) + "…" : text;
+    return text.length() > MAX_DISPLAY_CHARS ? text.substring(0, MAX_DISPLAY_CHARS) + "…" : text;
   }
 }

@@ -17,122 +17,134 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Reads the settings in a YAML file. Notes every mistake with its line. One owner. */
+/**
+ * Reads settings from a YAML file, and collects all errors with their line numbers. Not
+ * thread-safe.
+ */
 final class ConfigurationFile {
   private final Path file;
-  private final List<String> mistakes;
-  private final Map<Setting<?>, GivenValue> found = new LinkedHashMap<>();
+  private final List<String> errors;
+  private final Map<Setting<?>, RawSettingValue> values = new LinkedHashMap<>();
 
-  /** The line of each key and section so far. */
-  private final Map<String, Integer> lines = new HashMap<>();
+  /** The line number of each key and section read so far, to detect duplicates. */
+  private final Map<String, Integer> lineByKey = new HashMap<>();
 
   /** The keys of all settings, and the names of their sections. */
-  private final Set<String> names = new TreeSet<>();
+  private final Set<String> knownKeys = new TreeSet<>();
 
-  private ConfigurationFile(Path file, List<String> mistakes) {
+  private ConfigurationFile(Path file, List<String> errors) {
     this.file = file;
-    this.mistakes = mistakes;
+    this.errors = errors;
     for (Setting<?> setting : Settings.all()) {
       String key = setting.key();
-      names.add(key);
+      knownKeys.add(key);
       for (int dot = key.indexOf('.'); dot > 0; dot = key.indexOf('.', dot + 1)) {
-        names.add(key.substring(0, dot));
+        knownKeys.add(key.substring(0, dot));
       }
     }
   }
 
-  /** Returns the settings in a file. Adds a mistake for everything in it that is not one. */
-  static Map<Setting<?>, GivenValue> read(Path file, List<String> mistakes) {
-    ConfigurationFile reading = new ConfigurationFile(file, mistakes);
+  /**
+   * Returns the raw settings in a file. Adds a message to the error list for anything that is not a
+   * valid entry.
+   */
+  static Map<Setting<?>, RawSettingValue> read(Path file, List<String> errors) {
+    ConfigurationFile reader = new ConfigurationFile(file, errors);
     try {
-      switch (YamlNode.read(Files.readString(file))) {
-        case YamlNode.Mapping settings -> reading.readSection("", settings);
-        case YamlNode.Nothing _ -> {}
-        case YamlNode other -> reading.add(other.line(), "lines must be such as \"port: 8080\"");
+      switch (YamlNode.parse(Files.readString(file))) {
+        case YamlNode.Mapping settings -> reader.readSection("", settings);
+        case YamlNode.Empty _ -> {}
+        case YamlNode other ->
+            reader.addError(other.line(), "expected key-value pairs such as \"port: 8080\"");
       }
     } catch (InvalidYamlException e) {
-      reading.add(e.line(), "this is not valid YAML: " + e.getMessage());
+      reader.addError(e.line(), "invalid YAML: " + e.getMessage());
     } catch (IOException e) {
-      mistakes.add(file + " cannot be read: " + reason(e));
+      errors.add(file + " cannot be read: " + describeError(e));
     }
-    return reading.found;
+    return reader.values;
   }
 
-  private static String reason(IOException e) {
+  private static String describeError(IOException e) {
     return switch (e) {
-      case NoSuchFileException _ -> "there is no such file";
+      case NoSuchFileException _ -> "no such file";
       case AccessDeniedException _ -> "permission denied";
-      case CharacterCodingException _ -> "it is not text in UTF-8";
+      case CharacterCodingException _ -> "not valid UTF-8";
       default -> String.valueOf(e.getMessage());
     };
   }
 
-  private void add(int line, String mistake) {
-    mistakes.add(file + ":" + line + ": " + mistake);
+  private void addError(int line, String message) {
+    errors.add(file + ":" + line + ": " + message);
   }
 
-  /** Notes a key. Adds a mistake and returns false if the file has it already. */
-  private boolean isFirst(String key, int line) {
-    Integer before = lines.putIfAbsent(key, line);
-    if (before != null) {
-      add(line, key + " stands here a second time; the first is in line " + before);
+  /** Records a key. If it is a duplicate, adds an error and returns false. */
+  private boolean checkUnique(String key, int line) {
+    Integer firstLine = lineByKey.putIfAbsent(key, line);
+    if (firstLine != null) {
+      addError(line, "duplicate key " + key + "; first defined on line " + firstLine);
     }
-    return before == null;
+    return firstLine == null;
   }
 
   /** Reads a section whose keys begin with {@code prefix}. */
   private void readSection(String prefix, YamlNode.Mapping section) {
-    for (YamlNode.YamlField entry : section.entries()) {
+    for (YamlNode.Field entry : section.entries()) {
       String key = prefix + entry.name();
       Optional<Setting<?>> setting = Settings.find(key);
-      if (!isFirst(key, entry.line())) {
+      if (!checkUnique(key, entry.line())) {
         continue;
       }
       if (setting.isPresent()) {
         readValue(setting.get(), entry);
-      } else if (!names.contains(key)) {
-        add(entry.line(), "there is no setting " + key + SimilarName.hint(key, names));
+      } else if (!knownKeys.contains(key)) {
+        addError(entry.line(), "unknown setting " + key + NameSuggester.hint(key, knownKeys));
       } else if (entry.value() instanceof YamlNode.Mapping settings) {
         readSection(key + ".", settings);
-      } else if (!(entry.value() instanceof YamlNode.Nothing)) {
+      } else if (!(entry.value() instanceof YamlNode.Empty)) {
         String example =
-            names.stream().filter(name -> name.startsWith(key + ".")).findFirst().orElseThrow();
-        add(entry.line(), key + " is a section, with settings such as " + example + " below it");
+            knownKeys.stream().filter(name -> name.startsWith(key + ".")).findFirst().orElseThrow();
+        addError(entry.line(), key + " is a section and must contain settings such as " + example);
       }
     }
   }
 
-  private void readValue(Setting<?> setting, YamlNode.YamlField entry) {
+  private void readValue(Setting<?> setting, YamlNode.Field entry) {
     if (entry.value() instanceof YamlNode.Mapping mapping) {
-      mapping.entries().forEach(each -> isFirst(setting.key() + "." + each.name(), each.line()));
+      mapping
+          .entries()
+          .forEach(field -> checkUnique(setting.key() + "." + field.name(), field.line()));
     }
-    String place = file + ":" + entry.line();
-    String subject = place + ": " + setting.key();
+    String origin = file + ":" + entry.line();
+    String errorPrefix = origin + ": " + setting.key();
     List<String> texts = new ArrayList<>();
-    if (addTexts(setting.type().shape(), entry.value(), texts)) {
+    if (collectTexts(setting.type().shape(), entry.value(), texts)) {
       Path directory = file.toAbsolutePath().resolveSibling("");
-      found.put(setting, new GivenValue(place, subject, texts, directory));
+      values.put(setting, new RawSettingValue(origin, errorPrefix, texts, directory));
     } else {
-      mistakes.add(subject + " must be " + setting.type().form());
+      errors.add(errorPrefix + " must be " + setting.type().description());
     }
   }
 
-  /** Adds the texts in a value. Returns false if the value has another shape. */
-  private static boolean addTexts(Shape shape, YamlNode value, List<String> texts) {
+  /**
+   * Adds the strings in a YAML value to {@code texts}. Returns false if the value does not have the
+   * expected shape.
+   */
+  private static boolean collectTexts(Shape shape, YamlNode value, List<String> texts) {
     return switch (value) {
       case YamlNode.Scalar scalar when shape != Shape.MAP -> texts.add(scalar.text());
       case YamlNode.Sequence sequence when shape == Shape.LIST ->
-          sequence.items().stream().allMatch(item -> addTexts(Shape.ONE, item, texts));
+          sequence.items().stream().allMatch(item -> collectTexts(Shape.SCALAR, item, texts));
       case YamlNode.Mapping mapping when shape == Shape.MAP ->
-          mapping.entries().stream().allMatch(entry -> addNamedText(entry, texts));
+          mapping.entries().stream().allMatch(entry -> collectMapEntry(entry, texts));
       default -> false;
     };
   }
 
-  /** Adds the text of a name. A list stands for its texts with spaces between them. */
-  private static boolean addNamedText(YamlNode.YamlField entry, List<String> texts) {
+  /** Adds a map entry as {@code name=value}. The items of a list value are joined with spaces. */
+  private static boolean collectMapEntry(YamlNode.Field entry, List<String> texts) {
     List<String> parts = new ArrayList<>();
-    return addTexts(Shape.LIST, entry.value(), parts)
+    return collectTexts(Shape.LIST, entry.value(), parts)
         && texts.add(entry.name() + "=" + String.join(" ", parts));
   }
 }

@@ -5,24 +5,26 @@ import java.util.List;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
 
-/** Signals settings that a server cannot use. Its message has a line for each mistake. */
+/** Thrown when the server configuration is invalid. The message has one line per error. */
 public final class InvalidConfigurationException extends Exception {
   private static final long serialVersionUID = 1L;
 
   private final String report;
 
-  InvalidConfigurationException(List<String> mistakes) {
-    super(String.join("\n", mistakes));
+  InvalidConfigurationException(List<String> errors) {
+    super(String.join("\n", errors));
     this.report =
-        mistakes.stream()
-            .map(mistake -> "ottla: " + mistake + System.lineSeparator())
+        errors.stream()
+            .map(error -> "ottla: " + error + System.lineSeparator())
             .collect(Collectors.joining());
   }
 
-  /** Prints the mistakes for a person, and returns the exit code for wrong options. */
+  /** Prints the errors, and returns the exit code for a usage error. */
   public int report(PrintWriter err) {
     err.print(report);
-    err.println("./ottla serve --help explains all settings; docs/configuration.md shows a file.");
+    err.println(
+        "See ./ottla serve --help for all settings, and docs/configuration.md for an example"
+            + " file.");
     err.flush();
     return CommandLine.ExitCode.USAGE;
   }

@@ -4,15 +4,16 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * A setting of the server. Its flag and its variable follow from its key. Immutable.
+ * The definition of a server setting. Its flag and environment variable are derived from its key.
+ * Immutable.
  *
- * @param key the place in the configuration file, with dots between a section and what is in it
- * @param defaultText the value that holds if nothing else is set; empty if there is none
- * @param description a sentence or more for users, without the default
+ * @param key the dot-separated path in the configuration file, such as {@code log.level}
+ * @param defaultText the unparsed default value; empty if there is none
+ * @param description the help text, to which the default value is appended
  */
 public record Setting<T>(
     String key, ValueType<T> type, Optional<String> defaultText, String description) {
-  static final String VARIABLES = "OTTLA_";
+  static final String VARIABLE_PREFIX = "OTTLA_";
 
   /**
    * Returns the option of {@code ./ottla serve}, such as {@code --log-level} for {@code log.level}.
@@ -23,6 +24,6 @@ public record Setting<T>(
 
   /** Returns the environment variable, such as {@code OTTLA_LOG_LEVEL} for {@code log.level}. */
   String variable() {
-    return VARIABLES + key.replace('.', '_').toUpperCase(Locale.ROOT);
+    return VARIABLE_PREFIX + key.replace('.', '_').toUpperCase(Locale.ROOT);
   }
 }

@@ -16,21 +16,21 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Gives a command a flag for each setting, and reads the flags. Stateless. */
+/** Defines a command-line flag for each setting, and reads the parsed flags. Stateless. */
 public final class SettingFlags {
-  private static final String FILE = "--config";
+  private static final String CONFIG_FLAG = "--config";
 
-  /** The older name of {@link Settings#DISK_RESERVE}, with a number of MiB. */
+  /** A legacy alias of {@link Settings#DISK_RESERVE} whose value is in MiB. */
   private static final String DISK_RESERVE_MIB = "--disk-reserve-mib";
 
   /**
-   * Adds the flags to a command that names this class. It has no other code: the archive that
-   * speeds up Java's start takes no class that implements an interface of picocli's.
+   * Adds the flags to a command that declares this class as its model transformer. It is kept
+   * minimal because the JVM's startup cache excludes classes that implement a picocli interface.
    */
   public static final class Transformer implements IModelTransformer {
     @Override
     public CommandSpec transform(CommandSpec command) {
-      return addTo(command);
+      return addOptions(command);
     }
   }
 
@@ -38,38 +38,42 @@ public final class SettingFlags {
 
   private SettingFlags() {}
 
-  /** Creates the command line of a command with these flags, which reports unknown ones briefly. */
+  /**
+   * Creates the parser for a command. It reports invalid arguments with a short message instead of
+   * the full usage.
+   */
   public static CommandLine commandLine(Object command) {
     return new CommandLine(command)
         .setParameterExceptionHandler(
             (e, _) ->
-                new InvalidConfigurationException(List.of(mistake(e)))
+                new InvalidConfigurationException(List.of(errorMessage(e)))
                     .report(e.getCommandLine().getErr()));
   }
 
-  private static String mistake(ParameterException e) {
+  private static String errorMessage(ParameterException e) {
     if (e instanceof UnmatchedArgumentException unmatched) {
-      String typed = unmatched.getUnmatched().getFirst();
-      return "there is no option "
-          + typed
-          + SimilarName.hint(typed, e.getCommandLine().getCommandSpec().optionsMap().keySet());
+      String argument = unmatched.getUnmatched().getFirst();
+      return "unknown option "
+          + argument
+          + NameSuggester.hint(argument, e.getCommandLine().getCommandSpec().optionsMap().keySet());
     }
     return String.valueOf(e.getMessage());
   }
 
-  private static CommandSpec addTo(CommandSpec command) {
+  private static CommandSpec addOptions(CommandSpec command) {
     command.addOption(
-        OptionSpec.builder(FILE)
+        OptionSpec.builder(CONFIG_FLAG)
             .type(String.class)
             .paramLabel("FILE")
-            .description("The configuration file, in YAML. Flags and variables come before it.")
+            .description(
+                "The YAML configuration file. Flags and environment variables override it.")
             .build());
     Settings.all().forEach(setting -> command.addOption(option(setting)));
     return command.addOption(
         OptionSpec.builder(DISK_RESERVE_MIB)
             .type(String.class)
             .paramLabel("N")
-            .description("The same as " + Settings.DISK_RESERVE.flag() + " with N MiB.")
+            .description("Equivalent to " + Settings.DISK_RESERVE.flag() + " with a size of N MiB.")
             .build());
   }
 
@@ -78,7 +82,7 @@ public final class SettingFlags {
     ValueType<?> type = setting.type();
     List<String> description = new ArrayList<>(List.of(setting.description()));
     RANGE
-        .matcher(type.form())
+        .matcher(type.description())
         .results()
         .forEach(range -> description.add("Range: " + range.group(1)));
     setting.defaultText().ifPresent(text -> description.add("Default: " + text));
@@ -88,44 +92,43 @@ public final class SettingFlags {
             .completionCandidates(type.choices().isEmpty() ? null : type.choices())
             .description(
                 description.stream().map(line -> line.replace("%", "%%")).toArray(String[]::new));
-    if (type.shape() != ValueType.Shape.ONE) {
+    if (type.shape() != ValueType.Shape.SCALAR) {
       return option.type(List.class).auxiliaryTypes(String.class).arity("1").build();
     }
     option.type(String.class);
     return type.isFlag() ? option.arity("0..1").fallbackValue("true").build() : option.build();
   }
 
-  /** Parses flags outside of a command. */
+  /** Parses setting flags without a command. */
   static ParseResult parse(String... flags) {
-    return new CommandLine(addTo(CommandSpec.create())).parseArgs(flags);
+    return new CommandLine(addOptions(CommandSpec.create())).parseArgs(flags);
   }
 
-  /** Returns the configuration file that a flag or else a variable names. */
-  static Optional<Path> file(ParseResult flags, Map<String, String> environment) {
-    String variable = environment.getOrDefault(SettingVariables.FILE, "");
-    return texts(flags, FILE)
+  /** Returns the configuration file given by {@code --config}, or else by {@code OTTLA_CONFIG}. */
+  static Optional<Path> configFile(ParseResult flags, Map<String, String> environment) {
+    String variable = environment.getOrDefault(SettingVariables.CONFIG_VARIABLE, "");
+    return valuesOf(flags, CONFIG_FLAG)
         .map(List::getFirst)
         .or(() -> Optional.of(variable).filter(name -> !name.isEmpty()))
         .map(Path::of);
   }
 
-  /** Returns the settings that flags set. */
-  static Map<Setting<?>, GivenValue> read(ParseResult flags) {
-    Map<Setting<?>, GivenValue> found = new LinkedHashMap<>();
-    texts(flags, DISK_RESERVE_MIB)
+  /** Returns the raw values of the settings that are given as flags. */
+  static Map<Setting<?>, RawSettingValue> read(ParseResult flags) {
+    Map<Setting<?>, RawSettingValue> values = new LinkedHashMap<>();
+    valuesOf(flags, DISK_RESERVE_MIB)
         .map(texts -> List.of(texts.getFirst() + "MiB"))
         .ifPresent(
             texts ->
-                found.put(
-                    Settings.DISK_RESERVE, GivenValue.outsideOfFiles(DISK_RESERVE_MIB, texts)));
+                values.put(Settings.DISK_RESERVE, RawSettingValue.of(DISK_RESERVE_MIB, texts)));
     for (Setting<?> setting : Settings.all()) {
-      texts(flags, setting.flag())
-          .ifPresent(texts -> found.put(setting, GivenValue.outsideOfFiles(setting.flag(), texts)));
+      valuesOf(flags, setting.flag())
+          .ifPresent(texts -> values.put(setting, RawSettingValue.of(setting.flag(), texts)));
     }
-    return found;
+    return values;
   }
 
-  private static Optional<List<String>> texts(ParseResult flags, String flag) {
+  private static Optional<List<String>> valuesOf(ParseResult flags, String flag) {
     @Nullable OptionSpec option = flags.matchedOption(flag);
     return Optional.ofNullable(option).map(OptionSpec::stringValues);
   }

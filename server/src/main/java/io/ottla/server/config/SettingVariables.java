@@ -8,15 +8,18 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 
-/** Reads settings from environment variables. An empty variable sets nothing. */
+/** Reads settings from environment variables. An empty variable is treated as unset. */
 final class SettingVariables {
   /** The variable that names the configuration file. */
-  static final String FILE = "OTTLA_CONFIG";
+  static final String CONFIG_VARIABLE = "OTTLA_CONFIG";
 
-  /** The variables that begin like settings and belong to the launcher and to clients. */
-  private static final Set<String> OTHERS =
+  /**
+   * Variables that have the {@code OTTLA_} prefix but are not settings, such as those of the
+   * launcher and of clients.
+   */
+  private static final Set<String> NON_SETTING_VARIABLES =
       Set.of(
-          FILE,
+          CONFIG_VARIABLE,
           "OTTLA_JAVA_OPTS",
           "OTTLA_URL",
           "OTTLA_TOKEN",
@@ -28,8 +31,9 @@ final class SettingVariables {
           "OTTLA_OFFSET");
 
   /**
-   * The variables that Kubernetes sets in each container of a namespace with a service {@code
-   * ottla}. One of them is {@code OTTLA_PORT}, whose value begins with {@code tcp:}.
+   * Matches the variables that Kubernetes injects into every container of a namespace that has a
+   * service named {@code ottla}. They include {@code OTTLA_PORT}, with a value that starts with
+   * {@code tcp:}.
    */
   private static final Pattern SERVICE_LINK =
       Pattern.compile(
@@ -38,41 +42,45 @@ final class SettingVariables {
 
   private SettingVariables() {}
 
-  /** Returns the settings that variables set. Adds a mistake for each unknown variable. */
-  static Map<Setting<?>, GivenValue> read(Map<String, String> environment, List<String> mistakes) {
-    Map<String, Setting<?>> settings = new LinkedHashMap<>();
-    Settings.all().forEach(setting -> settings.put(setting.variable(), setting));
-    Map<Setting<?>, GivenValue> found = new LinkedHashMap<>();
+  /**
+   * Returns the raw values of the settings in the environment. Adds an error for each unknown
+   * {@code OTTLA_} variable.
+   */
+  static Map<Setting<?>, RawSettingValue> read(
+      Map<String, String> environment, List<String> errors) {
+    Map<String, Setting<?>> settingsByVariable = new LinkedHashMap<>();
+    Settings.all().forEach(setting -> settingsByVariable.put(setting.variable(), setting));
+    Map<Setting<?>, RawSettingValue> values = new LinkedHashMap<>();
     new TreeMap<>(environment)
         .forEach(
             (name, value) -> {
-              if (!name.startsWith(Setting.VARIABLES)
-                  || OTHERS.contains(name)
+              if (!name.startsWith(Setting.VARIABLE_PREFIX)
+                  || NON_SETTING_VARIABLES.contains(name)
                   || value.isEmpty()
                   || SERVICE_LINK.matcher(name + "=" + value).matches()) {
                 return;
               }
-              Setting<?> setting = settings.get(name);
+              Setting<?> setting = settingsByVariable.get(name);
               if (setting == null) {
-                mistakes.add(
-                    name
-                        + " is not a variable of Ottla"
-                        + SimilarName.hint(name, settings.keySet()));
+                errors.add(
+                    "unknown environment variable "
+                        + name
+                        + NameSuggester.hint(name, settingsByVariable.keySet()));
               } else {
-                found.put(setting, GivenValue.outsideOfFiles(name, texts(setting, value)));
+                values.put(setting, RawSettingValue.of(name, split(setting, value)));
               }
             });
-    return found;
+    return values;
   }
 
-  /** Returns whether a variable belongs to Ottla: to the server, the launcher or a client. */
+  /** Returns whether a variable is used by the server, the launcher or a client. */
   static boolean isKnown(String name) {
-    return OTHERS.contains(name)
+    return NON_SETTING_VARIABLES.contains(name)
         || Settings.all().stream().anyMatch(setting -> setting.variable().equals(name));
   }
 
-  private static List<String> texts(Setting<?> setting, String value) {
-    return setting.type().shape() == ValueType.Shape.ONE
+  private static List<String> split(Setting<?> setting, String value) {
+    return setting.type().shape() == ValueType.Shape.SCALAR
         ? List.of(value)
         : Arrays.stream(value.split(",", -1)).map(String::strip).toList();
   }

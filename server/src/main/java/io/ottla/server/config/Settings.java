@@ -14,15 +14,16 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * The table of all settings. From its lines follow the keys of the configuration file, the
- * variables, the flags and their help, and {@code ./ottla config}.
+ * The definitions of all server settings. Configuration file keys, environment variables, flags,
+ * help text and the output of {@code ./ottla config} are all derived from them.
  *
- * <p>A new setting is a line here, and a {@link Configuration#get} where it has its effect.
+ * <p>To add a setting, define a constant here and read it with {@link Configuration#get} where it
+ * applies.
  */
 public final class Settings {
   private static final Map<String, Setting<?>> BY_KEY = new LinkedHashMap<>();
 
-  /** The importance of a message in the log. */
+  /** The severity threshold of a logger. */
   public enum LogLevel {
     OFF,
     ERROR,
@@ -32,310 +33,322 @@ public final class Settings {
     TRACE
   }
 
-  /** The form of a line in the log. */
+  /** The output format of the log. */
   public enum LogFormat {
     TEXT,
     JSON
   }
 
   public static final Setting<String> HOST =
-      with(
+      define(
           "host",
           ValueType.text(),
           "127.0.0.1",
-          "The address to listen on. One that other machines reach needs tls and tokens or oidc.");
+          "The address to listen on. A non-loopback address requires TLS and authentication"
+              + " (tokens, oidc or client certificates).");
 
   public static final Setting<Integer> PORT =
-      with("port", ValueType.number(0, 65_535), "8080", "The port; 0 stands for any free one.");
+      define(
+          "port", ValueType.integer(0, 65_535), "8080", "The HTTP port. Use 0 for any free port.");
 
   public static final Setting<OptionalInt> KAFKA_PORT =
-      with(
+      define(
           "kafka_port",
           ValueType.portOrOff(),
           "9092",
-          "The first port for Kafka's clients; each broker has one. It is that of the first cluster"
-              + " that does not choose one.");
+          "The first Kafka port; each broker uses one port. Applies to the first cluster that"
+              + " does not specify its own port.");
 
   public static final Setting<List<AdvertisedAddress>> KAFKA_ADVERTISED =
-      without(
+      defineOptional(
           "kafka_advertised",
-          ValueType.withCommas(ValueType.advertised()),
-          "Where Kafka's clients are told to connect, for each broker of this server. One address"
-              + " with a port makes one port serve all brokers. If it is not set: host, or with"
-              + " 0.0.0.0 the host of peer, the certificate's first name, or an address of this"
-              + " machine.");
+          ValueType.commaSeparated(ValueType.advertised()),
+          "The address advertised to Kafka clients for each broker of this server. A single"
+              + " address with a port serves all brokers on that port. Default: host; if that is"
+              + " 0.0.0.0, the host of peer, the first name in the certificate, or an address of"
+              + " this machine.");
 
   public static final Setting<Boolean> KAFKA_AUTO_CREATE_TOPICS =
-      with(
+      define(
           "kafka_auto_create_topics",
-          ValueType.trueOrFalse(),
+          ValueType.bool(),
           "false",
-          "Creates a topic when one of Kafka's clients first wants to use it, if the caller may"
-              + " create it. Kafka calls this auto.create.topics.enable.");
+          "Create a topic when a Kafka client first uses it, if the client has permission to"
+              + " create it. Equivalent to auto.create.topics.enable in Kafka.");
 
   public static final Setting<List<Path>> DATA_DIR =
-      with(
+      define(
           "data_dir",
           ValueType.listOf(ValueType.path()),
           "ottla-data",
-          "The directory for all data. Several spread the brokers over several disks.");
+          "The data directory. Specify several to distribute the brokers across disks.");
 
   public static final Setting<Path> TOKENS =
-      without(
+      defineOptional(
           "tokens",
           ValueType.path(),
-          "The file of tokens. With it, every request needs one. ./ottla token makes them.");
+          "The token file. If set, requests must be authenticated. Create tokens with ./ottla"
+              + " token.");
 
   public static final Setting<Path> TLS_CERT =
-      without(
+      defineOptional(
           "tls.cert",
           ValueType.path(),
-          "The server's certificate, and those that vouch for it (PEM). It is read again when it"
-              + " changes.");
+          "The server's certificate chain (PEM). It is reloaded when the file changes.");
 
   public static final Setting<Path> TLS_KEY =
-      without(
-          "tls.key",
-          ValueType.path(),
-          "The private key of the certificate (PEM, without a password).");
+      defineOptional(
+          "tls.key", ValueType.path(), "The certificate's private key (PEM, unencrypted).");
 
   public static final Setting<Path> TLS_CLIENT_CA =
-      without(
+      defineOptional(
           "tls.client_ca",
           ValueType.path(),
-          "The certificates that vouch for clients (PEM). Clients may then connect with a"
-              + " certificate instead of a token.");
+          "The CA certificates for verifying clients (PEM). If set, clients may authenticate"
+              + " with a certificate instead of a token.");
 
   public static final Setting<Map<String, Permissions>> TLS_CLIENT_RIGHTS =
-      without(
+      defineOptional(
           "tls.client_rights",
-          ValueType.mapTo(ValueType.rights()),
-          "The rights of each name in a client's certificate.");
+          ValueType.mapTo(ValueType.permissions()),
+          "Maps names in client certificates to permissions.");
 
   public static final Setting<List<String>> ALLOWED_HOSTS =
-      without(
+      defineOptional(
           "allowed_hosts",
           ValueType.listOf(ValueType.text()),
-          "More names under which the server may be asked without TLS, such as a proxy's.");
+          "Additional host names that are accepted in requests without TLS, such as the name of"
+              + " a proxy.");
 
   public static final Setting<List<String>> ALLOWED_ORIGINS =
-      without(
+      defineOptional(
           "allowed_origins",
           ValueType.listOf(ValueType.origin()),
-          "The origins of other sites whose pages may use the server: https://app.example.org.");
+          "The origins that may send cross-origin (CORS) requests, such as"
+              + " https://app.example.org.");
 
   public static final Setting<List<String>> WEBHOOK_HOSTS =
-      without(
+      defineOptional(
           "webhook_hosts",
           ValueType.listOf(ValueType.text()),
-          "The hosts to which webhooks may send without TLS, or at a private address.");
+          "The hosts that webhooks may call without TLS or at a private address.");
 
   public static final Setting<String> PEER =
-      without(
+      defineOptional(
           "peer",
           ValueType.text(),
-          "The address on which the other nodes reach this one, such as 10.0.0.1:9091. It spreads"
-              + " the deployment over several machines.");
+          "The address at which other nodes reach this node, such as 10.0.0.1:9091. Enables a"
+              + " multi-node deployment.");
   public static final Setting<List<String>> JOIN =
-      without(
+      defineOptional(
           "join",
-          ValueType.withCommas(ValueType.text()),
-          "The peer addresses of the first nodes; the same list on each of them. A later node names"
-              + " any that run.");
+          ValueType.commaSeparated(ValueType.text()),
+          "The peer addresses of the initial nodes; use the same list on each of them. A node"
+              + " that joins later may list any running nodes.");
   public static final Setting<String> ZONE =
-      without(
+      defineOptional(
           "zone",
           ValueType.text(),
-          "The name of this node's rack or zone. The replicas of a partition go to different"
-              + " zones.");
+          "This node's rack or zone. The replicas of a partition are placed in different zones.");
   public static final Setting<Duration> NODE_LOST_AFTER =
-      with(
+      define(
           "node_lost_after",
           ValueType.duration("10s", "87600h"),
           "30m",
-          "The silence after which a node's brokers are made again on other nodes, if there are"
-              + " more than three.");
+          "How long a node may be unreachable before its brokers are rebuilt on other nodes."
+              + " Applies only with more than three nodes.");
   public static final Setting<Path> PEER_TLS =
-      without(
+      defineOptional(
           "peer_tls",
           ValueType.path(),
-          "The directory with this node's identity among the others: ca.pem, node.pem and"
-              + " node-key.pem (PEM). ./ottla certs makes them.");
+          "The directory with the TLS files for connections between nodes: ca.pem, node.pem and"
+              + " node-key.pem (PEM). Create them with ./ottla certs.");
   public static final Setting<Boolean> INSECURE =
-      with(
+      define(
           "insecure",
-          ValueType.trueOrFalse(),
+          ValueType.bool(),
           "false",
-          "Whether other machines may reach the server without TLS, or without authentication.");
+          "Allow access from other machines without TLS or without authentication.");
 
   public static final Setting<String> OIDC_ISSUER =
-      without(
+      defineOptional(
           "oidc.issuer",
           ValueType.url(),
-          "The URL of an identity provider whose tokens (JWT) count, too.");
+          "The URL of an OpenID Connect provider whose tokens (JWT) are accepted.");
 
   public static final Setting<String> OIDC_AUDIENCE =
-      with(
+      define(
           "oidc.audience",
           ValueType.text(),
           "ottla",
-          "The name by which the provider's tokens mean this server.");
+          "The audience (aud claim) that identifies this server in the provider's tokens.");
 
   public static final Setting<String> OIDC_KEYS =
-      without(
+      defineOptional(
           "oidc.keys",
           ValueType.text(),
-          "A file or URL with the provider's public keys. If it is not set, the issuer says"
-              + " where.");
+          "The file or URL of the provider's public keys (JWKS). Default: discovered from the"
+              + " issuer.");
 
   public static final Setting<String> OIDC_CLAIM =
-      with("oidc.claim", ValueType.text(), "groups", "The claim whose values give rights.");
+      define(
+          "oidc.claim",
+          ValueType.text(),
+          "groups",
+          "The JWT claim whose values are mapped to permissions.");
 
   public static final Setting<Map<String, Permissions>> OIDC_RIGHTS =
-      without("oidc.rights", ValueType.mapTo(ValueType.rights()), "The rights of each value.");
+      defineOptional(
+          "oidc.rights",
+          ValueType.mapTo(ValueType.permissions()),
+          "Maps values of the claim in oidc.claim to permissions.");
 
   public static final Setting<Long> DISK_RESERVE =
-      without(
+      defineOptional(
           "disk_reserve",
           ValueType.size("0B", "1024TiB"),
-          "The space that is kept free on each disk. With less free space, publishing gets 507. If"
-              + " it is not set: 1GiB or 2 % of the disk, at most 16GiB and a tenth of the disk.");
+          "The space to keep free on each disk. Below it, publishing fails with status 507."
+              + " Default: the larger of 1GiB and 2% of the disk, but at most 16GiB and 10% of"
+              + " the disk.");
 
   public static final Setting<Long> MEMORY =
-      without(
+      defineOptional(
           "memory",
           ValueType.size("128MiB", "64TiB"),
-          "The heap of the server, on which many limits depend. If it is not set: 512MiB.");
+          "The server's heap size, from which many limits are derived. Default: 512MiB.");
 
   public static final Setting<LogLevel> LOG_LEVEL =
-      with(
+      define(
           "log.level",
           ValueType.oneOf(LogLevel.class),
           "info",
-          "The least important messages of Ottla that are logged. Libraries log from warn on.");
+          "The minimum level of Ottla's log messages. Libraries log at warn and above.");
 
   public static final Setting<Map<String, LogLevel>> LOG_LEVELS =
-      without(
+      defineOptional(
           "log.levels",
           ValueType.mapTo(ValueType.oneOf(LogLevel.class)),
-          "The levels of single loggers, such as io.ottla.http or org.apache.ratis.");
+          "The levels of individual loggers, such as io.ottla.http or org.apache.ratis.");
 
   public static final Setting<LogFormat> LOG_FORMAT =
-      with(
+      define(
           "log.format",
           ValueType.oneOf(LogFormat.class),
           "text",
-          "The form of the log on standard error: lines for people, or a JSON object per line.");
+          "The format of the log on standard error: plain text, or one JSON object per line.");
 
   public static final Setting<String> LOG_ACCESS =
-      with(
+      define(
           "log.access",
-          ValueType.wordOrPath("off", "log"),
+          ValueType.keywordOrPath("off", "log"),
           "off",
-          "Where each request is logged: nowhere, in the log, or in a file of its own.");
+          "The destination of the access log: off, the server log, or a separate file.");
 
   public static final Setting<String> LOG_AUDIT =
-      with(
+      define(
           "log.audit",
-          ValueType.wordOrPath("off", "log"),
+          ValueType.keywordOrPath("off", "log"),
           "log",
-          "Where changes by operators and refused callers are logged: nowhere, in the log, or in a"
-              + " file of its own.");
+          "The destination of the audit log, which records administrative changes and denied"
+              + " requests: off, the server log, or a separate file.");
 
   public static final Setting<Integer> LIMIT_CONNECTIONS =
-      without(
+      defineOptional(
           "limits.connections",
-          ValueType.number(1, 1_000_000),
-          "The connections that are served at once; others wait."
-              + " If it is not set, as many as the heap and the file descriptors allow.");
+          ValueType.integer(1, 1_000_000),
+          "The maximum number of concurrent connections; further connections wait. Default: as"
+              + " many as the heap and the open file limit allow.");
 
   public static final Setting<Integer> LIMIT_CONNECTIONS_PER_ADDRESS =
-      without(
+      defineOptional(
           "limits.connections_per_address",
-          ValueType.number(1, 1_000_000),
-          "The connections of one address; others get 429. If it is not set: half of all, and no"
-              + " limit for this machine.");
+          ValueType.integer(1, 1_000_000),
+          "The maximum number of connections per client address; further connections get status"
+              + " 429. Default: half of the total, and unlimited for local clients.");
 
   public static final Setting<Integer> LIMIT_STREAMS =
-      without(
+      defineOptional(
           "limits.streams",
-          ValueType.number(1, 1_000_000),
-          "The streams that are served at once; others get 429. If it is not set: nine tenths of"
-              + " the connections.");
+          ValueType.integer(1, 1_000_000),
+          "The maximum number of concurrent streams; further streams get status 429. Default:"
+              + " 90% of the connection limit.");
 
   public static final Setting<Integer> LIMIT_STREAMS_PER_ADDRESS =
-      without(
+      defineOptional(
           "limits.streams_per_address",
-          ValueType.number(1, 1_000_000),
-          "The streams of one address; others get 429. If it is not set: half of all, and no limit"
-              + " for this machine.");
+          ValueType.integer(1, 1_000_000),
+          "The maximum number of streams per client address; further streams get status 429."
+              + " Default: half of the total, and unlimited for local clients.");
 
   public static final Setting<List<InetAddress>> PROXIES =
-      without(
+      defineOptional(
           "limits.proxies",
           ValueType.listOf(ValueType.address()),
-          "The addresses of proxies, which have the connections of many clients. No limit per"
-              + " address holds for them.");
+          "The addresses of proxies. They connect on behalf of many clients and are exempt from"
+              + " per-address limits.");
 
   public static final Setting<Long> LIMIT_REQUEST_BODY =
-      with(
+      define(
           "limits.request_body",
           ValueType.size("1KiB", "16MiB"),
           "16MiB",
-          "The largest body of a request, decoded. Uploads of lines have no such limit.");
+          "The maximum size of a request body after decompression. Does not apply to"
+              + " line-delimited uploads.");
 
   public static final Setting<Duration> LIMIT_REQUEST_TIMEOUT =
-      with(
+      define(
           "limits.request_timeout",
           ValueType.duration("1s", "1h"),
           "1m",
-          "The time in which a request has to arrive, from its first line to its last byte.");
+          "The maximum time to receive a request, from its first line to its last byte.");
 
   public static final Setting<Duration> LIMIT_READER_TIMEOUT =
-      with(
+      define(
           "limits.reader_timeout",
           ValueType.duration("1s", "1h"),
           "30s",
-          "The time in which a client has to take a piece of an answer.");
+          "The write timeout for slow clients: how long a client may take to read each chunk of"
+              + " a response.");
 
   public static final Setting<Duration> LIMIT_IDLE_TIMEOUT =
-      with(
+      define(
           "limits.idle_timeout",
           ValueType.duration("1s", "1d"),
           "5m",
-          "The time for which a connection may have no request, or an upload may be silent.");
+          "How long a connection may be idle between requests, or an upload may send no data.");
 
   public static final Setting<Integer> LIMIT_TOPIC_PARTITIONS =
-      with(
+      define(
           "limits.topic_partitions",
-          ValueType.number(1, 1_000),
+          ValueType.integer(1, 1_000),
           "1000",
-          "The most partitions that a topic can be given. Topics that have more keep them.");
+          "The maximum number of partitions per topic. Existing topics that have more are not"
+              + " affected.");
 
   private Settings() {}
 
-  /** Adds a setting with a default. */
-  private static <T> Setting<T> with(
+  /** Defines a setting with a default value. */
+  private static <T> Setting<T> define(
       String key, ValueType<T> type, String defaultText, String description) {
-    return add(new Setting<>(key, type, Optional.of(defaultText), description));
+    return register(new Setting<>(key, type, Optional.of(defaultText), description));
   }
 
-  /** Adds a setting that may have no value. */
-  private static <T> Setting<T> without(String key, ValueType<T> type, String description) {
-    return add(new Setting<>(key, type, Optional.empty(), description));
+  /** Defines a setting without a default value. */
+  private static <T> Setting<T> defineOptional(String key, ValueType<T> type, String description) {
+    return register(new Setting<>(key, type, Optional.empty(), description));
   }
 
-  private static <T> Setting<T> add(Setting<T> setting) {
+  private static <T> Setting<T> register(Setting<T> setting) {
     BY_KEY.put(setting.key(), setting);
     return setting;
   }
 
-  /** Returns all settings, in the order of the table. */
+  /** Returns all settings in declaration order. */
   static Collection<Setting<?>> all() {
     return Collections.unmodifiableCollection(BY_KEY.values());
   }
 
-  /** Returns the setting with this key. */
+  /** Returns the setting with the given key, or empty if there is none. */
   static Optional<Setting<?>> find(String key) {
     return Optional.ofNullable(BY_KEY.get(key));
   }

@@ -20,19 +20,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * The type of a setting: the texts that may be written, and the object that they stand for.
+ * The type of a setting, which defines how its values are parsed, formatted and described.
  * Immutable.
  *
- * @param <T> the class of the object
+ * @param <T> the type of a parsed value
  */
 public final class ValueType<T> {
-  /** The number of texts in a value, and their form in the file. */
+  /** The structure of a raw value. */
   enum Shape {
-    /** One text. */
-    ONE,
-    /** Any number of texts, a list in the file. */
+    /** A single string. */
+    SCALAR,
+    /** Any number of strings; a sequence in YAML. */
     LIST,
-    /** Any number of texts {@code name=value}, a section in the file. */
+    /** Any number of {@code name=value} strings; a mapping in YAML. */
     MAP
   }
 
@@ -40,74 +40,74 @@ public final class ValueType<T> {
 
   private final Shape shape;
   private final String label;
-  private final String form;
+  private final String description;
   private final List<String> choices;
-  private final BiFunction<List<String>, Path, T> reader;
-  private final Function<T, List<String>> writer;
+  private final BiFunction<List<String>, Path, T> parser;
+  private final Function<T, List<String>> formatter;
 
   private ValueType(
       Shape shape,
       String label,
-      String form,
+      String description,
       List<String> choices,
-      BiFunction<List<String>, Path, T> reader,
-      Function<T, List<String>> writer) {
+      BiFunction<List<String>, Path, T> parser,
+      Function<T, List<String>> formatter) {
     this.shape = shape;
     this.label = label;
-    this.form = form;
+    this.description = description;
     this.choices = choices;
-    this.reader = reader;
-    this.writer = writer;
+    this.parser = parser;
+    this.formatter = formatter;
   }
 
-  private static <T> ValueType<T> one(
-      String label, String form, List<String> choices, Function<String, T> read) {
+  private static <T> ValueType<T> scalar(
+      String label, String description, List<String> choices, Function<String, T> parse) {
     return new ValueType<>(
-        Shape.ONE,
+        Shape.SCALAR,
         label,
-        form,
+        description,
         choices,
-        (texts, directory) -> read.apply(texts.getFirst()),
+        (texts, directory) -> parse.apply(texts.getFirst()),
         value -> List.of(value.toString()));
   }
 
-  /** Returns the type of texts that are not empty. */
+  /** Returns the type of non-blank strings. */
   public static ValueType<String> text() {
-    return one("TEXT", "a text", List.of(), text -> require(!text.isBlank(), text));
+    return scalar("TEXT", "a non-empty string", List.of(), text -> require(!text.isBlank(), text));
   }
 
   /** Returns the type of URLs with a host. */
   public static ValueType<String> url() {
-    return one(
+    return scalar(
         "URL",
         "a URL such as https://login.example.org",
         List.of(),
         text -> require(URI.create(text).getHost() != null, text));
   }
 
-  /** Returns the type of origins of web pages. */
+  /** Returns the type of web origins (RFC 6454). */
   public static ValueType<String> origin() {
-    return one(
+    return scalar(
         "ORIGIN",
-        "a scheme, a host and perhaps a port, such as https://app.example.org",
+        "a scheme, a host and an optional port, such as https://app.example.org",
         List.of(),
         text -> require(AllowedOrigins.isOrigin(text), text));
   }
 
-  /** Returns the type of addresses that Kafka's clients are told. */
+  /** Returns the type of addresses that are advertised to Kafka clients. */
   public static ValueType<AdvertisedAddress> advertised() {
-    return one(
+    return scalar(
         "HOST[:PORT]",
-        "a name or address, with or without a port",
+        "a host name or IP address with an optional port",
         List.of(),
         AdvertisedAddress::parse);
   }
 
-  /** Returns the type of rights: a role, grants or both, with spaces between them. */
-  public static ValueType<Permissions> rights() {
-    return one(
-        "RIGHTS",
-        "a role, or grants such as produce:orders, with spaces between them",
+  /** Returns the type of permissions: a role, grants or both, separated by spaces. */
+  public static ValueType<Permissions> permissions() {
+    return scalar(
+        "PERMISSIONS",
+        "a role or space-separated grants such as produce:orders",
         List.of(),
         Permissions::parse);
   }
@@ -115,7 +115,7 @@ public final class ValueType<T> {
   /** Returns the type of IP addresses. */
   public static ValueType<InetAddress> address() {
     return new ValueType<>(
-        Shape.ONE,
+        Shape.SCALAR,
         "ADDRESS",
         "an IP address",
         List.of(),
@@ -123,55 +123,55 @@ public final class ValueType<T> {
         address -> List.of(address.getHostAddress()));
   }
 
-  /** Returns the type of whole numbers from {@code least} to {@code most}. */
-  public static ValueType<Integer> number(int least, int most) {
-    return one(
+  /** Returns the type of integers within the given inclusive bounds. */
+  public static ValueType<Integer> integer(int min, int max) {
+    return scalar(
         "N",
-        "a whole number from " + least + " to " + most,
+        "an integer from " + min + " to " + max,
         List.of(),
         text -> {
           int number = Integer.parseInt(text);
-          return require(number >= least && number <= most, number);
+          return require(number >= min && number <= max, number);
         });
   }
 
-  /** Returns the type of ports, or {@code off} for none. */
+  /** Returns the type of optional port numbers, for which {@code off} is parsed as empty. */
   public static ValueType<OptionalInt> portOrOff() {
-    ValueType<Integer> port = number(1, 65_535);
+    ValueType<Integer> port = integer(1, 65_535);
     return new ValueType<>(
-        Shape.ONE,
+        Shape.SCALAR,
         "off|N",
-        port.form + ", or off",
+        port.description + ", or off",
         List.of("off"),
         (texts, directory) ->
             texts.getFirst().equals("off")
                 ? OptionalInt.empty()
-                : OptionalInt.of(port.reader.apply(texts, directory)),
+                : OptionalInt.of(port.parser.apply(texts, directory)),
         value -> List.of(value.isPresent() ? Integer.toString(value.getAsInt()) : "off"));
   }
 
-  /** Returns the type of {@code true} and {@code false}. Its flag needs no value. */
-  public static ValueType<Boolean> trueOrFalse() {
-    return one(
+  /** Returns the boolean type. A flag of this type without a value means true. */
+  public static ValueType<Boolean> bool() {
+    return scalar(
         "true|false",
         "true or false",
         BOOLEANS,
         text -> require(BOOLEANS.contains(text), text.equals("true")));
   }
 
-  /** Returns the type of the values of an enum, which are written in lower case. */
-  public static <E extends Enum<E>> ValueType<E> oneOf(Class<E> values) {
+  /** Returns the type of an enum's constants, which are written in lowercase. */
+  public static <E extends Enum<E>> ValueType<E> oneOf(Class<E> enumType) {
     List<String> choices =
-        Arrays.stream(values.getEnumConstants()).map(ValueType::lowerCase).toList();
+        Arrays.stream(enumType.getEnumConstants()).map(ValueType::lowerCase).toList();
     return new ValueType<>(
-        Shape.ONE,
+        Shape.SCALAR,
         String.join("|", choices),
         "one of " + String.join(", ", choices),
         choices,
         (texts, directory) -> {
           String text = texts.getFirst();
           return Enum.valueOf(
-              values, require(choices.contains(text), text).toUpperCase(Locale.ROOT));
+              enumType, require(choices.contains(text), text).toUpperCase(Locale.ROOT));
         },
         value -> List.of(lowerCase(value)));
   }
@@ -180,187 +180,196 @@ public final class ValueType<T> {
     return value.name().toLowerCase(Locale.ROOT);
   }
 
-  /** Returns the type of sizes in bytes, such as {@code 512MiB}, within these bounds. */
-  public static ValueType<Long> size(String least, String most) {
-    return quantity("SIZE", "a size", Units.OF_SIZES, least, most, bytes -> bytes, bytes -> bytes);
+  /** Returns the type of byte sizes, such as {@code 512MiB}, within the given inclusive bounds. */
+  public static ValueType<Long> size(String min, String max) {
+    return quantity("SIZE", "a size", Units.SIZES, min, max, bytes -> bytes, bytes -> bytes);
   }
 
-  /** Returns the type of durations, such as {@code 30s}, within these bounds. */
-  public static ValueType<Duration> duration(String least, String most) {
+  /** Returns the type of durations, such as {@code 30s}, within the given inclusive bounds. */
+  public static ValueType<Duration> duration(String min, String max) {
     return quantity(
         "DURATION",
         "a duration",
-        Units.OF_DURATIONS,
-        least,
-        most,
+        Units.DURATIONS,
+        min,
+        max,
         Duration::ofMillis,
         Duration::toMillis);
   }
 
   private static <T> ValueType<T> quantity(
       String label,
-      String what,
+      String noun,
       Units units,
-      String least,
-      String most,
+      String min,
+      String max,
       Function<Long, T> fromNumber,
       Function<T, Long> toNumber) {
     return new ValueType<>(
-        Shape.ONE,
+        Shape.SCALAR,
         label,
-        what + " from " + least + " to " + most + " (units: " + units.names() + ")",
+        noun + " from " + min + " to " + max + " (units: " + units.names() + ")",
         List.of(),
         (texts, directory) -> {
-          long number = units.read(texts.getFirst());
-          boolean fits = number >= units.read(least) && number <= units.read(most);
-          return fromNumber.apply(require(fits, number));
+          long number = units.parse(texts.getFirst());
+          boolean isInRange = number >= units.parse(min) && number <= units.parse(max);
+          return fromNumber.apply(require(isInRange, number));
         },
-        value -> List.of(units.write(toNumber.apply(value))));
+        value -> List.of(units.format(toNumber.apply(value))));
   }
 
   /**
-   * Returns the type of files and directories. A relative path in the configuration file begins at
-   * the file's directory, and elsewhere at the working directory.
+   * Returns the type of paths. A relative path in the configuration file is resolved against that
+   * file's directory, and any other against the working directory.
    */
   public static ValueType<Path> path() {
     return new ValueType<>(
-        Shape.ONE,
+        Shape.SCALAR,
         "PATH",
         "a path",
         List.of(),
-        (texts, directory) -> absolute(texts.getFirst(), directory),
+        (texts, directory) -> resolvePath(texts.getFirst(), directory),
         value -> List.of(value.toString()));
   }
 
-  /** Returns the type of one of these words, or else the absolute path of a file. */
-  public static ValueType<String> wordOrPath(String... words) {
-    List<String> choices = List.of(words);
+  /**
+   * Returns a type that accepts one of the keywords, and resolves any other value to an absolute
+   * path.
+   */
+  public static ValueType<String> keywordOrPath(String... keywords) {
+    List<String> choices = List.of(keywords);
     return new ValueType<>(
-        Shape.ONE,
-        String.join("|", words) + "|FILE",
-        String.join(", ", words) + " or a file",
+        Shape.SCALAR,
+        String.join("|", keywords) + "|FILE",
+        String.join(", ", keywords) + " or a file",
         choices,
         (texts, directory) ->
             choices.contains(texts.getFirst())
                 ? texts.getFirst()
-                : absolute(texts.getFirst(), directory).toString(),
+                : resolvePath(texts.getFirst(), directory).toString(),
         List::of);
   }
 
-  private static Path absolute(String text, Path directory) {
+  private static Path resolvePath(String text, Path directory) {
     return directory.resolve(require(!text.isBlank(), text)).toAbsolutePath().normalize();
   }
 
-  /** Returns the type of lists of one element or more. */
+  /** Returns the type of non-empty lists. */
   public static <T> ValueType<List<T>> listOf(ValueType<T> element) {
     return new ValueType<>(
         Shape.LIST,
         element.label,
-        element.form + ", or a list of such",
+        element.description + ", or a list of them",
         element.choices,
         (texts, directory) ->
             require(!texts.isEmpty(), texts).stream()
-                .map(text -> element.reader.apply(List.of(text), directory))
+                .map(text -> element.parser.apply(List.of(text), directory))
                 .toList(),
-        values -> values.stream().flatMap(value -> element.writer.apply(value).stream()).toList());
+        values ->
+            values.stream().flatMap(value -> element.formatter.apply(value).stream()).toList());
   }
 
-  /** Returns the type of lists whose elements may also stand in one text, with commas between. */
-  public static <T> ValueType<List<T>> withCommas(ValueType<T> element) {
-    ValueType<List<T>> plain = listOf(element);
+  /** Returns the type of non-empty lists that may also be written as one comma-separated string. */
+  public static <T> ValueType<List<T>> commaSeparated(ValueType<T> element) {
+    ValueType<List<T>> listType = listOf(element);
     return new ValueType<>(
         Shape.LIST,
-        plain.label,
-        plain.form,
-        plain.choices,
+        listType.label,
+        listType.description,
+        listType.choices,
         (texts, directory) ->
-            plain.reader.apply(
+            listType.parser.apply(
                 texts.stream()
                     .flatMap(text -> Arrays.stream(text.split(",", -1)))
                     .map(String::strip)
                     .toList(),
                 directory),
-        plain.writer);
+        listType.formatter);
   }
 
-  /** Returns the type of maps from names to values. A flag or variable has {@code name=value}. */
+  /**
+   * Returns the type of maps from names to values. In flags and environment variables, an entry is
+   * written as {@code name=value}.
+   */
   public static <T> ValueType<Map<String, T>> mapTo(ValueType<T> element) {
     return new ValueType<>(
         Shape.MAP,
         "NAME=" + element.label,
-        "names, each with " + element.form,
+        "a map in which each value is " + element.description,
         List.of(),
         (texts, directory) -> {
           Map<String, T> values = new LinkedHashMap<>();
           for (String text : texts) {
-            int equals = text.lastIndexOf('=');
-            require(equals > 0, text);
+            int equalsIndex = text.lastIndexOf('=');
+            require(equalsIndex > 0, text);
             values.put(
-                text.substring(0, equals),
-                element.reader.apply(List.of(text.substring(equals + 1)), directory));
+                text.substring(0, equalsIndex),
+                element.parser.apply(List.of(text.substring(equalsIndex + 1)), directory));
           }
           return values;
         },
         values ->
             values.entrySet().stream()
-                .map(each -> each.getKey() + "=" + element.writer.apply(each.getValue()).getFirst())
+                .map(
+                    entry ->
+                        entry.getKey() + "=" + element.formatter.apply(entry.getValue()).getFirst())
                 .toList());
   }
 
-  private static <V> V require(boolean holds, V value) {
-    if (!holds) {
-      throw new IllegalArgumentException("not of this type: " + value);
+  private static <V> V require(boolean condition, V value) {
+    if (!condition) {
+      throw new IllegalArgumentException("invalid value: " + value);
     }
     return value;
   }
 
   /**
-   * Returns the object that these texts stand for.
+   * Parses a raw value.
    *
-   * @param directory the directory at which relative paths begin
-   * @throws IllegalArgumentException if the texts do not have this type's {@link #form}
+   * @param directory the directory against which relative paths are resolved
+   * @throws IllegalArgumentException if the strings are not a valid value of this type
    */
-  T read(List<String> texts, Path directory) {
-    return reader.apply(texts, directory);
+  T parse(List<String> texts, Path directory) {
+    return parser.apply(texts, directory);
   }
 
-  /** Returns the texts that are shown for the object. They stand for it. */
-  List<String> write(T value) {
-    return writer.apply(value);
+  /** Formats a value as strings that {@link #read} accepts. */
+  List<String> format(T value) {
+    return formatter.apply(value);
   }
 
   Shape shape() {
     return shape;
   }
 
-  /** Returns whether the values are true and false, so that a flag alone stands for true. */
+  /** Returns whether this is the boolean type, whose flags need no value. */
   boolean isFlag() {
     return choices.equals(BOOLEANS);
   }
 
-  /** The value's place-holder in the usage of a flag. */
+  /** Returns the placeholder for the value in usage help. */
   String label() {
     return label;
   }
 
-  /** The description of the texts that are allowed, which follows "must be". */
-  String form() {
-    return form;
+  /** Returns a description of the valid values, which follows "must be" in error messages. */
+  String description() {
+    return description;
   }
 
-  /** The texts that are allowed, if there are few. */
+  /** Returns the keywords that this type accepts; empty if it has none. */
   List<String> choices() {
     return choices;
   }
 
   /**
-   * The units of a quantity, which is written as a whole number with one of them, such as {@code
-   * 512MiB}. Immutable.
+   * Parses and formats quantities that consist of an integer and a unit, such as {@code 512MiB}.
+   * Immutable.
    *
-   * @param units the units, from the largest to the smallest
+   * @param units the units, from largest to smallest
    */
   private record Units(List<Unit> units) {
-    static final Units OF_SIZES =
+    static final Units SIZES =
         new Units(
             List.of(
                 new Unit("TiB", 1L << 40),
@@ -370,7 +379,7 @@ public final class ValueType<T> {
                 new Unit("B", 1)));
 
     /** The units of durations, in milliseconds. */
-    static final Units OF_DURATIONS =
+    static final Units DURATIONS =
         new Units(
             List.of(
                 new Unit("d", 86_400_000),
@@ -382,32 +391,32 @@ public final class ValueType<T> {
     private static final Pattern QUANTITY = Pattern.compile("([0-9]{1,18})([A-Za-z]+)");
 
     /**
-     * A unit.
+     * A unit suffix and its multiplier.
      *
-     * @param size the unit's size in the smallest unit
+     * @param size the unit's size as a multiple of the smallest unit
      */
     record Unit(String name, long size) {}
 
     /**
-     * Returns a quantity in the smallest unit.
+     * Parses a quantity and converts it to the smallest unit.
      *
-     * @throws IllegalArgumentException if the text is not a quantity in these units
+     * @throws IllegalArgumentException if the text is malformed, has an unknown unit or overflows
      */
-    long read(String text) {
-      Matcher quantity = QUANTITY.matcher(text);
-      if (quantity.matches()) {
-        long number = Long.parseLong(quantity.group(1));
+    long parse(String text) {
+      Matcher matcher = QUANTITY.matcher(text);
+      if (matcher.matches()) {
+        long number = Long.parseLong(matcher.group(1));
         for (Unit unit : units) {
-          if (unit.name().equals(quantity.group(2)) && number <= Long.MAX_VALUE / unit.size()) {
+          if (unit.name().equals(matcher.group(2)) && number <= Long.MAX_VALUE / unit.size()) {
             return number * unit.size();
           }
         }
       }
-      throw new IllegalArgumentException("not a quantity: " + text);
+      throw new IllegalArgumentException("invalid quantity: " + text);
     }
 
-    /** Returns a quantity as text, in the largest unit of which it is a whole number. */
-    String write(long quantity) {
+    /** Formats a quantity in the largest unit that divides it evenly. */
+    String format(long quantity) {
       for (Unit unit : units) {
         if (quantity >= unit.size() && quantity % unit.size() == 0) {
           return quantity / unit.size() + unit.name();

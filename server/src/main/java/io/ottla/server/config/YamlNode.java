@@ -10,30 +10,33 @@ import tools.jackson.core.ObjectReadContext;
 import tools.jackson.dataformat.yaml.YAMLFactory;
 import tools.jackson.dataformat.yaml.YAMLParser;
 
-/** A part of a YAML document. It keeps texts as they are written, and its line. Immutable. */
+/**
+ * A node of a YAML document, with its line number. Scalars are kept as written, without type
+ * conversion. Immutable.
+ */
 sealed interface YamlNode {
-  /** The part of a parser's message that says where something is wrong. */
-  Pattern PLACE = Pattern.compile(" in .*, line (\\d+), column \\d+");
+  /** Matches the location in a parser error message. */
+  Pattern ERROR_LOCATION = Pattern.compile(" in .*, line (\\d+), column \\d+");
 
-  /** The line on which the part begins; the first one is 1. */
+  /** Returns the 1-based line on which this node starts. */
   int line();
 
-  /** A text, number or word. */
+  /** A string, number or boolean. */
   record Scalar(int line, String text) implements YamlNode {}
 
-  /** A value that is missing, or {@code null}. */
-  record Nothing(int line) implements YamlNode {}
+  /** A missing or {@code null} value. */
+  record Empty(int line) implements YamlNode {}
 
-  /** A list. */
+  /** A list of nodes. */
   record Sequence(int line, List<YamlNode> items) implements YamlNode {}
 
-  /** A list of names with their values. A name may stand in it twice. */
-  record Mapping(int line, List<YamlField> entries) implements YamlNode {}
+  /** Key-value pairs in document order. Duplicate keys are preserved. */
+  record Mapping(int line, List<Field> entries) implements YamlNode {}
 
-  /** A name with its value. */
-  record YamlField(int line, String name, YamlNode value) {}
+  /** One key-value pair of a mapping. */
+  record Field(int line, String name, YamlNode value) {}
 
-  /** Signals a text that is not one YAML document. */
+  /** Thrown when the input is not a single valid YAML document. */
   final class InvalidYamlException extends Exception {
     private static final long serialVersionUID = 1L;
 
@@ -49,44 +52,44 @@ sealed interface YamlNode {
     }
   }
 
-  /** Reads a document. An empty one is {@link Nothing}. */
-  static YamlNode read(String yaml) throws InvalidYamlException {
+  /** Parses a document. Returns {@link Empty} for empty input. */
+  static YamlNode parse(String yaml) throws InvalidYamlException {
     try (var parser =
         (YAMLParser) new YAMLFactory().createParser(ObjectReadContext.empty(), yaml)) {
-      YamlNode document = parser.nextToken() == null ? new Nothing(1) : read(parser);
+      YamlNode document = parser.nextToken() == null ? new Empty(1) : parse(parser);
       if (parser.nextToken() != null) {
-        throw new InvalidYamlException(line(parser), "a second document begins here");
+        throw new InvalidYamlException(line(parser), "multiple documents are not supported");
       }
       return document;
     } catch (JacksonException e) {
-      throw problem(e.getOriginalMessage());
+      throw toException(e.getOriginalMessage());
     }
   }
 
-  private static YamlNode read(YAMLParser parser) throws InvalidYamlException {
+  private static YamlNode parse(YAMLParser parser) throws InvalidYamlException {
     int line = line(parser);
     if (parser.isCurrentAlias()) {
       throw new InvalidYamlException(line, "aliases are not supported");
     }
     return switch (parser.currentToken()) {
       case START_OBJECT -> {
-        List<YamlField> entries = new ArrayList<>();
+        List<Field> entries = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_OBJECT) {
-          int lineOfName = line(parser);
+          int keyLine = line(parser);
           String name = parser.currentName();
           parser.nextToken();
-          entries.add(new YamlField(lineOfName, name, read(parser)));
+          entries.add(new Field(keyLine, name, parse(parser)));
         }
         yield new Mapping(line, entries);
       }
       case START_ARRAY -> {
         List<YamlNode> items = new ArrayList<>();
         while (parser.nextToken() != JsonToken.END_ARRAY) {
-          items.add(read(parser));
+          items.add(parse(parser));
         }
         yield new Sequence(line, items);
       }
-      case VALUE_NULL -> new Nothing(line);
+      case VALUE_NULL -> new Empty(line);
       default -> new Scalar(line, parser.getString());
     };
   }
@@ -96,18 +99,18 @@ sealed interface YamlNode {
   }
 
   /**
-   * Returns the last sentence of the parser's message, with the line that follows it there. The
-   * message begins with what the parser was about to do, and ends with an excerpt of the document.
+   * Extracts the problem and its line number from a parser error message. The problem is the last
+   * unindented line; it follows the parser's context and precedes an excerpt of the document.
    */
-  private static InvalidYamlException problem(String message) {
+  private static InvalidYamlException toException(String message) {
     String problem = message;
     int line = 1;
-    for (String part : message.lines().toList()) {
-      Matcher place = PLACE.matcher(part);
-      if (place.lookingAt()) {
-        line = Integer.parseInt(place.group(1));
-      } else if (!part.startsWith(" ")) {
-        problem = part;
+    for (String messageLine : message.lines().toList()) {
+      Matcher location = ERROR_LOCATION.matcher(messageLine);
+      if (location.lookingAt()) {
+        line = Integer.parseInt(location.group(1));
+      } else if (!messageLine.startsWith(" ")) {
+        problem = messageLine;
       }
     }
     return new InvalidYamlException(line, problem);

@@ -1,6 +1,6 @@
 /**
- * The configuration of a server: the table of all settings, and the file, the variables and the
- * flags that set them.
+ * Server configuration: the definitions of all settings, and their parsing from the configuration
+ * file, environment variables and command-line flags.
  */
 @NullMarked
 package io.ottla.server.config;

@@ -13,15 +13,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is said of files that are not as they should be. */
+/** Tests the error messages for invalid configuration files. */
 class ConfigurationFileTest {
   @TempDir private Path directory;
 
-  private List<String> mistakesIn(String yaml) throws IOException {
+  private List<String> errorsIn(String yaml) throws IOException {
     Path file = Files.writeString(directory.resolve("ottla.yaml"), yaml);
-    List<String> mistakes = new ArrayList<>();
-    ConfigurationFile.read(file, mistakes);
-    return mistakes.stream().map(mistake -> mistake.replace(file + ":", "")).toList();
+    List<String> errors = new ArrayList<>();
+    ConfigurationFile.read(file, errors);
+    return errors.stream().map(error -> error.replace(file + ":", "")).toList();
   }
 
   @ParameterizedTest
@@ -36,8 +36,8 @@ class ConfigurationFileTest {
         "\ufeffport: 1\r\nhost: '::1'\r\n",
         "log.level: debug"
       })
-  void theseFilesAreValid(String yaml) throws IOException {
-    assertThat(mistakesIn(yaml)).isEmpty();
+  void acceptsValidFiles(String yaml) throws IOException {
+    assertThat(errorsIn(yaml)).isEmpty();
   }
 
   @ParameterizedTest
@@ -59,33 +59,33 @@ class ConfigurationFileTest {
           port: 1\\n---\\nport: 2             | 3: this is not valid YAML: a second document begins here
           a: &x 1\\nport: *x                  | 2: this is not valid YAML: aliases are not supported
           """)
-  void eachMistakeHasItsLineAndSaysWhatToChange(String yaml, String mistake) throws IOException {
-    assertThat(mistakesIn(yaml.replace("\\n", "\n"))).containsExactly(mistake);
+  void errorIncludesLineNumberAndExplanation(String yaml, String error) throws IOException {
+    assertThat(errorsIn(yaml.replace("\\n", "\n"))).containsExactly(error);
   }
 
   @Test
-  void brokenYamlHasALineToo() throws IOException {
-    assertThat(mistakesIn("port: 1\nlog:\n\tlevel: debug\n"))
+  void yamlSyntaxErrorIncludesLineNumber() throws IOException {
+    assertThat(errorsIn("port: 1\nlog:\n\tlevel: debug\n"))
         .singleElement()
         .asString()
         .startsWith("3: this is not valid YAML: ")
         .doesNotContain("\n");
-    assertThat(mistakesIn("port: 1\nhost: \"a\n"))
+    assertThat(errorsIn("port: 1\nhost: \"a\n"))
         .singleElement()
         .asString()
         .contains("this is not valid YAML: ");
   }
 
   @Test
-  void aFileThatCannotBeReadIsNamed() throws IOException {
+  void errorNamesUnreadableFile() throws IOException {
     Path missing = directory.resolve("missing.yaml");
     Path binary = Files.write(directory.resolve("binary.yaml"), new byte[] {(byte) 0xff, 0});
-    List<String> mistakes = new ArrayList<>();
+    List<String> errors = new ArrayList<>();
 
-    ConfigurationFile.read(missing, mistakes);
-    ConfigurationFile.read(binary, mistakes);
+    ConfigurationFile.read(missing, errors);
+    ConfigurationFile.read(binary, errors);
 
-    assertThat(mistakes)
+    assertThat(errors)
         .containsExactly(
             missing + " cannot be read: there is no such file",
             binary + " cannot be read: it is not text in UTF-8");

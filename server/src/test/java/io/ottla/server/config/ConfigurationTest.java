@@ -15,28 +15,31 @@ import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What holds if settings stand in a file, in variables and in flags, and what is refused. */
+/**
+ * Tests the precedence and validation of settings from the configuration file, environment
+ * variables and flags.
+ */
 class ConfigurationTest {
   @TempDir private Path directory;
 
-  private Path file(String... lines) throws IOException {
+  private Path writeFile(String... lines) throws IOException {
     return Files.write(directory.resolve("ottla.yaml"), List.of(lines));
   }
 
-  private static Configuration read(Map<String, String> variables, String... flags)
+  private static Configuration read(Map<String, String> environment, String... flags)
       throws InvalidConfigurationException {
-    return Configuration.read(SettingFlags.parse(flags), variables);
+    return Configuration.read(SettingFlags.parse(flags), environment);
   }
 
-  private static AbstractThrowableAssert<?, ? extends Throwable> assertRefused(String... flags) {
+  private static AbstractThrowableAssert<?, ? extends Throwable> assertRejected(String... flags) {
     return assertThatThrownBy(() -> Configuration.of(flags))
         .isInstanceOf(InvalidConfigurationException.class);
   }
 
   @Test
-  void flagsComeBeforeVariablesBeforeTheFileBeforeDefaults() throws Exception {
+  void precedenceIsFlagsThenEnvironmentThenFileThenDefaults() throws Exception {
     Path file =
-        file("port: 1", "limits:", "  connections: 1", "  idle_timeout: 1s", "memory: 1GiB");
+        writeFile("port: 1", "limits:", "  connections: 1", "  idle_timeout: 1s", "memory: 1GiB");
 
     Configuration configuration =
         read(
@@ -59,8 +62,8 @@ class ConfigurationTest {
   }
 
   @Test
-  void aVariableNamesTheFileUnlessAFlagDoes() throws Exception {
-    Path file = file("port: 1");
+  void configFlagOverridesConfigVariable() throws Exception {
+    Path file = writeFile("port: 1");
 
     assertThat(read(Map.of("OTTLA_CONFIG", file.toString())).get(Settings.PORT)).isEqualTo(1);
     assertThat(
@@ -70,8 +73,9 @@ class ConfigurationTest {
   }
 
   @Test
-  void everyMistakeIsNamedWithItsPlaceAtOnce() throws IOException {
-    Path file = file("prot: 80", "log:", "  level: verbose", "  format: json", "disk_reserve: 5GB");
+  void reportsAllErrorsTogetherWithTheirOrigins() throws IOException {
+    Path file =
+        writeFile("prot: 80", "log:", "  level: verbose", "  format: json", "disk_reserve: 5GB");
 
     assertThatThrownBy(
             () ->
@@ -98,41 +102,43 @@ class ConfigurationTest {
   }
 
   @Test
-  void listsAndMapsHaveTheirFormInEachPlace() throws Exception {
+  void parsesListsAndMapsFromEverySource() throws Exception {
     Path file =
-        file("data_dir:", "  - a", "  - /b", "log.levels:", "  io.ottla.http: debug", "  x: off");
-    Path here = Path.of("").toAbsolutePath();
+        writeFile(
+            "data_dir:", "  - a", "  - /b", "log.levels:", "  io.ottla.http: debug", "  x: off");
+    Path workingDirectory = Path.of("").toAbsolutePath();
 
-    Configuration ofFile = read(Map.of(), "--config", file.toString());
-    Configuration ofVariables =
+    Configuration fromFile = read(Map.of(), "--config", file.toString());
+    Configuration fromEnvironment =
         read(Map.of("OTTLA_DATA_DIR", "a, /b", "OTTLA_LOG_LEVELS", "io.ottla.http=debug,x=off"));
-    Configuration ofFlags =
+    Configuration fromFlags =
         read(Map.of(), "--data-dir", "a,1", "--data-dir", "/b", "--log-levels", "x=off");
 
-    assertThat(ofFile.get(Settings.DATA_DIR))
+    assertThat(fromFile.get(Settings.DATA_DIR))
         .containsExactly(directory.resolve("a"), Path.of("/b"));
-    assertThat(ofVariables.get(Settings.DATA_DIR))
-        .containsExactly(here.resolve("a"), Path.of("/b"));
-    assertThat(ofFlags.get(Settings.DATA_DIR)).containsExactly(here.resolve("a,1"), Path.of("/b"));
-    assertThat(ofFile.get(Settings.LOG_LEVELS))
-        .isEqualTo(ofVariables.get(Settings.LOG_LEVELS))
+    assertThat(fromEnvironment.get(Settings.DATA_DIR))
+        .containsExactly(workingDirectory.resolve("a"), Path.of("/b"));
+    assertThat(fromFlags.get(Settings.DATA_DIR))
+        .containsExactly(workingDirectory.resolve("a,1"), Path.of("/b"));
+    assertThat(fromFile.get(Settings.LOG_LEVELS))
+        .isEqualTo(fromEnvironment.get(Settings.LOG_LEVELS))
         .isEqualTo(Map.of("io.ottla.http", LogLevel.DEBUG, "x", LogLevel.OFF));
-    assertThat(ofFlags.get(Settings.LOG_LEVELS)).isEqualTo(Map.of("x", LogLevel.OFF));
+    assertThat(fromFlags.get(Settings.LOG_LEVELS)).isEqualTo(Map.of("x", LogLevel.OFF));
   }
 
   @Test
-  void rightsAreTextsOrLists() throws Exception {
+  void parsesPermissionsFromStringsAndLists() throws Exception {
     Path file =
-        file(
+        writeFile(
             "oidc.rights:",
             "  ops: [operator]",
             "  web: [\"produce:orders\", \"describe:*\"]",
             "  all: admin");
 
-    Map<String, Permissions> ofFile =
+    Map<String, Permissions> fromFile =
         read(Map.of(), "--config", file.toString()).get(Settings.OIDC_RIGHTS);
 
-    assertThat(ofFile)
+    assertThat(fromFile)
         .isEqualTo(
             Map.of(
                 "ops", Permissions.parse("operator"),
@@ -141,19 +147,19 @@ class ConfigurationTest {
     assertThat(
             Configuration.of("--oidc-rights", "CN=a,O=b=produce:orders").get(Settings.OIDC_RIGHTS))
         .isEqualTo(Map.of("CN=a,O=b", Permissions.parse("produce:orders")));
-    assertRefused("--oidc-rights", "web=boss")
+    assertRejected("--oidc-rights", "web=boss")
         .hasMessageContaining("a role, or grants such as produce:orders");
   }
 
   @Test
-  void clientsCannotShowCertificatesWithoutTls() {
-    assertRefused("--tls-client-ca", "ca.pem").hasMessageContaining("needs tls.cert beside it");
-    assertRefused("--tls-client-rights", "shop=operator")
+  void clientCertificatesRequireTls() {
+    assertRejected("--tls-client-ca", "ca.pem").hasMessageContaining("needs tls.cert beside it");
+    assertRejected("--tls-client-rights", "shop=operator")
         .hasMessageContaining("needs tls.client_ca beside it");
   }
 
   @Test
-  void variablesOfOtherProgramsAndOfKubernetesAreLeftAlone() throws Exception {
+  void ignoresVariablesOfOtherProgramsAndKubernetes() throws Exception {
     Configuration configuration =
         read(
             Map.of(
@@ -169,89 +175,89 @@ class ConfigurationTest {
   }
 
   @Test
-  void theOlderFlagForTheReserveCountsInMebibytes() throws Exception {
+  void legacyDiskReserveFlagUsesMebibytes() throws Exception {
     assertThat(Configuration.of("--disk-reserve-mib", "7").find(Settings.DISK_RESERVE))
         .contains(7L << 20);
-    assertRefused("--disk-reserve-mib", Long.toString(Long.MAX_VALUE))
+    assertRejected("--disk-reserve-mib", Long.toString(Long.MAX_VALUE))
         .hasMessageContaining("--disk-reserve-mib must be a size");
   }
 
   @Test
-  void loopbackInAllItsSpellingsIsAccepted() throws Exception {
+  void acceptsAllFormsOfLoopbackAddress() throws Exception {
     for (String host : List.of("127.0.0.1", "127.0.0.2", "::1", "localhost")) {
       assertThat(Configuration.of("--host", host).get(Settings.HOST)).isEqualTo(host);
     }
   }
 
   @Test
-  void anAddressThatOthersCanReachIsRefused() {
+  void rejectsNonLoopbackAddressByDefault() {
     for (String host : List.of("0.0.0.0", "::", "192.0.2.1")) {
-      assertRefused("--host", host).hasMessageContaining("--host " + host + " can be reached");
+      assertRejected("--host", host).hasMessageContaining("--host " + host + " can be reached");
     }
   }
 
   @Test
-  void nodesKnowEachOtherAndNoStrangerIsOneOfThem() throws Exception {
-    String three = "10.0.0.1:9091,10.0.0.2:9091,10.0.0.3:9091";
+  void validatesPeerJoinAndPeerTlsSettings() throws Exception {
+    String threePeers = "10.0.0.1:9091,10.0.0.2:9091,10.0.0.3:9091";
 
-    assertRefused("--peer", "127.0.0.1:9091").hasMessageContaining("--peer needs join");
-    assertRefused("--join", three).hasMessageContaining("--join needs peer");
+    assertRejected("--peer", "127.0.0.1:9091").hasMessageContaining("--peer needs join");
+    assertRejected("--join", threePeers).hasMessageContaining("--join needs peer");
     assertThat(
-            Configuration.of("--peer", "10.0.0.4:9091", "--join", three, "--peer-tls", "d")
+            Configuration.of("--peer", "10.0.0.4:9091", "--join", threePeers, "--peer-tls", "d")
                 .find(Settings.PEER))
-        .as("a later node")
+        .as("a node that joins later need not be in the join list")
         .isPresent();
-    assertRefused("--peer", "10.0.0.1:9091", "--join", three)
+    assertRejected("--peer", "10.0.0.1:9091", "--join", threePeers)
         .hasMessageContaining("can be reached from other machines, so --peer-tls must be set");
-    assertRefused("--peer", "10.0.0.1", "--join", "10.0.0.1", "--peer-tls", "d")
+    assertRejected("--peer", "10.0.0.1", "--join", "10.0.0.1", "--peer-tls", "d")
         .hasMessageContaining("10.0.0.1 is no address like 10.0.0.1:9091");
-    assertRefused(
+    assertRejected(
             "--peer",
             "10.0.0.1:9091",
             "--join",
-            three + ",10.0.0.4:9091".repeat(30),
+            threePeers + ",10.0.0.4:9091".repeat(30),
             "--peer-tls",
             "d")
         .hasMessageContaining("has 33 nodes, and at most 32 work together");
 
     assertThat(
-            Configuration.of("--peer", "10.0.0.1:9091", "--join", three, "--peer-tls", "d")
+            Configuration.of("--peer", "10.0.0.1:9091", "--join", threePeers, "--peer-tls", "d")
                 .find(Settings.JOIN))
-        .contains(List.of(three.split(",")));
+        .contains(List.of(threePeers.split(",")));
   }
 
   @Test
-  void eachAdvertisedPortLeadsToOneBroker() {
-    String own = "127.0.0.1:9091";
+  void eachAdvertisedAddressMustIdentifyOneBroker() {
+    String localAddress = "127.0.0.1:9091";
 
-    assertRefused("--kafka-advertised", "a:1", "--kafka-port", "off")
+    assertRejected("--kafka-advertised", "a:1", "--kafka-port", "off")
         .hasMessageContaining("kafka_port is off");
-    assertRefused("--kafka-advertised", "a:1,a:1,a:1").hasMessageContaining("an address twice");
-    assertRefused("--kafka-advertised", "a:1,b:1", "--peer", own, "--join", own)
+    assertRejected("--kafka-advertised", "a:1,a:1,a:1").hasMessageContaining("an address twice");
+    assertRejected("--kafka-advertised", "a:1,b:1", "--peer", localAddress, "--join", localAddress)
         .hasMessageContaining("must name this node only");
   }
 
   @Test
-  void aPortOutOfRangeIsRefused() {
-    assertRefused("--port", "65536").hasMessageContaining("--port must be");
-    assertRefused("--port=-1").hasMessageContaining("--port must be");
+  void rejectsPortOutOfRange() {
+    assertRejected("--port", "65536").hasMessageContaining("--port must be");
+    assertRejected("--port=-1").hasMessageContaining("--port must be");
   }
 
   @Test
-  void dataDirectoriesLieApartAndAreNoFiles() throws Exception {
-    Path file = file("data_dir: ottla.yaml");
+  void rejectsDataDirectoriesThatOverlapOrAreFiles() throws Exception {
+    Path file = writeFile("data_dir: ottla.yaml");
 
-    assertRefused("--data-dir", "a", "--data-dir", "a/b").hasMessageContaining("lies in it");
-    assertRefused("--data-dir", "a", "--data-dir", "./a").hasMessageContaining("--data-dir");
-    assertRefused("--config", file.toString())
+    assertRejected("--data-dir", "a", "--data-dir", "a/b").hasMessageContaining("lies in it");
+    assertRejected("--data-dir", "a", "--data-dir", "./a").hasMessageContaining("--data-dir");
+    assertRejected("--config", file.toString())
         .hasMessage(file + ":1: data_dir " + file + " is a file, not a directory");
     assertThat(Configuration.of("--data-dir", "a", "--data-dir", "ab").get(Settings.DATA_DIR))
         .hasSize(2);
   }
 
   @Test
-  void whatIsPrintedIsAFileWithTheSameSettings() throws Exception {
-    Configuration before =
+  void printedConfigurationRoundTripsAsFile() throws Exception {
+    Configuration original =
         Configuration.of(
             "--data-dir=/a b",
             "--data-dir=/c: d #\"é",
@@ -262,13 +268,13 @@ class ConfigurationTest {
             "--log-access=access.log",
             "--memory=1TiB");
 
-    Path file = file(before.lines().toArray(String[]::new));
-    Configuration after = Configuration.of("--config", file.toString());
+    Path file = writeFile(original.toYamlLines().toArray(String[]::new));
+    Configuration reloaded = Configuration.of("--config", file.toString());
 
     for (Setting<?> setting : Settings.all()) {
-      assertThat(after.find(setting)).as(setting.key()).isEqualTo(before.find(setting));
+      assertThat(reloaded.find(setting)).as(setting.key()).isEqualTo(original.find(setting));
     }
-    assertThat(before.lines())
+    assertThat(original.toYamlLines())
         .contains("host: \"::1\"                              # --host")
         .contains("port: 8080                               # default")
         .contains("# disk_reserve:                          # not set")

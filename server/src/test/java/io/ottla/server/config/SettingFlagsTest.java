@@ -11,17 +11,17 @@ import picocli.CommandLine.Model.CommandSpec;
 
 class SettingFlagsTest {
   private static final Setting<Boolean> SETTING =
-      new Setting<>("a.b_c", ValueType.trueOrFalse(), Optional.of("false"), "100 % sure.");
+      new Setting<>("a.b_c", ValueType.bool(), Optional.of("false"), "100 % sure.");
 
   @ParameterizedTest
   @CsvSource({"--a-b-c,true", "--a-b-c=true,true", "--a-b-c=false,false"})
-  void aFlagAloneStandsForTrue(String typed, String text) {
+  void booleanFlagWithoutValueMeansTrue(String argument, String expected) {
     CommandLine command =
         new CommandLine(CommandSpec.create().addOption(SettingFlags.option(SETTING)));
 
-    var flags = command.parseArgs(typed);
+    var flags = command.parseArgs(argument);
 
-    assertThat(flags.matchedOption("--a-b-c").stringValues()).isEqualTo(List.of(text));
+    assertThat(flags.matchedOption("--a-b-c").stringValues()).isEqualTo(List.of(expected));
     assertThat(command.getUsageMessage()).contains("100 % sure.", "Default: false");
   }
 }

@@ -16,14 +16,14 @@ class ValueTypeTest {
   private static final ValueType<Long> SIZE = ValueType.size("0B", "8TiB");
 
   private static <T> T read(ValueType<T> type, String text) {
-    return type.read(List.of(text), Path.of("/d"));
+    return type.parse(List.of(text), Path.of("/d"));
   }
 
   @ParameterizedTest
   @CsvSource({"0B,0", "1B,1", "1536KiB,1572864", "512MiB,536870912", "2GiB,2147483648"})
-  void sizesHaveBinaryUnits(String text, long bytes) {
+  void sizesUseBinaryUnits(String text, long bytes) {
     assertThat(read(SIZE, text)).isEqualTo(bytes);
-    assertThat(SIZE.write(bytes)).containsExactly(text);
+    assertThat(SIZE.format(bytes)).containsExactly(text);
   }
 
   @ParameterizedTest
@@ -40,26 +40,26 @@ class ValueTypeTest {
         "9TiB",
         "99999999999999999TiB"
       })
-  void otherSizesAreRefused(String text) {
+  void rejectsMalformedOrOutOfRangeSizes(String text) {
     assertThatThrownBy(() -> read(SIZE, text)).isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void durationsAreWrittenInTheirLargestUnit() {
+  void formatsDurationsInLargestExactUnit() {
     ValueType<?> duration = ValueType.duration("1ms", "7d");
 
     for (String text : List.of("1ms", "1500ms", "30s", "90m", "2h", "7d")) {
-      assertThat(written(duration, text)).isEqualTo(text);
+      assertThat(roundTrip(duration, text)).isEqualTo(text);
     }
-    assertThat(written(duration, "120s")).isEqualTo("2m");
+    assertThat(roundTrip(duration, "120s")).isEqualTo("2m");
   }
 
-  private static <T> String written(ValueType<T> type, String text) {
-    return type.write(read(type, text)).getFirst();
+  private static <T> String roundTrip(ValueType<T> type, String text) {
+    return type.format(read(type, text)).getFirst();
   }
 
   @Test
-  void anAddressOfTheWebIsWhole() {
+  void urlsAndOriginsRequireSchemeAndHost() {
     assertThat(read(ValueType.url(), "https://id.example.org/realm"))
         .isEqualTo("https://id.example.org/realm");
     assertThat(read(ValueType.origin(), "http://my_app_1:3000")).isEqualTo("http://my_app_1:3000");
@@ -76,8 +76,8 @@ class ValueTypeTest {
   }
 
   @Test
-  void anAdvertisedAddressMayHaveAPort() {
-    var type = ValueType.withCommas(ValueType.advertised());
+  void advertisedAddressHasOptionalPort() {
+    var type = ValueType.commaSeparated(ValueType.advertised());
 
     assertThat(read(type, "kafka.example.org, localhost:19092,::1,[::1]:9092"))
         .containsExactly(
@@ -85,7 +85,7 @@ class ValueTypeTest {
             new AdvertisedAddress("localhost", OptionalInt.of(19_092)),
             new AdvertisedAddress("::1", OptionalInt.empty()),
             new AdvertisedAddress("::1", OptionalInt.of(9092)));
-    assertThat(type.write(read(type, "a:1,[::1]:2,::1"))).containsExactly("a:1", "[::1]:2", "::1");
+    assertThat(type.format(read(type, "a:1,[::1]:2,::1"))).containsExactly("a:1", "[::1]:2", "::1");
     for (String text : List.of("", "a:", ":1", "a:0", "a:65536", "a:x", "PLAINTEXT://a:9092")) {
       assertThatThrownBy(() -> read(type, text), text).isInstanceOf(IllegalArgumentException.class);
     }
@@ -93,17 +93,17 @@ class ValueTypeTest {
 
   @Test
   void onlyTrueAndFalseAreBooleans() {
-    assertThat(read(ValueType.trueOrFalse(), "true")).isTrue();
-    assertThat(read(ValueType.trueOrFalse(), "false")).isFalse();
-    assertThatThrownBy(() -> read(ValueType.trueOrFalse(), "yes"))
+    assertThat(read(ValueType.bool(), "true")).isTrue();
+    assertThat(read(ValueType.bool(), "false")).isFalse();
+    assertThatThrownBy(() -> read(ValueType.bool(), "yes"))
         .isInstanceOf(IllegalArgumentException.class);
   }
 
   @Test
-  void pathsBeginWhereTheyAreWritten() {
+  void relativePathsResolveAgainstBaseDirectory() {
     assertThat(read(ValueType.path(), "a/../b")).isEqualTo(Path.of("/d/b"));
-    assertThat(read(ValueType.wordOrPath("off"), "off")).isEqualTo("off");
-    assertThat(read(ValueType.wordOrPath("off"), "x.log")).isEqualTo("/d/x.log");
+    assertThat(read(ValueType.keywordOrPath("off"), "off")).isEqualTo("off");
+    assertThat(read(ValueType.keywordOrPath("off"), "x.log")).isEqualTo("/d/x.log");
     assertThatThrownBy(() -> read(ValueType.path(), "a\0b"))
         .isInstanceOf(IllegalArgumentException.class);
   }

@@ -11,13 +11,16 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The pages and programs that name settings, compared with the table of settings. */
-class ConfigurationPageTest {
+/**
+ * Checks that the help, the documentation and the other programs are consistent with {@link
+ * Settings}.
+ */
+class ConfigurationDocsTest {
   private static final Path ROOT = Path.of("..");
   private static final Pattern VARIABLE = Pattern.compile("\\bOTTLA_[A-Z_]+\\b");
 
   @Test
-  void theHelpHasEachSettingWithItsRangeAndDefault() {
+  void helpListsEverySettingWithRangeAndDefault() {
     for (Setting<?> setting : Settings.all()) {
       assertThat(String.join(" ", SettingFlags.option(setting).description()))
           .contains(setting.description(), setting.defaultText().orElse(""));
@@ -27,40 +30,40 @@ class ConfigurationPageTest {
   }
 
   @Test
-  void theServerTakesTheFileOnThePage(@TempDir Path directory)
+  void documentedExampleFileIsValid(@TempDir Path directory)
       throws IOException, InvalidConfigurationException {
-    String shown = text(ROOT.resolve("docs/configuration.md")).split("```(yaml)?", -1)[1];
-    Path file = Files.writeString(directory.resolve("ottla.yaml"), shown);
+    String example = readFile(ROOT.resolve("docs/configuration.md")).split("```(yaml)?", -1)[1];
+    Path file = Files.writeString(directory.resolve("ottla.yaml"), example);
 
     assertThat(Configuration.of("--config", file.toString()).get(Settings.PORT)).isEqualTo(9090);
   }
 
   @Test
-  void theServerKnowsTheVariablesOfAllPrograms() throws IOException {
+  void serverRecognizesEnvironmentVariablesOfAllPrograms() throws IOException {
     try (Stream<Path> sources =
         Stream.of("ottla", "cli/src/main", "clients/java/src/main")
-            .flatMap(ConfigurationPageTest::filesBelow)) {
-      List<String> unknown =
+            .flatMap(ConfigurationDocsTest::filesUnder)) {
+      List<String> unknownVariables =
           sources
-              .flatMap(file -> VARIABLE.matcher(text(file)).results())
-              .map(found -> found.group())
+              .flatMap(file -> VARIABLE.matcher(readFile(file)).results())
+              .map(match -> match.group())
               .filter(name -> !SettingVariables.isKnown(name))
               .distinct()
               .toList();
 
-      assertThat(unknown).isEmpty();
+      assertThat(unknownVariables).isEmpty();
     }
   }
 
-  private static Stream<Path> filesBelow(String path) {
-    try (Stream<Path> all = Files.walk(ROOT.resolve(path))) {
-      return all.filter(Files::isRegularFile).toList().stream();
+  private static Stream<Path> filesUnder(String path) {
+    try (Stream<Path> paths = Files.walk(ROOT.resolve(path))) {
+      return paths.filter(Files::isRegularFile).toList().stream();
     } catch (IOException e) {
       throw new AssertionError(e);
     }
   }
 
-  private static String text(Path file) {
+  private static String readFile(Path file) {
     try {
       return Files.readString(file);
     } catch (IOException e) {

@@ -1,0 +1,183 @@
+package io.ottla.server.config;
+
+import io.ottla.cluster.listener.AdvertisedAddress;
+import io.ottla.cluster.membership.Membership;
+import io.ottla.cluster.membership.NodeConfig;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+
+/** Validates settings against each other and against the local machine. Stateless. */
+final class ConfigurationValidator {
+  private ConfigurationValidator() {}
+
+  /** Returns the errors in a configuration whose individual values are all well-formed. */
+  static List<String> validate(Configuration configuration) {
+    List<String> errors = new ArrayList<>();
+    checkHost(configuration, errors);
+    checkTls(configuration, errors);
+    checkPeers(configuration, errors);
+    checkAdvertised(configuration, errors);
+    checkDataDirectories(configuration, errors);
+    return errors;
+  }
+
+  /** Requires TLS and authentication on a non-loopback address, unless {@code insecure} is set. */
+  private static void checkHost(Configuration configuration, List<String> errors) {
+    String host = configuration.get(Settings.HOST);
+    try {
+      List<String> missing = missingSecurityFlags(configuration);
+      if (!InetAddress.getByName(host).isLoopbackAddress()
+          && !missing.isEmpty()
+          && !configuration.get(Settings.INSECURE)) {
+        errors.add(
+            configuration.errorMessage(
+                Settings.HOST,
+                host
+                    + " is reachable from other machines, so "
+                    + String.join(" and ", missing)
+                    + " must be set (see docs/security.md). Alternatively, use 127.0.0.1"));
+      }
+    } catch (UnknownHostException e) {
+      errors.add(configuration.errorMessage(Settings.HOST, host + " cannot be resolved"));
+    }
+  }
+
+  private static List<String> missingSecurityFlags(Configuration configuration) {
+    List<String> missing = new ArrayList<>();
+    if (configuration.find(Settings.TLS_CERT).isEmpty()) {
+      missing.add(Settings.TLS_CERT.flag() + " with " + Settings.TLS_KEY.flag());
+    }
+    if (configuration.find(Settings.TOKENS).isEmpty()
+        && configuration.find(Settings.OIDC_ISSUER).isEmpty()
+        && configuration.find(Settings.TLS_CLIENT_CA).isEmpty()) {
+      missing.add(
+          "%s (or %s, or %s)"
+              .formatted(
+                  Settings.TOKENS.flag(),
+                  Settings.OIDC_ISSUER.flag(),
+                  Settings.TLS_CLIENT_CA.flag()));
+    }
+    return missing;
+  }
+
+  /**
+   * Checks that the multi-node settings are complete, and that a non-loopback peer address uses TLS
+   * so that nodes cannot be impersonated.
+   */
+  private static void checkPeers(Configuration configuration, List<String> errors) {
+    checkRequires(configuration, Settings.PEER, Settings.JOIN, errors);
+    checkRequires(configuration, Settings.JOIN, Settings.PEER, errors);
+    checkRequires(configuration, Settings.PEER_TLS, Settings.PEER, errors);
+    Optional<String> peerAddress = configuration.find(Settings.PEER);
+    List<String> joinAddresses = configuration.find(Settings.JOIN).orElse(List.of());
+    if (peerAddress.isEmpty() || joinAddresses.isEmpty()) {
+      return;
+    }
+    try {
+      joinAddresses.forEach(NodeConfig::parseAddress);
+      String host = NodeConfig.parseAddress(peerAddress.get()).getHostString();
+      if (configuration.find(Settings.PEER_TLS).isEmpty()
+          && !configuration.get(Settings.INSECURE)
+          && !InetAddress.getByName(host).isLoopbackAddress()) {
+        errors.add(
+            configuration.errorMessage(
+                Settings.PEER,
+                host
+                    + " is reachable from other machines, so "
+                    + Settings.PEER_TLS.flag()
+                    + " must be set (see docs/machines.md)"));
+      }
+    } catch (IllegalArgumentException | UnknownHostException e) {
+      errors.add(configuration.errorMessage(Settings.PEER, e.getMessage()));
+    }
+
+    if (joinAddresses.size() > Membership.MAX_NODES) {
+      errors.add(
+          configuration.errorMessage(
+              Settings.JOIN,
+              "lists %d nodes, but at most %d are supported"
+                  .formatted(joinAddresses.size(), Membership.MAX_NODES)));
+    }
+  }
+
+  /**
+   * Checks that the certificate and key are set together, and that the client certificate settings
+   * have their prerequisites.
+   */
+  private static void checkTls(Configuration configuration, List<String> errors) {
+    boolean hasCertificate = configuration.find(Settings.TLS_CERT).isPresent();
+    boolean hasKey = configuration.find(Settings.TLS_KEY).isPresent();
+    if (hasCertificate != hasKey) {
+      Setting<?> configured = hasKey ? Settings.TLS_KEY : Settings.TLS_CERT;
+      Setting<?> missing = hasKey ? Settings.TLS_CERT : Settings.TLS_KEY;
+      errors.add(
+          configuration.errorMessage(configured, "requires " + missing.key() + " to be set"));
+    }
+    checkRequires(configuration, Settings.TLS_CLIENT_CA, Settings.TLS_CERT, errors);
+    checkRequires(configuration, Settings.TLS_CLIENT_RIGHTS, Settings.TLS_CLIENT_CA, errors);
+  }
+
+  /**
+   * Checks that each advertised port maps to one broker of the cluster that uses the default Kafka
+   * ports.
+   */
+  private static void checkAdvertised(Configuration configuration, List<String> errors) {
+    List<AdvertisedAddress> addresses =
+        configuration.find(Settings.KAFKA_ADVERTISED).orElse(List.of());
+    List<AdvertisedAddress> withPorts =
+        addresses.stream().filter(address -> address.port().isPresent()).toList();
+    if (!withPorts.isEmpty() && configuration.get(Settings.KAFKA_PORT).isEmpty()) {
+      errors.add(
+          configuration.errorMessage(
+              Settings.KAFKA_ADVERTISED, "specifies a port, but kafka_port is off"));
+    }
+    if (Set.copyOf(withPorts).size() < withPorts.size()) {
+      errors.add(
+          configuration.errorMessage(
+              Settings.KAFKA_ADVERTISED,
+              "contains a duplicate address; to use one address for all brokers, list it once"));
+    }
+    if (addresses.size() > 1 && configuration.find(Settings.PEER).isPresent()) {
+      errors.add(
+          configuration.errorMessage(
+              Settings.KAFKA_ADVERTISED,
+              "must list only this node's address in a multi-node deployment"));
+    }
+  }
+
+  private static void checkRequires(
+      Configuration configuration, Setting<?> setting, Setting<?> required, List<String> errors) {
+    if (configuration.find(setting).isPresent() && configuration.find(required).isEmpty()) {
+      errors.add(configuration.errorMessage(setting, "requires " + required.key() + " to be set"));
+    }
+  }
+
+  private static void checkDataDirectories(Configuration configuration, List<String> errors) {
+    List<Path> directories = configuration.get(Settings.DATA_DIR);
+    for (int i = 0; i < directories.size(); i++) {
+      Path directory = directories.get(i);
+      if (Files.isRegularFile(directory)) {
+        errors.add(
+            configuration.errorMessage(
+                Settings.DATA_DIR, directory + " is a file, not a directory"));
+      }
+      for (int j = 0; j < directories.size(); j++) {
+        if (i != j && directory.startsWith(directories.get(j))) {
+          errors.add(
+              configuration.errorMessage(
+                  Settings.DATA_DIR,
+                  directory
+                      + " is the same as or inside "
+                      + directories.get(j)
+                      + "; brokers would share a disk"));
+        }
+      }
+    }
+  }
+}

@@ -1,0 +1,247 @@
+package io.ottla.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.ottla.platform.disk.SystemDisk;
+import io.ottla.security.authorization.Permissions;
+import io.ottla.security.authorization.Permissions.Role;
+import io.ottla.security.token.Token;
+import io.ottla.security.token.TokenChangeRejectedException;
+import io.ottla.security.token.TokenFile;
+import io.ottla.security.token.TokenReplicator.NotCommittedException;
+import io.ottla.security.token.Tokens;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class TokenSynchronizerTest {
+  private static final Permissions ADMIN = new Permissions(Optional.of(Role.ADMIN), List.of());
+
+  @TempDir private Path directory;
+  private List<Node> nodes = new ArrayList<>();
+  private String committed = "";
+
+  /** A simulated node whose view of the committed token file may be stale. */
+  private final class Node implements TokenSynchronizer.ReplicatedStore {
+    private final Tokens tokens;
+    private final TokenSynchronizer sharedTokens;
+    private String localView = "";
+    private boolean isPartitioned;
+
+    private Node(int id, Path initialFile) throws IOException {
+      Path path = Files.createDirectory(directory.resolve("node-" + id)).resolve("tokens.json");
+      Files.copy(initialFile, path);
+      TokenFile file = new TokenFile(new SystemDisk(), path);
+      tokens = new Tokens(file, InstantSource.system());
+      sharedTokens = new TokenSynchronizer(file, new SystemDisk(), this);
+    }
+
+    private List<String> tokenNames() throws IOException {
+      return tokens.list().stream().map(Token::name).toList();
+    }
+
+    @Override
+    public Optional<String> committedTokens() {
+      return Optional.of(localView);
+    }
+
+    @Override
+    public void commit(String expected, String updated) throws IOException {
+      if (isPartitioned) {
+        throw new IOException("no controller");
+      }
+      if (!expected.equals(committed)) {
+        throw new IOException("concurrent modification");
+      }
+      committed = updated;
+      localView = updated;
+    }
+
+    private void syncOnce() throws InterruptedException {
+      try {
+        sharedTokens.sync();
+      } catch (IOException e) {
+        localView = committed; // Catch up; the next sync retries.
+      }
+    }
+  }
+
+  private void createThreeNodes() throws Exception {
+    Path initialFile = directory.resolve("first.json");
+    new Tokens(new TokenFile(new SystemDisk(), initialFile), InstantSource.system())
+        .create("me", ADMIN, Optional.empty());
+    for (int id = 1; id <= 3; id++) {
+      nodes.add(new Node(id, initialFile));
+    }
+    syncAll();
+  }
+
+  private void syncAll() throws InterruptedException {
+    for (int pass = 0; pass < 3; pass++) {
+      for (Node node : nodes) {
+        node.localView = committed;
+        node.syncOnce();
+      }
+    }
+  }
+
+  @Test
+  void tokenCreatedOnOneNodeReplicatesToAll() throws Exception {
+    createThreeNodes();
+
+    nodes.get(1).tokens.create("shop", ADMIN, Optional.empty());
+    syncAll();
+
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).containsExactly("me", "shop");
+    }
+  }
+
+  @Test
+  void tokenRevokedWhileNodeWasDownStaysRevoked() throws Exception {
+    createThreeNodes();
+    Node offlineNode = nodes.remove(2);
+
+    nodes.getFirst().tokens.revoke("me");
+    syncAll();
+    nodes.add(offlineNode);
+    syncAll();
+
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).isEmpty();
+    }
+  }
+
+  @Test
+  void firstConcurrentChangeWinsAndSecondIsBackedUp() throws Exception {
+    createThreeNodes();
+
+    nodes.get(0).tokens.create("a", ADMIN, Optional.empty());
+    nodes.get(1).tokens.create("b", ADMIN, Optional.empty());
+    syncAll();
+
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).containsExactly("me", "a");
+    }
+    assertThat(directory.resolve("node-2").resolve("tokens.json.replaced"))
+        .content()
+        .contains("\"b\"");
+  }
+
+  @Test
+  void singleNodeMigrationPreservesTokens() throws Exception {
+    createThreeNodes();
+    for (int id = 1; id <= 3; id++) {
+      Files.delete(directory.resolve("node-" + id).resolve("tokens.json.shared"));
+    }
+    Node server = nodes.getFirst();
+    server.tokens.create("shop", ADMIN, Optional.empty());
+    committed = TokenSynchronizer.bootstrapTokens(server.tokens.file(), new SystemDisk());
+    server.tokens.revoke("me"); // The other nodes are still copying its brokers.
+
+    nodes = new ArrayList<>(nodes.reversed());
+    syncAll();
+
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).containsExactly("shop");
+    }
+  }
+
+  @Test
+  void filesConvergeUnderRandomInterleaving() throws Exception {
+    createThreeNodes();
+    SplittableRandom random = new SplittableRandom(7);
+    for (int i = 0; i < 200; i++) {
+      Node node = nodes.get(random.nextInt(3));
+      switch (random.nextInt(4)) {
+        case 0 -> node.tokens.create("t" + i, ADMIN, Optional.empty());
+        case 1 -> node.localView = committed;
+        default -> node.syncOnce();
+      }
+    }
+
+    syncAll();
+
+    String expectedContent = nodes.getFirst().tokens.file().readText();
+    assertThat(nodes)
+        .allSatisfy(node -> assertThat(node.tokens.file().readText()).isEqualTo(expectedContent));
+  }
+
+  @Test
+  void httpChangeAppliesToAllNodesOrNone() throws Exception {
+    createThreeNodes();
+    Node receivingNode = nodes.getFirst();
+    receivingNode.tokens.setReplicator(receivingNode.sharedTokens);
+
+    receivingNode.isPartitioned = true;
+    assertThatThrownBy(() -> receivingNode.tokens.create("lost", ADMIN, Optional.empty()))
+        .isInstanceOf(NotCommittedException.class)
+        .hasMessage("no controller");
+    assertThat(receivingNode.tokenNames()).containsExactly("me");
+
+    receivingNode.isPartitioned = false;
+    receivingNode.tokens.create("made", ADMIN, Optional.empty());
+    assertThat(committed).contains("\"made\"");
+    syncAll();
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).containsExactly("me", "made");
+    }
+  }
+
+  @Test
+  void httpChangeAppliesOnTopOfChangesFromOtherNodes() throws Exception {
+    createThreeNodes();
+    nodes.get(1).tokens.create("other", ADMIN, Optional.empty());
+    nodes.get(1).syncOnce();
+    Node receivingNode = nodes.getFirst();
+    receivingNode.tokens.setReplicator(receivingNode.sharedTokens);
+    receivingNode.localView = committed;
+
+    receivingNode.tokens.create("made", ADMIN, Optional.empty());
+
+    assertThat(receivingNode.tokenNames()).containsExactly("me", "other", "made");
+    assertThat(committed).isEqualTo(receivingNode.tokens.file().readText());
+  }
+
+  /** After a restart, a node sees old versions of the file until it has caught up. */
+  @Test
+  void nodeWithStaleViewDoesNotRestoreRevokedToken() throws Exception {
+    createThreeNodes();
+    String staleContent = committed;
+    nodes.getFirst().tokens.revoke("me");
+    syncAll();
+
+    nodes.getFirst().localView = staleContent;
+    nodes.getFirst().syncOnce();
+    syncAll();
+
+    for (Node node : nodes) {
+      assertThat(node.tokenNames()).isEmpty();
+    }
+  }
+
+  @Test
+  void rejectsTokenFileTooLargeToReplicateBeforeWriting() throws Exception {
+    createThreeNodes();
+    Node receivingNode = nodes.getFirst();
+    String originalContent = receivingNode.tokens.file().readText();
+
+    assertThatThrownBy(
+            () ->
+                receivingNode.sharedTokens.replace(
+                    originalContent, originalContent + " ".repeat(TokenSynchronizer.MAX_CHARS)))
+        .isInstanceOf(TokenChangeRejectedException.class)
+        .hasMessageContaining("revoke some first");
+    assertThat(receivingNode.tokens.file().readText())
+        .isEqualTo(originalContent)
+        .isEqualTo(committed);
+  }
+}
