@@ -1,7 +1,7 @@
 package io.ottla.cli;
 
 import io.ottla.cli.backup.BackupCommand;
-import io.ottla.cli.backup.BackupVerify;
+import io.ottla.cli.backup.BackupVerifyCommand;
 import io.ottla.cli.backup.RestoreCommand;
 import io.ottla.cli.cluster.BrokerCommands;
 import io.ottla.cli.cluster.ClusterCommands;
@@ -14,7 +14,7 @@ import io.ottla.cli.queue.QueueCommands;
 import io.ottla.cli.queue.WebhookListen;
 import io.ottla.cli.queue.WorkCommand;
 import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ErrorLines;
+import io.ottla.cli.terminal.ErrorReporter;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.token.CertsCommand;
 import io.ottla.cli.token.TokenCommands;
@@ -24,11 +24,13 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.CommandSpec;
 
 /**
- * All commands, by noun and verb. No lambda is used here: the start-up cache keeps none for a class
- * that knows picocli's. The first one would take a tenth of a command's time.
+ * Builds the picocli command hierarchy.
+ *
+ * <p>Avoid lambdas in this class. The JVM's startup cache does not archive them for classes that
+ * reference picocli, and linking the first one would take a tenth of a command's run time.
  */
 final class CommandTree {
-  private static final List<String> NAMES =
+  private static final List<String> COMMAND_NAMES =
       List.of(
           "cluster",
           "topic",
@@ -51,58 +53,79 @@ final class CommandTree {
   private CommandTree() {}
 
   /**
-   * Returns the commands on that console. If the first argument is one of them, the others are left
-   * out. To look at all commands would take half of a command's time.
+   * Builds the root command. If the first argument names a command, only that command is
+   * registered, because introspecting all of them would take half of the run time.
    */
-  static CommandLine build(Console console, String first) {
+  static CommandLine build(Console console, String firstArgument) {
     CommandLine root = new CommandLine(new OttlaCommand());
-    if (first.equals("--help") || first.equals("-h")) {
-      Programs.addTo(root);
+    if (firstArgument.equals("--help") || firstArgument.equals("-h")) {
+      ExternalCommands.addTo(root);
     }
-    for (String name : NAMES.contains(first) ? List.of(first) : NAMES) {
-      root.addSubcommand(name, command(name, console));
+    for (String name :
+        COMMAND_NAMES.contains(firstArgument) ? List.of(firstArgument) : COMMAND_NAMES) {
+      root.addSubcommand(name, createCommand(name, console));
     }
-    if (first.equals("work")) {
-      root.setExpandAtFiles(false); // the command may be curl -d @file
+    if (firstArgument.equals("work")) {
+      root.setExpandAtFiles(false); // the worker command may be "curl -d @file"
     }
-    ErrorLines errors = new ErrorLines(console);
-    root.setExecutionExceptionHandler(errors);
-    root.setParameterExceptionHandler(errors);
+    ErrorReporter errorHandler = new ErrorReporter(console);
+    root.setExecutionExceptionHandler(errorHandler);
+    root.setParameterExceptionHandler(errorHandler);
     describeExitCodes(root);
     return root;
   }
 
-  private static CommandLine command(String name, Console c) {
+  private static CommandLine createCommand(String name, Console console) {
     return switch (name) {
-      case "cluster" -> noun("Makes, shows, changes and deletes clusters.", ClusterCommands.on(c));
-      case "topic" -> noun("Makes, shows, changes and deletes topics.", TopicCommands.on(c));
-      case "produce" -> new CommandLine(new ProduceCommand(c));
-      case "consume" -> new CommandLine(new ConsumeCommand(c));
-      case "offset" -> noun("Shows and changes how far groups are.", OffsetCommands.on(c));
-      case "group" -> noun("Shows and deletes consumer groups.", GroupCommands.on(c));
-      case "queue" -> noun("Makes, shows, changes and deletes queues.", QueueCommands.on(c));
-      case "work" -> new CommandLine(new WorkCommand(c));
-      case "webhook" -> noun("Helps to try webhooks.", List.of(new WebhookListen(c)));
-      case "broker" -> noun("Stops and starts brokers.", BrokerCommands.on(c));
-      case "node" -> noun("Shows the nodes, and replaces lost ones.", NodeCommands.on(c));
-      case "token" -> noun("Makes, shows and revokes tokens.", TokenCommands.on(c));
-      case "certs" -> new CommandLine(new CertsCommand(c));
-      case "backup" -> new CommandLine(new BackupCommand(c)).addSubcommand(new BackupVerify(c));
-      case "restore" -> new CommandLine(new RestoreCommand(c));
-      case "status" -> new CommandLine(new StatusCommand(c));
-      case "completion" -> new CommandLine(new CompletionCommand(c));
+      case "cluster" ->
+          commandGroup(
+              "Creates, describes, updates and deletes clusters.",
+              ClusterCommands.subcommands(console));
+      case "topic" ->
+          commandGroup(
+              "Creates, describes, updates and deletes topics.",
+              TopicCommands.subcommands(console));
+      case "produce" -> new CommandLine(new ProduceCommand(console));
+      case "consume" -> new CommandLine(new ConsumeCommand(console));
+      case "offset" ->
+          commandGroup(
+              "Shows and changes the committed offsets of consumer groups.",
+              OffsetCommands.subcommands(console));
+      case "group" ->
+          commandGroup(
+              "Describes and deletes consumer groups.", GroupCommands.subcommands(console));
+      case "queue" ->
+          commandGroup(
+              "Creates, describes, updates and deletes queues.",
+              QueueCommands.subcommands(console));
+      case "work" -> new CommandLine(new WorkCommand(console));
+      case "webhook" ->
+          commandGroup(
+              "Receives webhooks locally, for testing.", List.of(new WebhookListen(console)));
+      case "broker" -> commandGroup("Stops and starts brokers.", BrokerCommands.on(console));
+      case "node" ->
+          commandGroup("Lists nodes and replaces lost ones.", NodeCommands.subcommands(console));
+      case "token" ->
+          commandGroup("Creates, lists and revokes tokens.", TokenCommands.subcommands(console));
+      case "certs" -> new CommandLine(new CertsCommand(console));
+      case "backup" ->
+          new CommandLine(new BackupCommand(console))
+              .addSubcommand(new BackupVerifyCommand(console));
+      case "restore" -> new CommandLine(new RestoreCommand(console));
+      case "status" -> new CommandLine(new StatusCommand(console));
+      case "completion" -> new CommandLine(new CompletionCommand(console));
       default -> throw new IllegalStateException(name);
     };
   }
 
-  private static CommandLine noun(String description, List<Object> verbs) {
+  private static CommandLine commandGroup(String description, List<Object> subcommands) {
     CommandSpec spec = CommandSpec.create().mixinStandardHelpOptions(true);
     spec.usageMessage().description(description);
-    CommandLine noun = new CommandLine(spec);
-    for (Object verb : verbs) {
-      noun.addSubcommand(verb);
+    CommandLine group = new CommandLine(spec);
+    for (Object subcommand : subcommands) {
+      group.addSubcommand(subcommand);
     }
-    return noun;
+    return group;
   }
 
   private static void describeExitCodes(CommandLine command) {

@@ -8,22 +8,22 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
 /**
- * {@code ./ottla completion}: prints a completion script, which also covers the programs outside
- * the command line.
+ * {@code ./ottla completion}: prints a shell completion script, which also covers the commands in
+ * {@link ExternalCommands}.
  */
 @Command(
     name = "completion",
     description = {
-      "Prints a script that completes commands, options, values and names in bash and zsh.",
-      "To use it: source <(./ottla completion)"
+      "Prints a bash and zsh completion script for commands, options, values and resource names.",
+      "To enable it, run: source <(./ottla completion)"
     },
     mixinStandardHelpOptions = true)
 final class CompletionCommand implements Callable<Integer> {
   /**
-   * Asks the server that commands without {@code --url} ask. Without a server, no names are
-   * offered.
+   * A shell function that lists resource names from the default server, the one used without {@code
+   * --url}. Prints nothing if the server is unreachable.
    */
-  private static final String NAMES =
+  private static final String LIST_NAMES_FUNCTION =
       """
 
       __ottla_names() {
@@ -38,19 +38,21 @@ final class CompletionCommand implements Callable<Integer> {
   }
 
   /**
-   * Removes the quotes that picocli puts around the command that asks for names. Its output must
-   * count as many words.
+   * Removes the quotes that picocli puts around each name lookup, so that the shell splits its
+   * output into separate candidates.
    */
-  private static String withNames(String script) {
+  private static String unquoteNameLookups(String script) {
     return script.replaceAll("\"(\\$\\(__ottla_names \\w+\\))\"", "$1");
   }
 
   @Override
   public Integer call() {
-    CommandLine all = CommandTree.build(console, "");
-    Programs.addTo(all);
-    all.addSubcommand(new CommandLine.HelpCommand());
-    console.line(withNames(AutoComplete.bash("ottla", all)).strip() + NAMES.stripTrailing());
+    CommandLine root = CommandTree.build(console, "");
+    ExternalCommands.addTo(root);
+    root.addSubcommand(new CommandLine.HelpCommand());
+    console.printLine(
+        unquoteNameLookups(AutoComplete.bash("ottla", root)).strip()
+            + LIST_NAMES_FUNCTION.stripTrailing());
     console.flush();
     return ExitCode.OK;
   }

@@ -4,46 +4,50 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Options that every command knows, when they are given before it, as in {@code --url URL topic
- * list}. They are moved to the place where the command looks for them.
+ * Supports common options before the command name, as in {@code --url URL topic list}, by moving
+ * them after it, where picocli expects them.
  */
 final class GlobalOptions {
-  private static final List<String> WITH_A_VALUE =
+  private static final List<String> VALUE_OPTIONS =
       List.of("--url", "--token", "--cacert", "--cert", "--cert-key", "--cluster");
-  private static final String FLAG = "--json";
+  private static final String JSON_FLAG = "--json";
 
-  /** The commands of one word; the others consist of a noun and a verb. */
-  private static final List<String> ONE_WORD =
+  /**
+   * Commands that run without a subcommand. All others are treated as a pair, like {@code topic
+   * list}.
+   */
+  private static final List<String> LEAF_COMMANDS =
       List.of("produce", "consume", "certs", "backup", "restore", "status", "completion");
 
   private GlobalOptions() {}
 
-  /** Returns the same arguments with the command's words first. */
-  static List<String> behindTheCommand(List<String> arguments) {
-    int noun = 0;
-    while (noun < arguments.size() && sizeAt(arguments.get(noun)) > 0) {
-      noun += sizeAt(arguments.get(noun));
+  /** Returns the arguments with any leading global options moved after the command name. */
+  static List<String> moveAfterCommand(List<String> arguments) {
+    int commandStart = 0;
+    while (commandStart < arguments.size() && optionLength(arguments.get(commandStart)) > 0) {
+      commandStart += optionLength(arguments.get(commandStart));
     }
-    if (noun == 0 || noun >= arguments.size()) {
+    if (commandStart == 0 || commandStart >= arguments.size()) {
       return arguments;
     }
-    int words = ONE_WORD.contains(arguments.get(noun)) ? 1 : 2;
-    int behind = Math.min(noun + words, arguments.size());
-    List<String> ordered = new ArrayList<>(arguments.subList(noun, behind));
-    ordered.addAll(arguments.subList(0, noun));
-    ordered.addAll(arguments.subList(behind, arguments.size()));
-    return ordered;
+    int commandLength = LEAF_COMMANDS.contains(arguments.get(commandStart)) ? 1 : 2;
+    int commandEnd = Math.min(commandStart + commandLength, arguments.size());
+    List<String> reordered = new ArrayList<>(arguments.subList(commandStart, commandEnd));
+    reordered.addAll(arguments.subList(0, commandStart));
+    reordered.addAll(arguments.subList(commandEnd, arguments.size()));
+    return reordered;
   }
 
   /**
-   * Returns the number of arguments that the option takes, including its value; 0 if the argument
-   * is none of these options.
+   * Returns how many arguments a global option occupies, including its value, or 0 if the argument
+   * is not a global option.
    */
-  private static int sizeAt(String argument) {
-    if (WITH_A_VALUE.contains(argument)) {
+  private static int optionLength(String argument) {
+    if (VALUE_OPTIONS.contains(argument)) {
       return 2;
     }
-    boolean joined = WITH_A_VALUE.stream().anyMatch(name -> argument.startsWith(name + "="));
-    return joined || argument.equals(FLAG) ? 1 : 0;
+    boolean hasInlineValue =
+        VALUE_OPTIONS.stream().anyMatch(name -> argument.startsWith(name + "="));
+    return hasInlineValue || argument.equals(JSON_FLAG) ? 1 : 0;
   }
 }

@@ -1,7 +1,7 @@
 package io.ottla.cli;
 
 import io.ottla.cli.terminal.Console;
-import io.ottla.cli.terminal.ErrorLines;
+import io.ottla.cli.terminal.ErrorReporter;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
 import java.io.FileOutputStream;
@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import picocli.CommandLine;
 
-/** The command line, which runs one command and ends with its exit code. */
+/** The CLI entry point. Runs one command and exits with its exit code. */
 public final class Main {
   private Main() {}
 
@@ -25,17 +25,18 @@ public final class Main {
     System.exit(run(console, arguments));
   }
 
-  /** Runs a command on that console and returns its exit code. */
+  /** Runs a command using the given console, and returns its exit code. */
   public static int run(Console console, String... arguments) {
-    List<String> ordered = GlobalOptions.behindTheCommand(List.of(arguments));
-    CommandLine commands = CommandTree.build(console, ordered.isEmpty() ? "" : ordered.getFirst());
-    commands.setOut(console.writer()).setErr(console.messages());
-    int exitCode = commands.execute(ordered.toArray(String[]::new));
+    List<String> reordered = GlobalOptions.moveAfterCommand(List.of(arguments));
+    CommandLine commandLine =
+        CommandTree.build(console, reordered.isEmpty() ? "" : reordered.getFirst());
+    commandLine.setOut(console.writer()).setErr(console.messageWriter());
+    int exitCode = commandLine.execute(reordered.toArray(String[]::new));
     try {
       console.flush();
       return exitCode;
     } catch (Console.OutputException e) {
-      return new ErrorLines(console).exitCode(e);
+      return new ErrorReporter(console).report(e);
     }
   }
 }

@@ -15,13 +15,13 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 
-/** {@code ./ottla status}. */
+/** {@code ./ottla status}: shows server health and partition leadership. */
 @Command(
     name = "status",
     description =
-        "Shows whether a server is live and ready, and who leads. Fails if it is not ready.")
+        "Shows server liveness, readiness and partition leaders. Fails if the server is not"
+            + " ready.")
 public final class StatusCommand extends AdminCommand {
-  /** A command that reads from and writes to that console. */
   public StatusCommand(Console console) {
     super(console);
   }
@@ -31,73 +31,78 @@ public final class StatusCommand extends AdminCommand {
     boolean live = admin.isLive();
     Readiness readiness = admin.readiness();
     List<ClusterDescription> clusters =
-        admin.listClusters().stream().map(one -> admin.describeCluster(one.name())).toList();
+        admin.listClusters().stream()
+            .map(cluster -> admin.describeCluster(cluster.name()))
+            .toList();
     if (json()) {
-      console().line(document(live, readiness, clusters));
+      console().printLine(toJson(live, readiness, clusters));
     } else {
       print(live, readiness, clusters);
     }
     return readiness.isReady() ? ExitCode.OK : ExitCode.FAILED;
   }
 
-  private String document(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
-    String described =
+  private String toJson(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
+    String clustersJson =
         clusters.stream().map(ClusterDescription::json).collect(Collectors.joining(","));
     return "{\"url\":"
-        + Text.quoted(server().toString())
+        + Text.quoteJson(server().toString())
         + ",\"live\":"
         + live
         + ",\"ready\":"
         + readiness.isReady()
         + ",\"reasons\":["
-        + quoted(readiness.reasons())
+        + joinQuoted(readiness.reasons())
         + "],\"warnings\":["
-        + quoted(readiness.warnings())
+        + joinQuoted(readiness.warnings())
         + "],\"clusters\":["
-        + described
+        + clustersJson
         + "]}";
   }
 
-  private static String quoted(List<String> texts) {
-    return texts.stream().map(Text::quoted).collect(Collectors.joining(","));
+  private static String joinQuoted(List<String> values) {
+    return values.stream().map(Text::quoteJson).collect(Collectors.joining(","));
   }
 
   private void print(boolean live, Readiness readiness, List<ClusterDescription> clusters) {
     new Table("SERVER", "LIVE", "READY", "CLUSTERS")
-        .row(server(), yesOrNo(live), yesOrNo(readiness.isReady()), clusters.size())
+        .addRow(server(), yesOrNo(live), yesOrNo(readiness.isReady()), clusters.size())
         .print(console());
-    readiness.reasons().forEach(reason -> console().line("not ready: " + reason));
-    readiness.warnings().forEach(console()::line);
+    readiness.reasons().forEach(reason -> console().printLine("not ready: " + reason));
+    readiness.warnings().forEach(console()::printLine);
     if (!clusters.isEmpty()) {
-      console().line("");
+      console().printLine("");
       Table table = new Table("CLUSTER", "BROKER", "STATE", "LEADS", "TOPICS", "WITHOUT LEADER");
-      clusters.forEach(cluster -> rows(table, cluster));
+      clusters.forEach(cluster -> addBrokerRows(table, cluster));
       table.print(console());
     }
   }
 
-  /** Adds a row per broker. The counts of the whole cluster stand in the first row only. */
-  private static void rows(Table table, ClusterDescription cluster) {
+  /** Adds one row per broker. Cluster-wide counts appear only in the first row. */
+  private static void addBrokerRows(Table table, ClusterDescription cluster) {
     List<PartitionDescription> partitions =
         cluster.topics().stream().flatMap(topic -> topic.partitions().stream()).toList();
-    boolean first = true;
+    boolean firstRow = true;
     for (ClusterDescription.Broker broker : cluster.brokers()) {
-      table.row(
+      table.addRow(
           cluster.name(),
           broker.id(),
           broker.state(),
-          leadBy(partitions, broker.id()),
-          first ? cluster.topics().size() : "",
-          first ? leadBy(partitions, null) : "");
-      first = false;
+          countWithLeader(partitions, broker.id()),
+          firstRow ? cluster.topics().size() : "",
+          firstRow ? countWithLeader(partitions, null) : "");
+      firstRow = false;
     }
   }
 
-  private static long leadBy(List<PartitionDescription> partitions, @Nullable Integer broker) {
-    return partitions.stream().filter(one -> Objects.equals(one.leader(), broker)).count();
+  private static long countWithLeader(
+      List<PartitionDescription> partitions, @Nullable Integer leaderId) {
+    return partitions.stream()
+        .filter(partition -> Objects.equals(partition.leader(), leaderId))
+        .count();
   }
 
-  private static String yesOrNo(boolean yes) {
-    return yes ? "yes" : "no";
+  private static String yesOrNo(boolean value) {
+    return value ? "yes" : "no";
   }
 }

@@ -1,4 +1,4 @@
-/** The command line: the commands of {@code ./ottla} that work on a running server. */
+/** The command-line interface: the {@code ./ottla} commands that operate on a running server. */
 @NullMarked
 package io.ottla.cli;
 

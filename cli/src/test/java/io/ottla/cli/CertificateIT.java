@@ -2,7 +2,7 @@ package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cli.CliProcess.Ended;
+import io.ottla.cli.CliProcess.Result;
 import io.ottla.testkit.ServerProcess;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,58 +11,62 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients that show a certificate instead of a token, from nothing to a published event. */
+/**
+ * Tests client certificate authentication end to end, from generating certificates to publishing
+ * events.
+ */
 class CertificateIT {
   @TempDir private Path directory;
 
-  private Path file(String name) {
+  private Path certFile(String name) {
     return directory.resolve("certs").resolve(name);
   }
 
-  private void makeCertificates(String... arguments) throws IOException {
-    String[] all = new String[arguments.length + 3];
-    System.arraycopy(arguments, 0, all, 3, arguments.length);
-    all[0] = "certs";
-    all[1] = "--dir";
-    all[2] = directory.resolve("certs").toString();
-    Ended ended = CliProcess.alone(directory).run(all);
-    assertThat(ended.exitCode()).as(ended.err()).isZero();
+  private void generateCertificates(String... arguments) throws IOException {
+    String[] commandLine = new String[arguments.length + 3];
+    System.arraycopy(arguments, 0, commandLine, 3, arguments.length);
+    commandLine[0] = "certs";
+    commandLine[1] = "--dir";
+    commandLine[2] = directory.resolve("certs").toString();
+    Result result = CliProcess.withoutServer(directory).run(commandLine);
+    assertThat(result.exitCode()).as(result.err()).isZero();
   }
 
-  private String[] as(String client, String... command) {
-    String[] shown = {
-      "--cacert", file("ca.pem").toString(),
-      "--cert", file(client + ".pem").toString(),
-      "--cert-key", file(client + "-key.pem").toString()
+  private String[] asClient(String client, String... command) {
+    String[] tlsOptions = {
+      "--cacert", certFile("ca.pem").toString(),
+      "--cert", certFile(client + ".pem").toString(),
+      "--cert-key", certFile(client + "-key.pem").toString()
     };
-    String[] all = new String[command.length + shown.length];
-    System.arraycopy(command, 0, all, 0, command.length);
-    System.arraycopy(shown, 0, all, command.length, shown.length);
-    return all;
+    String[] commandLine = new String[command.length + tlsOptions.length];
+    System.arraycopy(command, 0, commandLine, 0, command.length);
+    System.arraycopy(tlsOptions, 0, commandLine, command.length, tlsOptions.length);
+    return commandLine;
   }
 
   @Test
-  void noNameReplacesAKey() throws IOException {
-    makeCertificates();
-    String authorityKey = Files.readString(file("ca-key.pem"));
+  void rejectsClientNameThatWouldOverwriteKey() throws IOException {
+    generateCertificates();
+    String caKey = Files.readString(certFile("ca-key.pem"));
 
     for (String name : List.of("ca", "ca-key", "server-key")) {
-      String directoryOfAll = file("").toString();
-      Ended refused =
-          CliProcess.alone(directory).run("certs", "--dir", directoryOfAll, "--client", name);
-      assertThat(refused.exitCode()).isEqualTo(2);
-      assertThat(refused.err()).contains("not a name for a certificate: " + name);
+      String certDirectory = certFile("").toString();
+      Result result =
+          CliProcess.withoutServer(directory)
+              .run("certs", "--dir", certDirectory, "--client", name);
+      assertThat(result.exitCode()).isEqualTo(2);
+      assertThat(result.err()).contains("not a name for a certificate: " + name);
     }
-    assertThat(file("ca-key.pem")).hasContent(authorityKey);
+    assertThat(certFile("ca-key.pem")).hasContent(caKey);
   }
 
   @Test
-  void theNameInACertificateDecidesWhatItsClientMayDo() throws Exception {
-    makeCertificates();
-    makeCertificates("--client", "shop");
-    makeCertificates("--client", "ops");
-    makeCertificates("--client", "stranger");
-    Path settings =
+  void certificateSubjectDeterminesPermissions() throws Exception {
+    generateCertificates();
+    generateCertificates("--client", "shop");
+    generateCertificates("--client", "ops");
+    generateCertificates("--client", "stranger");
+    Path configFile =
         Files.writeString(
             directory.resolve("ottla.yaml"),
             """
@@ -75,19 +79,19 @@ class CertificateIT {
                 "CN=ops": [operator, "describe:*"]
             """);
     Path events = Files.writeString(directory.resolve("events"), "1\n2\n");
-    ServerProcess server = CliProcess.startServer(directory, "--config", settings.toString());
+    ServerProcess server = CliProcess.startServer(directory, "--config", configFile.toString());
     try {
-      CliProcess cli = CliProcess.against(server, directory);
-      Ended created = cli.run(as("ops", "cluster", "create", "c1"));
+      CliProcess cli = CliProcess.forServer(server, directory);
+      Result created = cli.run(asClient("ops", "cluster", "create", "c1"));
       assertThat(created.exitCode()).as(created.err()).isZero();
-      assertThat(cli.run(as("ops", "topic", "create", "orders")).exitCode()).isZero();
+      assertThat(cli.run(asClient("ops", "topic", "create", "orders")).exitCode()).isZero();
 
-      Ended published = cli.run(as("shop", "produce", "orders", events.toString()));
+      Result published = cli.run(asClient("shop", "produce", "orders", events.toString()));
       assertThat(published.exitCode()).as(published.err()).isZero();
-      assertThat(cli.run(as("shop", "topic", "delete", "orders", "--yes")).err())
+      assertThat(cli.run(asClient("shop", "topic", "delete", "orders", "--yes")).err())
           .contains("CN=shop", "forbidden");
-      assertThat(cli.run(as("stranger", "topic", "list")).err()).contains("CN=stranger");
-      assertThat(cli.run("topic", "list", "--cacert", file("ca.pem").toString()).err())
+      assertThat(cli.run(asClient("stranger", "topic", "list")).err()).contains("CN=stranger");
+      assertThat(cli.run("topic", "list", "--cacert", certFile("ca.pem").toString()).err())
           .contains("token", "certificate");
     } finally {
       server.kill();

@@ -17,22 +17,22 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** Commands against a server that is a process of its own. One owner at a time. */
+/** Runs CLI commands against a server in a separate process. Not thread-safe. */
 final class CliProcess {
   private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
-  private static final long COMMAND_SECONDS = 60;
+  private static final long COMMAND_TIMEOUT_SECONDS = 60;
 
   private final Path directory;
   private final URI url;
-  private int commands;
+  private int commandCount;
 
   private CliProcess(Path directory, URI url) {
     this.directory = directory;
     this.url = url;
   }
 
-  /** How a command ended; its output stays in a file. */
-  record Ended(int exitCode, Path out, String err) {
+  /** The exit code of a command, the file that holds its stdout, and its stderr. */
+  record Result(int exitCode, Path out, String err) {
     byte[] bytes() throws IOException {
       return Files.readAllBytes(out);
     }
@@ -42,11 +42,11 @@ final class CliProcess {
     }
   }
 
-  static ServerProcess startServer(Path directory, String... more)
+  static ServerProcess startServer(Path directory, String... extraArguments)
       throws IOException, InterruptedException {
     List<String> arguments =
         new ArrayList<>(List.of("--port", "0", "--data-dir", directory.resolve("data").toString()));
-    arguments.addAll(List.of(more));
+    arguments.addAll(List.of(extraArguments));
     var packaged = PackagedServer.find(Path.of(".."));
     ServerProcess server =
         ServerProcess.start(
@@ -61,12 +61,12 @@ final class CliProcess {
     return server;
   }
 
-  static CliProcess against(ServerProcess server, Path directory) {
+  static CliProcess forServer(ServerProcess server, Path directory) {
     return new CliProcess(directory, server.url());
   }
 
-  /** Commands that need no server. */
-  static CliProcess alone(Path directory) {
+  /** Returns a runner for commands that need no server. */
+  static CliProcess withoutServer(Path directory) {
     return new CliProcess(directory, URI.create("http://127.0.0.1:1"));
   }
 
@@ -74,44 +74,45 @@ final class CliProcess {
     return System.getProperty("java.class.path");
   }
 
-  /** Starts a command; nothing is on its standard input. */
+  /** Starts a command in a child process, without writing to its stdin. */
   Process start(String... arguments) throws IOException {
-    return builder(arguments).redirectInput(ProcessBuilder.Redirect.PIPE).start();
+    return processBuilder(arguments).redirectInput(ProcessBuilder.Redirect.PIPE).start();
   }
 
-  /** Runs a command to its end, in this process: that is quicker. */
-  Ended run(String... arguments) throws IOException {
-    commands++;
-    Path out = directory.resolve("out-" + commands);
+  /** Runs a command to completion in this process, which is faster than starting a JVM. */
+  Result run(String... arguments) throws IOException {
+    commandCount++;
+    Path out = directory.resolve("out-" + commandCount);
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     try (OutputStream file = Files.newOutputStream(out)) {
       Console console =
           new Console(
               InputStream.nullInputStream(), file, err, Map.of("OTTLA_URL", url.toString()), "");
       int exitCode = Main.run(console, arguments);
-      return new Ended(exitCode, out, err.toString(StandardCharsets.UTF_8));
+      return new Result(exitCode, out, err.toString(StandardCharsets.UTF_8));
     }
   }
 
-  /** Runs a command to its end, as a process with a file on its standard input. */
-  Ended runOn(Path in, String... arguments) throws IOException, InterruptedException {
-    commands++;
-    Path out = directory.resolve("out-" + commands);
-    Path err = directory.resolve("err-" + commands);
+  /** Runs a command to completion in a child process, with stdin redirected from a file. */
+  Result runWithInput(Path stdinFile, String... arguments)
+      throws IOException, InterruptedException {
+    commandCount++;
+    Path out = directory.resolve("out-" + commandCount);
+    Path err = directory.resolve("err-" + commandCount);
     Process process =
-        builder(arguments)
-            .redirectInput(in.toFile())
+        processBuilder(arguments)
+            .redirectInput(stdinFile.toFile())
             .redirectOutput(out.toFile())
             .redirectError(err.toFile())
             .start();
-    if (!process.waitFor(COMMAND_SECONDS, TimeUnit.SECONDS)) {
+    if (!process.waitFor(COMMAND_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
       process.destroyForcibly();
-      throw new IOException("still running: " + String.join(" ", arguments));
+      throw new IOException("command timed out: " + String.join(" ", arguments));
     }
-    return new Ended(process.exitValue(), out, Files.readString(err, StandardCharsets.UTF_8));
+    return new Result(process.exitValue(), out, Files.readString(err, StandardCharsets.UTF_8));
   }
 
-  private ProcessBuilder builder(String... arguments) {
+  private ProcessBuilder processBuilder(String... arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-Xmx128m"));

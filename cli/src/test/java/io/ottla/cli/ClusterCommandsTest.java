@@ -2,7 +2,7 @@ package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cli.Shell.Ended;
+import io.ottla.cli.Shell.Result;
 import io.ottla.testkit.FakeServer.Received;
 import java.io.IOException;
 import java.util.List;
@@ -20,7 +20,7 @@ class ClusterCommandsTest {
       {"id":2,"host":"h","port":1,"state":"stopped","directory":"c1/broker-2"}],\
       "kafka":"127.0.0.1:9092","created_at":"2026-01-01T00:00:00Z","new":true}\
       """;
-  private static final String DESCRIBED =
+  private static final String CLUSTER_WITH_TOPICS =
       CLUSTER.substring(0, CLUSTER.length() - 1)
           + """
           ,"topics":[{"name":"liked","partitions":[\
@@ -36,10 +36,10 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void createSendsWhatIsGivenAndShowsTheCluster() {
+  void createSendsOptionsAndPrintsCluster() {
     shell.server.answer("POST /cluster", 201, CLUSTER);
 
-    Ended ended =
+    Result result =
         shell.run(
             "cluster",
             "create",
@@ -54,8 +54,8 @@ class ClusterCommandsTest {
         .containsExactly(
             "{\"name\":\"c1\",\"num_brokers\":2,\"partitions\":3,"
                 + "\"retention_policies\":0.5,\"log_directory\":\"logs/c1\"}");
-    assertThat(ended.exitCode()).isZero();
-    assertThat(ended.out())
+    assertThat(result.exitCode()).isZero();
+    assertThat(result.out())
         .isEqualTo(
             """
             CLUSTER  BROKERS  REPLICAS  RETENTION  DIRECTORY  KAFKA
@@ -65,34 +65,34 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void alterMovesThePortsForKafka() {
+  void alterChangesKafkaPort() {
     shell.server.answer("PATCH /cluster/c1", 200, CLUSTER);
 
     shell.run("cluster", "alter", "c1", "--kafka-port=9192");
-    Ended ended = shell.run("cluster", "alter", "c1", "--kafka-port=off");
+    Result result = shell.run("cluster", "alter", "c1", "--kafka-port=off");
 
     assertThat(shell.server.received())
         .extracting(Received::body)
         .containsExactly("{\"kafka_port\":9192}", "{\"kafka_port\":null}");
-    assertThat(ended.out()).contains("127.0.0.1:9092");
+    assertThat(result.out()).contains("127.0.0.1:9092");
     assertThat(shell.run("cluster", "alter", "c1", "--kafka-port=-1").exitCode()).isEqualTo(2);
   }
 
   @Test
-  void listAsJsonIsTheServersDocument() {
-    String document = "{\"clusters\":[" + CLUSTER + "]}";
-    shell.server.answer("GET /cluster", 200, document);
+  void listWithJsonPrintsServerResponse() {
+    String response = "{\"clusters\":[" + CLUSTER + "]}";
+    shell.server.answer("GET /cluster", 200, response);
 
-    assertThat(shell.run("cluster", "list", "--json").out()).isEqualTo(document + "\n");
+    assertThat(shell.run("cluster", "list", "--json").out()).isEqualTo(response + "\n");
   }
 
   @Test
-  void describeShowsWhoLeadsAndWhatHasNoLeader() {
-    shell.server.answer("GET /cluster/c1", 200, DESCRIBED);
+  void describeShowsLeaderCountsAndLeaderlessPartitions() {
+    shell.server.answer("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
 
-    Ended ended = shell.run("cluster", "describe", "c1");
+    Result result = shell.run("cluster", "describe", "c1");
 
-    assertThat(ended.out())
+    assertThat(result.out())
         .contains(
             """
             BROKER  STATE    LEADS  DIRECTORY
@@ -102,27 +102,28 @@ class ClusterCommandsTest {
             TOPIC  PARTITIONS  EVENTS  WITHOUT LEADER
             liked           2      15               1
             """);
-    assertThat(shell.run("cluster", "describe", "c1", "--json").out()).isEqualTo(DESCRIBED + "\n");
+    assertThat(shell.run("cluster", "describe", "c1", "--json").out())
+        .isEqualTo(CLUSTER_WITH_TOPICS + "\n");
   }
 
   @Test
-  void deleteWritesNothingButAMessage() {
+  void deletePrintsConfirmationOnlyToStderr() {
     shell.server.answer("DELETE /cluster/c1", 204, "");
 
-    Ended ended = shell.run("cluster", "delete", "c1");
+    Result result = shell.run("cluster", "delete", "c1");
 
-    assertThat(ended).isEqualTo(new Ended(0, "", "deleted the cluster c1\n"));
+    assertThat(result).isEqualTo(new Result(0, "", "deleted the cluster c1\n"));
   }
 
   @Test
-  void brokersAreStoppedAndStarted() {
+  void stopsAndStartsBroker() {
     shell.server.answer("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
     shell.server.answer(
         "POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
 
-    Ended clean = shell.run("broker", "stop", "c1", "2");
-    Ended crashed = shell.run("broker", "stop", "c1", "2", "--mode", "crash", "--json");
-    Ended started = shell.run("broker", "start", "c1", "2");
+    Result clean = shell.run("broker", "stop", "c1", "2");
+    Result crashed = shell.run("broker", "stop", "c1", "2", "--mode", "crash", "--json");
+    Result started = shell.run("broker", "start", "c1", "2");
 
     assertThat(clean.out()).isEqualTo("BROKER  STATE\n     2  stopped\n");
     assertThat(crashed.out()).isEqualTo("{\"id\":2,\"state\":\"stopped\"}\n");
@@ -133,20 +134,20 @@ class ClusterCommandsTest {
   }
 
   @Test
-  void statusFailsAndSaysWhyIfTheServerIsNotReady() {
+  void statusFailsWithReasonsWhenServerIsNotReady() {
     shell.server.answer("GET /health/live", 200, "{\"status\":\"live\"}");
     shell.server.answer(
         "GET /health/ready",
         503,
         "{\"code\":\"not_ready\",\"reasons\":[\"c1: no \\\"leader\\\"\"]}");
     shell.server.answer("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
-    shell.server.answer("GET /cluster/c1", 200, DESCRIBED);
+    shell.server.answer("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
 
-    Ended ended = shell.run("status");
-    Ended json = shell.run("status", "--json");
+    Result result = shell.run("status");
+    Result json = shell.run("status", "--json");
 
-    assertThat(ended.exitCode()).isEqualTo(1);
-    assertThat(ended.out())
+    assertThat(result.exitCode()).isEqualTo(1);
+    assertThat(result.out())
         .contains(
             """
             not ready: c1: no "leader"
@@ -158,28 +159,28 @@ class ClusterCommandsTest {
     assertThat(json.exitCode()).isEqualTo(1);
     assertThat(json.out())
         .contains("\"ready\":false,\"reasons\":[\"c1: no \\\"leader\\\"\"]")
-        .endsWith("\"clusters\":[" + DESCRIBED + "]}\n");
+        .endsWith("\"clusters\":[" + CLUSTER_WITH_TOPICS + "]}\n");
   }
 
   @Test
-  void statusSucceedsIfTheServerIsReady() {
+  void statusSucceedsWhenServerIsReady() {
     shell.server.answer("GET /health/live", 200, "{\"status\":\"live\"}");
     shell.server.answer(
         "GET /health/ready", 200, "{\"status\":\"ready\",\"warnings\":[\"INSECURE: a\"]}");
     shell.server.answer("GET /cluster", 200, "{\"clusters\":[]}");
 
-    Ended ended = shell.run("status");
+    Result result = shell.run("status");
 
-    assertThat(ended.exitCode()).isZero();
-    assertThat(ended.out()).contains("LIVE  READY", "yes   yes", "\nINSECURE: a\n");
+    assertThat(result.exitCode()).isZero();
+    assertThat(result.out()).contains("LIVE  READY", "yes   yes", "\nINSECURE: a\n");
   }
 
   @Test
-  void aRestoreLeavesCommitsOutUnderAnotherNameUnlessItIsAsked() {
+  void restoreUnderNewNameOmitsCommittedOffsetsByDefault() {
     for (String query : List.of("commits=true", "commits=false")) {
-      String restored = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"left_out\":[]}";
-      shell.server.answer("POST /restore?" + query, 201, restored);
-      shell.server.answer("POST /restore?as=t&" + query, 201, restored);
+      String response = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"left_out\":[]}";
+      shell.server.answer("POST /restore?" + query, 201, response);
+      shell.server.answer("POST /restore?as=t&" + query, 201, response);
     }
 
     shell.run("restore", "-");

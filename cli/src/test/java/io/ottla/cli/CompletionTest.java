@@ -12,12 +12,15 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The completion script in a bash, as if somebody had typed words and then the Tab key. */
+/** Runs the completion script in bash, simulating a Tab key press after a partial command line. */
 class CompletionTest {
-  private final Locale usual = Locale.getDefault();
+  private final Locale originalLocale = Locale.getDefault();
 
-  /** Stands for {@code ./ottla}, which the script asks for names, and for the shell's own part. */
-  private static final String SHELL =
+  /**
+   * Stubs {@code ./ottla}, which the script calls to list names, and the completion support of an
+   * interactive bash.
+   */
+  private static final String HARNESS =
       """
 
       ottla() { echo "$1-names"; }
@@ -29,21 +32,23 @@ class CompletionTest {
       }
       """;
 
-  /** Does what the program does at its start; its locale decides how the script is written. */
+  /**
+   * Sets the root locale, as {@code main} does, because the generated script depends on the locale.
+   */
   @BeforeEach
-  void speakAsTheProgram() {
+  void useRootLocale() {
     Locale.setDefault(Locale.ROOT);
   }
 
   @AfterEach
-  void speakAsUsual() {
-    Locale.setDefault(usual);
+  void restoreLocale() {
+    Locale.setDefault(originalLocale);
   }
 
   @Test
-  void commandsOptionsValuesAndNamesAreCompleted() throws IOException {
+  void completesCommandsOptionsValuesAndNames() throws IOException {
     assertThat(
-            completed(
+            completions(
                 "to",
                 "topic al",
                 "topic create --part",
@@ -64,9 +69,9 @@ class CompletionTest {
   }
 
   @Test
-  void theProgramsBesideTheCommandLineAreCompletedToo() throws IOException {
+  void completesExternalCommands() throws IOException {
     assertThat(
-            completed(
+            completions(
                 "serve --d",
                 "recover --a",
                 "demo --",
@@ -83,14 +88,14 @@ class CompletionTest {
             "clients clock damage full heap idle kill nodes pause requests");
   }
 
-  /** Returns the candidates for the last of the words, for each text of words. */
-  private static List<String> completed(String... typed) throws IOException {
+  /** Returns the completion candidates for the last argument of each command line. */
+  private static List<String> completions(String... commandLines) throws IOException {
     Process bash = new ProcessBuilder("bash", "--norc").redirectErrorStream(true).start();
     try (Shell shell = new Shell();
-        Writer in = bash.outputWriter(StandardCharsets.UTF_8)) {
-      in.write(shell.run("completion").out() + SHELL);
-      for (String words : typed) {
-        in.write("complete_last " + words + "\n");
+        Writer stdin = bash.outputWriter(StandardCharsets.UTF_8)) {
+      stdin.write(shell.run("completion").out() + HARNESS);
+      for (String commandLine : commandLines) {
+        stdin.write("complete_last " + commandLine + "\n");
       }
     }
     return bash.inputReader(StandardCharsets.UTF_8).lines().toList();

@@ -2,7 +2,7 @@ package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cli.Shell.Ended;
+import io.ottla.cli.Shell.Result;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Base64;
@@ -15,25 +15,26 @@ import org.junit.jupiter.api.Test;
 class ConsumeCommandTest {
   private static final String QUERY =
       "GET /events?cluster=c1&topic=liked&max_events=100000&max_bytes=1048576&wait_ms=1000";
-  private static final String MEMBER =
+  private static final String POLL_QUERY =
       "GET /events?cluster=c1&topic=liked&max_events=100000&max_bytes=1048576&wait_ms=1000";
 
-  private static final String LED = Shell.TOPIC.replace("\"leader\":null", "\"leader\":2");
+  private static final String TOPIC_WITH_LEADERS =
+      Shell.TOPIC.replace("\"leader\":null", "\"leader\":2");
 
-  /** The same topic, while partition 1 has no leader and its end seems to be 6. */
-  private static final String LEADERLESS =
+  /** A copy of the topic in which partition 1 has no leader and reports a stale end offset of 6. */
+  private static final String LEADERLESS_TOPIC =
       Shell.TOPIC.replace("liked", "moved").replace("\"end_offset\":7", "\"end_offset\":6");
 
   @AutoClose private Shell shell;
 
-  /** Partition 0 has the offsets 0 and 1, partition 1 has 5 and 6. */
+  /** Stubs a topic with offsets 0 and 1 in partition 0, and offsets 5 and 6 in partition 1. */
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    shell.server.answer("GET /topic/liked", 200, LED);
+    shell.server.answer("GET /topic/liked", 200, TOPIC_WITH_LEADERS);
   }
 
-  private static String line(int partition, long offset, long timestamp, String value) {
+  private static String eventJson(int partition, long offset, long timestamp, String value) {
     return String.format(
         Locale.ROOT,
         "{\"topic\":\"liked\",\"partition\":%d,\"offset\":%d,\"timestamp\":%d,\"key\":\"k%d\","
@@ -45,7 +46,7 @@ class ConsumeCommandTest {
         value);
   }
 
-  private void has(String request, long nextOffset, String... events) {
+  private void stubFetch(String request, long nextOffset, String... events) {
     shell.server.answer(
         request,
         200,
@@ -56,92 +57,103 @@ class ConsumeCommandTest {
             + "}");
   }
 
-  private void hasBoth() {
-    has(QUERY + "&partition=0&offset=0", 2, line(0, 0, 10, "\"a\""), line(0, 1, 30, "\"c\""));
-    has(QUERY + "&partition=1&offset=5", 7, line(1, 5, 20, "\"b\""), line(1, 6, 30, "\"d\""));
+  private void stubBothPartitions() {
+    stubFetch(
+        QUERY + "&partition=0&offset=0",
+        2,
+        eventJson(0, 0, 10, "\"a\""),
+        eventJson(0, 1, 30, "\"c\""));
+    stubFetch(
+        QUERY + "&partition=1&offset=5",
+        7,
+        eventJson(1, 5, 20, "\"b\""),
+        eventJson(1, 6, 30, "\"d\""));
   }
 
   @Test
-  void partitionsAreMergedByTimeAndThenByNumber() {
-    hasBoth();
+  void mergesPartitionsByTimestampThenPartition() {
+    stubBothPartitions();
 
     assertThat(shell.run("consume", "liked"))
-        .isEqualTo(new Ended(0, "\"a\"\n\"b\"\n\"c\"\n\"d\"\n", ""));
+        .isEqualTo(new Result(0, "\"a\"\n\"b\"\n\"c\"\n\"d\"\n", ""));
   }
 
   @Test
-  void eventsBehindTheEndOfWhenItBeganAreNotPrinted() {
-    has(
+  void stopsAtInitialEndOffset() {
+    stubFetch(
         QUERY + "&partition=0&offset=0",
         3,
-        line(0, 0, 1, "0"),
-        line(0, 1, 2, "1"),
-        line(0, 2, 3, "2"));
+        eventJson(0, 0, 1, "0"),
+        eventJson(0, 1, 2, "1"),
+        eventJson(0, 2, 3, "2"));
 
     assertThat(shell.run("consume", "liked", "-p", "0").out()).isEqualTo("0\n1\n");
   }
 
   @Test
-  void aPartitionIsReadInSeveralAnswersAndAcrossGaps() {
-    has(QUERY + "&partition=1&offset=5", 6);
-    has(QUERY + "&partition=1&offset=6", 7, line(1, 6, 2, "6"));
+  void readsAcrossMultipleResponsesAndOffsetGaps() {
+    stubFetch(QUERY + "&partition=1&offset=5", 6);
+    stubFetch(QUERY + "&partition=1&offset=6", 7, eventJson(1, 6, 2, "6"));
 
     assertThat(shell.run("consume", "liked", "-p", "1").out()).isEqualTo("6\n");
   }
 
   @Test
-  void theFormatSaysWhatIsPrinted() {
-    has(QUERY + "&partition=1&offset=5", 7, line(1, 5, 20, "{\"x\": [1,\"}\"]}"));
+  void formatOptionControlsOutput() {
+    stubFetch(QUERY + "&partition=1&offset=5", 7, eventJson(1, 5, 20, "{\"x\": [1,\"}\"]}"));
 
-    Ended ended = shell.run("consume", "liked", "-p1", "-f", "%T-%p@%o %t\\t%k=%v %h 100%%\\n");
+    Result result = shell.run("consume", "liked", "-p1", "-f", "%T-%p@%o %t\\t%k=%v %h 100%%\\n");
 
-    assertThat(ended.out()).isEqualTo("liked-1@5 20\tk5={\"x\": [1,\"}\"]} h=x 100%\n");
+    assertThat(result.out()).isEqualTo("liked-1@5 20\tk5={\"x\": [1,\"}\"]} h=x 100%\n");
   }
 
   @Test
-  void aTerminalIsShownControlCharactersAndAPipeGetsThem() {
+  void escapesControlCharactersOnTerminalOnly() {
     String text = "\033[2J\r\té\u009b\177";
     String base64 = Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.UTF_8));
     String event =
-        line(1, 5, 20, "\"" + base64 + "\"")
+        eventJson(1, 5, 20, "\"" + base64 + "\"")
             .replace("\"value\"", "\"value_base64\"")
             .replace("\"k5\"", "\"\\u0007\u009b\"")
             .replace("\"x\"", "\"\\u001b\"");
-    has(QUERY + "&partition=1&offset=5", 7, event);
+    stubFetch(QUERY + "&partition=1&offset=5", 7, event);
 
-    assertThat(shell.runOn("1", "", "consume", "liked", "-p1").out())
+    assertThat(shell.runWithInput("1", "", "consume", "liked", "-p1").out())
         .isEqualTo("\\x1b[2J\\x0d\té\\u009b\\u007f\n");
-    assertThat(shell.runOn("1", "", "consume", "liked", "-p1", "-f", "\\x1b[1m%k %h").out())
+    assertThat(shell.runWithInput("1", "", "consume", "liked", "-p1", "-f", "\\x1b[1m%k %h").out())
         .isEqualTo("\033[1m\\x07\\u009b h=\\x1b");
-    assertThat(shell.runOn("1", "", "consume", "liked", "-p1", "--json").out())
+    assertThat(shell.runWithInput("1", "", "consume", "liked", "-p1", "--json").out())
         .isEqualTo(event.replace("\u009b", "\\u009b") + "\n");
     assertThat(shell.run("consume", "liked", "-p1").out()).isEqualTo(text + "\n");
   }
 
   @Test
-  void aTerminalIsShownBytesThatAreNoText() {
-    has(
+  void escapesInvalidUtf8OnTerminal() {
+    stubFetch(
         QUERY + "&partition=1&offset=5",
         7,
-        line(1, 5, 20, "\"m2HD\"").replace("\"value\"", "\"value_base64\""));
+        eventJson(1, 5, 20, "\"m2HD\"").replace("\"value\"", "\"value_base64\""));
 
-    assertThat(shell.runOn("1", "", "consume", "liked", "-p1").out()).isEqualTo("\\x9ba\\xc3\n");
+    assertThat(shell.runWithInput("1", "", "consume", "liked", "-p1").out())
+        .isEqualTo("\\x9ba\\xc3\n");
   }
 
   @Test
-  void jsonIsTheServersLine() {
-    has(QUERY + "&partition=1&offset=5", 7, line(1, 5, 20, "1"), line(1, 6, 20, "2"));
+  void jsonOptionPrintsEventsVerbatim() {
+    stubFetch(
+        QUERY + "&partition=1&offset=5", 7, eventJson(1, 5, 20, "1"), eventJson(1, 6, 20, "2"));
 
     assertThat(shell.run("consume", "liked", "-p1", "--json").out())
-        .isEqualTo(line(1, 5, 20, "1") + "\n" + line(1, 6, 20, "2") + "\n");
+        .isEqualTo(eventJson(1, 5, 20, "1") + "\n" + eventJson(1, 6, 20, "2") + "\n");
   }
 
   @Test
-  void readingStartsWhereItIsTold() {
-    has(QUERY + "&partition=0&offset=1", 2, line(0, 1, 1, "\"last\""));
-    has(QUERY + "&partition=1&offset=6", 7, line(1, 6, 2, "\"last too\""));
-    String atTime = QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
-    has(atTime, 2, line(0, 1, 1, "\"late\""));
+  void startsAtRequestedPosition() {
+    stubFetch(QUERY + "&partition=0&offset=1", 2, eventJson(0, 1, 1, "\"last\""));
+    stubFetch(QUERY + "&partition=1&offset=6", 7, eventJson(1, 6, 2, "\"last too\""));
+    String timestampQuery =
+        QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
+    stubFetch(timestampQuery, 2, eventJson(0, 1, 1, "\"late\""));
 
     assertThat(shell.run("consume", "liked", "-o", "-1").out())
         .isEqualTo("\"last\"\n\"last too\"\n");
@@ -152,24 +164,25 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void anOffsetOfATopicWithOnePartitionNeedsNoMore() {
-    String one = Shell.TOPIC.replaceFirst(",\\{\"partition\":1.*", "]}");
-    shell.server.answer("GET /topic/one", 200, one);
-    has(QUERY.replace("liked", "one") + "&partition=0&offset=1", 2, line(0, 1, 1, "\"last\""));
+  void absoluteOffsetRequiresPartitionUnlessTopicHasOnlyOne() {
+    String singlePartitionTopic = Shell.TOPIC.replaceFirst(",\\{\"partition\":1.*", "]}");
+    shell.server.answer("GET /topic/one", 200, singlePartitionTopic);
+    stubFetch(
+        QUERY.replace("liked", "one") + "&partition=0&offset=1", 2, eventJson(0, 1, 1, "\"last\""));
 
     assertThat(shell.run("consume", "one", "-o", "1").out()).isEqualTo("\"last\"\n");
     assertThat(shell.run("consume", "liked", "-o", "1"))
         .isEqualTo(
-            new Ended(
+            new Result(
                 2, "", "ottla: every partition counts its own offsets: say --partition too\n"));
   }
 
   @Test
-  void readingEndsWhereItIsTold() {
-    hasBoth();
-    String first = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0";
-    has(first + "&partition=0&from=25", 2, line(0, 1, 30, "\"c\""));
-    has(first + "&partition=1&from=25", 7, line(1, 6, 30, "\"d\""));
+  void stopsAtRequestedPosition() {
+    stubBothPartitions();
+    String lookupQuery = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0";
+    stubFetch(lookupQuery + "&partition=0&from=25", 2, eventJson(0, 1, 30, "\"c\""));
+    stubFetch(lookupQuery + "&partition=1&from=25", 7, eventJson(1, 6, 30, "\"d\""));
 
     assertThat(shell.run("consume", "liked", "--until", "@25").out()).isEqualTo("\"a\"\n\"b\"\n");
     assertThat(shell.run("consume", "liked", "-p0", "--until", "1").out()).isEqualTo("\"a\"\n");
@@ -178,8 +191,8 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void whatHasNoValueIsToldApartFromTheTextNull() {
-    has(
+  void distinguishesNullValueFromLiteralNull() {
+    stubFetch(
         QUERY + "&partition=0&offset=0",
         2,
         "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"timestamp\":1,\"key\":null,"
@@ -193,17 +206,17 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void theDelimiterStandsBehindEachValueUnlessTheInputHadNone() {
-    has(
+  void appendsDelimiterUnlessInputLineHadNone() {
+    stubFetch(
         QUERY + "&partition=1&offset=5",
         7,
-        line(1, 5, 20, "1").replace("{\"h\":\"x\"}", "{\"ottla-line-end\":\"crlf\"}"),
-        line(1, 6, 20, "[2,\r\n3]").replace("{\"h\":\"x\"}", "{\"ottla-line-end\":\"none\"}"));
+        eventJson(1, 5, 20, "1").replace("{\"h\":\"x\"}", "{\"ottla-line-end\":\"crlf\"}"),
+        eventJson(1, 6, 20, "[2,\r\n3]").replace("{\"h\":\"x\"}", "{\"ottla-line-end\":\"none\"}"));
 
     assertThat(shell.run("consume", "liked", "-p1").out()).isEqualTo("1\r\n[2,\r\n3]");
     assertThat(shell.run("consume", "liked", "-p1", "-d", "\\0").out()).isEqualTo("1\0[2,\r\n3]");
     assertThat(shell.run("consume", "liked", "-p1", "-d", "").out()).isEqualTo("1[2,\r\n3]");
-    assertThat(shell.runOn("1", "", "consume", "liked", "-p1").out()).endsWith("3]\n");
+    assertThat(shell.runWithInput("1", "", "consume", "liked", "-p1").out()).endsWith("3]\n");
     assertThat(shell.run("consume", "liked", "-p1", "--json").out().lines())
         .hasSize(2)
         .last()
@@ -212,42 +225,42 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void itStopsAfterSoManyAndAsksForNoMore() {
+  void countOptionLimitsOutputAndFetchSize() {
     String query = QUERY.replace("max_events=100000", "max_events=1");
-    has(query + "&partition=0&offset=0", 1, line(0, 0, 10, "\"a\""));
-    has(query + "&partition=1&offset=5", 6, line(1, 5, 20, "\"b\""));
+    stubFetch(query + "&partition=0&offset=0", 1, eventJson(0, 0, 10, "\"a\""));
+    stubFetch(query + "&partition=1&offset=5", 6, eventJson(1, 5, 20, "\"b\""));
 
     assertThat(shell.run("consume", "liked", "-c", "1").out()).isEqualTo("\"a\"\n");
   }
 
   @Test
-  void followingGoesOnBehindTheEnd() {
-    has(
+  void followContinuesPastEndOffset() {
+    stubFetch(
         QUERY + "&partition=0&offset=0",
         3,
-        line(0, 0, 1, "0"),
-        line(0, 1, 2, "1"),
-        line(0, 2, 3, "2"));
-    String waiting = QUERY.replace("wait_ms=1000", "wait_ms=10000");
-    has(
-        waiting.replace("max_events=100000", "max_events=4") + "&partition=0&offset=3",
+        eventJson(0, 0, 1, "0"),
+        eventJson(0, 1, 2, "1"),
+        eventJson(0, 2, 3, "2"));
+    String longPollQuery = QUERY.replace("wait_ms=1000", "wait_ms=10000");
+    stubFetch(
+        longPollQuery.replace("max_events=100000", "max_events=4") + "&partition=0&offset=3",
         4,
-        line(0, 3, 4, "3"));
-    has(
+        eventJson(0, 3, 4, "3"));
+    stubFetch(
         QUERY.replace("max_events=100000", "max_events=4") + "&partition=0&offset=0",
         3,
-        line(0, 0, 1, "0"),
-        line(0, 1, 2, "1"),
-        line(0, 2, 3, "2"));
+        eventJson(0, 0, 1, "0"),
+        eventJson(0, 1, 2, "1"),
+        eventJson(0, 2, 3, "2"));
 
-    Ended ended = shell.run("consume", "liked", "-p0", "--follow", "-c", "4");
+    Result result = shell.run("consume", "liked", "-p0", "--follow", "-c", "4");
 
-    assertThat(ended.out()).isEqualTo("0\n1\n2\n3\n");
+    assertThat(result.out()).isEqualTo("0\n1\n2\n3\n");
   }
 
   @Test
-  void bytesThatAreNotJsonComeBackAsTheyWere() {
-    has(
+  void printsNonJsonValuesUnchanged() {
+    stubFetch(
         QUERY + "&partition=0&offset=0",
         2,
         "{\"topic\":\"liked\",\"partition\":0,\"offset\":0,\"timestamp\":1,"
@@ -261,51 +274,55 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void aServerThatHasNoLeaderJustNowIsAskedAgain() {
+  void retriesFetchWhenPartitionHasNoLeader() {
     String request = QUERY + "&partition=1&offset=5";
     shell.server.answer(request, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
-    has(request, 7, line(1, 5, 20, "1"));
+    stubFetch(request, 7, eventJson(1, 5, 20, "1"));
 
     assertThat(shell.run("consume", "liked", "-p1").out()).isEqualTo("1\n");
   }
 
   @Test
-  void anEndThatNoLeaderHasToldIsAskedForAgain() {
+  void retriesEndOffsetLookupUntilLeaderResponds() {
     String query = QUERY.replace("liked", "moved");
-    shell.server.answer("GET /topic/moved", 200, LEADERLESS);
-    shell.server.answer("GET /topic/moved?cluster=c1", 200, LEADERLESS);
-    shell.server.answer("GET /topic/moved?cluster=c1", 200, LED.replace("liked", "moved"));
-    has(query + "&partition=1&offset=5", 6, line(1, 5, 1, "5"));
-    has(query + "&partition=1&offset=6", 7, line(1, 6, 2, "6"));
+    shell.server.answer("GET /topic/moved", 200, LEADERLESS_TOPIC);
+    shell.server.answer("GET /topic/moved?cluster=c1", 200, LEADERLESS_TOPIC);
+    shell.server.answer(
+        "GET /topic/moved?cluster=c1", 200, TOPIC_WITH_LEADERS.replace("liked", "moved"));
+    stubFetch(query + "&partition=1&offset=5", 6, eventJson(1, 5, 1, "5"));
+    stubFetch(query + "&partition=1&offset=6", 7, eventJson(1, 6, 2, "6"));
 
     assertThat(shell.run("consume", "moved", "-p1").out()).isEqualTo("5\n6\n");
   }
 
   @Test
-  void aTimeThatNoLeaderHasLookedUpIsAskedForAgain() {
-    String at =
+  void retriesTimestampLookupUntilLeaderResponds() {
+    String lookupQuery =
         "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0&partition=1&from=25";
-    shell.server.answer(at, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
-    has(at, 7, line(1, 6, 30, "6"));
-    has(QUERY + "&partition=1&offset=5", 7, line(1, 5, 20, "5"), line(1, 6, 30, "6"));
+    shell.server.answer(lookupQuery, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
+    stubFetch(lookupQuery, 7, eventJson(1, 6, 30, "6"));
+    stubFetch(
+        QUERY + "&partition=1&offset=5", 7, eventJson(1, 5, 20, "5"), eventJson(1, 6, 30, "6"));
 
     assertThat(shell.run("consume", "liked", "-p1", "--until", "@25").out()).isEqualTo("5\n");
   }
 
   @Test
-  void aStartThatRetentionRemovedIsAskedForAgainByItsOffset() {
-    String atTime = QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
-    shell.server.answer(atTime, 410, "{\"code\":\"offset_out_of_range\",\"start_offset\":1}");
-    String fromStart = QUERY + "&partition=0&offset=1";
-    shell.server.answer(fromStart, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
-    has(fromStart, 2, line(0, 1, 1, "\"left\""));
+  void fallsBackToLogStartOffsetAfterRetention() {
+    String timestampQuery =
+        QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
+    shell.server.answer(
+        timestampQuery, 410, "{\"code\":\"offset_out_of_range\",\"start_offset\":1}");
+    String startOffsetQuery = QUERY + "&partition=0&offset=1";
+    shell.server.answer(startOffsetQuery, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
+    stubFetch(startOffsetQuery, 2, eventJson(0, 1, 1, "\"left\""));
 
     assertThat(shell.run("consume", "liked", "-p0", "-o", "@2026-01-01T00:00:00Z"))
-        .isEqualTo(new Ended(0, "\"left\"\n", ""));
+        .isEqualTo(new Result(0, "\"left\"\n", ""));
   }
 
   @Test
-  void whatDoesNotFitTogetherIsNotSent() {
+  void rejectsInvalidOptionsWithoutSendingRequest() {
     for (List<String> options :
         List.of(
             List.of("--lag"),
@@ -330,7 +347,7 @@ class ConsumeCommandTest {
     assertThat(shell.server.received()).isEmpty();
   }
 
-  private void member(String request, String cursor, String... events) {
+  private void stubPoll(String request, String cursor, String... events) {
     shell.server.answer(
         request,
         200,
@@ -342,22 +359,22 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void aMemberCommitsWhatItPrintedBeforeItPollsAgainAndLeaves() {
-    standsAt(7);
-    member(MEMBER + "&group=g&from=latest&auto_commit=false", "c1", line(0, 0, 1, "1"));
-    member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
+  void memberCommitsPrintedEventsBeforeNextPollAndLeavesGroup() {
+    stubGroupPosition(7);
+    stubPoll(POLL_QUERY + "&group=g&from=latest&auto_commit=false", "c1", eventJson(0, 0, 1, "1"));
+    stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.answer("DELETE /consumer/9", 204, "");
 
-    Ended ended = shell.run("consume", "liked", "-g", "g", "-o", "end");
+    Result result = shell.run("consume", "liked", "-g", "g", "-o", "end");
 
-    assertThat(ended).isEqualTo(new Ended(0, "1\n", ""));
+    assertThat(result).isEqualTo(new Result(0, "1\n", ""));
     assertThat(shell.server.requests())
         .containsExactly(
             "GET /topic/liked",
-            MEMBER + "&group=g&from=latest&auto_commit=false",
+            POLL_QUERY + "&group=g&from=latest&auto_commit=false",
             "POST /offset",
-            MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false",
+            POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false",
             "GET /group/g?cluster=c1",
             "DELETE /consumer/9");
     assertThat(shell.server.received().get(2).body())
@@ -367,72 +384,80 @@ class ConsumeCommandTest {
   }
 
   @Test
-  void aMemberThatHasEnoughCommitsOnlyWhatItPrinted() {
-    member(
-        MEMBER.replace("max_events=100000", "max_events=1")
+  void memberCommitsOnlyPrintedEventsWhenCountIsReached() {
+    stubPoll(
+        POLL_QUERY.replace("max_events=100000", "max_events=1")
             + "&group=g&from=earliest&auto_commit=false",
         "c1",
-        line(0, 0, 1, "1"),
-        line(1, 5, 1, "2"));
+        eventJson(0, 0, 1, "1"),
+        eventJson(1, 5, 1, "2"));
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.answer("DELETE /consumer/9", 204, "");
 
-    Ended ended = shell.run("consume", "liked", "-g", "g", "-c", "1");
+    Result result = shell.run("consume", "liked", "-g", "g", "-c", "1");
 
-    assertThat(ended.out()).isEqualTo("1\n");
+    assertThat(result.out()).isEqualTo("1\n");
     assertThat(shell.server.received().get(2).body()).doesNotContain("\"partition\":1");
   }
 
   @Test
-  void aPartitionThatIsAnothersByNowIsExitCode5AndTheOthersAreCommitted() {
-    member(
-        MEMBER + "&group=g&from=earliest&auto_commit=false",
+  void memberThatLostPartitionCommitsOthersAndExitsWith5() {
+    stubPoll(
+        POLL_QUERY + "&group=g&from=earliest&auto_commit=false",
         "c1",
-        line(0, 0, 1, "1"),
-        line(1, 5, 1, "2"));
-    member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
-    standsAt(7);
-    String refused = "{\"code\":\"not_assigned\",\"detail\":\"not yours\"}";
-    shell.server.answer("POST /offset", 409, refused);
+        eventJson(0, 0, 1, "1"),
+        eventJson(1, 5, 1, "2"));
+    stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
+    stubGroupPosition(7);
+    String error = "{\"code\":\"not_assigned\",\"detail\":\"not yours\"}";
+    shell.server.answer("POST /offset", 409, error);
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("POST /offset", 409, refused);
+    shell.server.answer("POST /offset", 409, error);
     shell.server.answer("DELETE /consumer/9", 204, "");
 
-    Ended ended = shell.run("consume", "liked", "-g", "g");
+    Result result = shell.run("consume", "liked", "-g", "g");
 
-    assertThat(ended)
-        .isEqualTo(new Ended(5, "1\n2\n", "ottla: not committed: not yours (not_assigned)\n"));
+    assertThat(result)
+        .isEqualTo(new Result(5, "1\n2\n", "ottla: not committed: not yours (not_assigned)\n"));
   }
 
   @Test
-  void aMemberReadsOnWhileOneOfItsPartitionsIsBeforeItsEnd() {
-    member(MEMBER + "&group=g&from=earliest&auto_commit=false", "c1", line(0, 2, 1, "\"late\""));
-    member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", line(1, 6, 1, "6"));
-    member(MEMBER + "&consumer_id=9&cursor=c2&auto_commit=false", "c3", line(0, 3, 1, "\"late\""));
-    standsAt(6);
-    standsAt(7);
+  void memberPollsUntilAllPartitionsReachEndOffset() {
+    stubPoll(
+        POLL_QUERY + "&group=g&from=earliest&auto_commit=false",
+        "c1",
+        eventJson(0, 2, 1, "\"late\""));
+    stubPoll(
+        POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", eventJson(1, 6, 1, "6"));
+    stubPoll(
+        POLL_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false",
+        "c3",
+        eventJson(0, 3, 1, "\"late\""));
+    stubGroupPosition(6);
+    stubGroupPosition(7);
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.answer("DELETE /consumer/9", 204, "");
 
-    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Ended(0, "6\n", ""));
+    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Result(0, "6\n", ""));
   }
 
-  /** The server gives a member nothing of a partition while it has no leader. */
+  /** A poll returns no events from a partition that has no leader. */
   @Test
-  void anEmptyAnswerDoesNotEndAMemberThatIsBeforeAnEnd() {
-    member(MEMBER + "&group=g&from=earliest&auto_commit=false", "c1");
-    member(MEMBER + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", line(1, 6, 1, "6"));
-    member(MEMBER + "&consumer_id=9&cursor=c2&auto_commit=false", "c3");
-    standsAt(6);
-    standsAt(7);
+  void emptyPollDoesNotStopMemberBeforeEndOffset() {
+    stubPoll(POLL_QUERY + "&group=g&from=earliest&auto_commit=false", "c1");
+    stubPoll(
+        POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2", eventJson(1, 6, 1, "6"));
+    stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false", "c3");
+    stubGroupPosition(6);
+    stubGroupPosition(7);
     shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
     shell.server.answer("DELETE /consumer/9", 204, "");
 
-    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Ended(0, "6\n", ""));
+    assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Result(0, "6\n", ""));
   }
 
-  /** Has the next description of the group show this position in partition 1. */
-  private void standsAt(int position) {
+  /** Enqueues a group description with the given position for partition 1. */
+  private void stubGroupPosition(int position) {
     String group =
         "{\"group\":\"g\",\"cluster\":\"c1\",\"state\":\"stable\",\"generation\":1,\"members\":[],"
             + "\"partitions\":[{\"topic\":\"liked\",\"partition\":0,\"owner\":9,\"position\":3},"

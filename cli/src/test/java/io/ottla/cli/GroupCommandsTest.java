@@ -2,7 +2,7 @@ package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cli.Shell.Ended;
+import io.ottla.cli.Shell.Result;
 import java.io.IOException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,11 +38,11 @@ class GroupCommandsTest {
   }
 
   @Test
-  void groupsAreListed() {
-    String document =
+  void listsGroups() {
+    String response =
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"empty\","
             + "\"generation\":4,\"members\":0}]}";
-    shell.server.answer("GET /group", 200, document);
+    shell.server.answer("GET /group", 200, response);
 
     assertThat(shell.run("group", "list").out())
         .isEqualTo(
@@ -50,16 +50,16 @@ class GroupCommandsTest {
             GROUP  CLUSTER  STATE  MEMBERS  GENERATION
             g1     c1       empty        0           4
             """);
-    assertThat(shell.run("group", "list", "--json").out()).isEqualTo(document + "\n");
+    assertThat(shell.run("group", "list", "--json").out()).isEqualTo(response + "\n");
   }
 
   @Test
-  void aGroupIsDescribedAndDeleted() {
+  void describesAndDeletesGroup() {
     shell.server.answer("GET /group/g1", 200, GROUP);
     shell.server.answer("DELETE /group/g1", 204, "");
 
-    Ended described = shell.run("group", "describe", "g1");
-    Ended deleted = shell.run("group", "delete", "g1");
+    Result described = shell.run("group", "describe", "g1");
+    Result deleted = shell.run("group", "delete", "g1");
 
     assertThat(described.out())
         .isEqualTo(
@@ -77,24 +77,24 @@ class GroupCommandsTest {
   }
 
   @Test
-  void offsetsAreShownOfAGroupOrAConsumer() {
+  void showsOffsetsOfGroupOrConsumer() {
     shell.server.answer("GET /offset?consumer_id=7", 200, OFFSETS);
 
-    Ended ofGroup = shell.run("offset", "show", "-g", "g1", "-t", "liked");
-    Ended ofConsumer = shell.run("offset", "show", "--consumer", "7", "--json");
+    Result groupResult = shell.run("offset", "show", "-g", "g1", "-t", "liked");
+    Result consumerResult = shell.run("offset", "show", "--consumer", "7", "--json");
 
-    assertThat(ofGroup.out())
+    assertThat(groupResult.out())
         .isEqualTo(
             """
             TOPIC  PARTITION  POSITION  COMMITTED  END  LAG
             liked          0         -          1    2    1
             liked          1         6          -    7    2
             """);
-    assertThat(ofConsumer.out()).isEqualTo(OFFSETS + "\n");
+    assertThat(consumerResult.out()).isEqualTo(OFFSETS + "\n");
   }
 
   @Test
-  void offsetsOfNobodyOrOfTwoAreNotAskedFor() {
+  void offsetShowRequiresEitherGroupAndTopicOrConsumer() {
     assertThat(shell.run("offset", "show").exitCode()).isEqualTo(2);
     assertThat(shell.run("offset", "show", "-g", "g1").exitCode()).isEqualTo(2);
     assertThat(shell.run("offset", "show", "-g", "g1", "-t", "t", "--consumer", "7").exitCode())
@@ -103,11 +103,12 @@ class GroupCommandsTest {
   }
 
   @Test
-  void aConsumersOffsetsAreCommittedAsGivenOrExactly() {
-    Ended given = shell.run("offset", "commit", "--consumer", "7");
+  void commitsCurrentPositionsOrExplicitOffsets() {
+    Result result = shell.run("offset", "commit", "--consumer", "7");
     shell.run("offset", "commit", "--consumer", "7", "-t", "liked", "--offset", "1:6");
 
-    assertThat(given.out()).isEqualTo("TOPIC  PARTITION  COMMITTED\nliked          1          6\n");
+    assertThat(result.out())
+        .isEqualTo("TOPIC  PARTITION  COMMITTED\nliked          1          6\n");
     assertThat(shell.server.received().get(0).body()).isEqualTo("{\"consumer_id\":7}");
     assertThat(shell.server.received().get(1).body())
         .isEqualTo(
@@ -116,9 +117,9 @@ class GroupCommandsTest {
   }
 
   @Test
-  void aResetWithoutExecuteShowsWhatWouldChangeAndChangesNothing() {
-    Ended latest = shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "latest");
-    Ended json =
+  void resetWithoutExecuteIsDryRun() {
+    Result latest = shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "latest");
+    Result json =
         shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to-offset", "1:6", "--json");
 
     assertThat(latest.exitCode()).isZero();
@@ -140,7 +141,7 @@ class GroupCommandsTest {
   }
 
   @Test
-  void aResetToATimeLooksForTheFirstEventFromThenOn() {
+  void resetToTimestampFindsFirstEventAtOrAfterIt() {
     String query = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0";
     String from = "&from=1767225600000";
     shell.server.answer(
@@ -150,14 +151,14 @@ class GroupCommandsTest {
             + "\"next_offset\":2}");
     shell.server.answer(query + "&partition=1" + from, 200, "{\"events\":[],\"next_offset\":7}");
 
-    Ended ended = shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "2026-01-01");
+    Result result = shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "2026-01-01");
 
-    assertThat(ended.out()).contains("liked          0     1   1", "liked          1     -   7");
+    assertThat(result.out()).contains("liked          0     1   1", "liked          1     -   7");
   }
 
   @Test
-  void aResetThatIsExecutedSendsThePlaceOrTheOffsets() {
-    Ended earliest =
+  void resetWithExecuteSendsTargetOrExplicitOffsets() {
+    Result earliest =
         shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "earliest", "--execute");
     shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to-offset", "1:6", "--execute");
 
@@ -173,11 +174,11 @@ class GroupCommandsTest {
   }
 
   @Test
-  void aResetOfAPartitionThatIsNotThereIsNotSent() {
-    Ended ended =
+  void resetRejectsUnknownPartition() {
+    Result result =
         shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to-offset", "9:0", "--execute");
 
-    assertThat(ended.exitCode()).isEqualTo(2);
-    assertThat(ended.err()).isEqualTo("ottla: liked has no partition 9\n");
+    assertThat(result.exitCode()).isEqualTo(2);
+    assertThat(result.err()).isEqualTo("ottla: liked has no partition 9\n");
   }
 }

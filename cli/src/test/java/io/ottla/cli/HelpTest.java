@@ -1,6 +1,5 @@
 package io.ottla.cli;
 
-
 import io.ottla.cli.terminal.Console;
 import io.ottla.testkit.Golden;
 import java.io.IOException;
@@ -12,27 +11,31 @@ import org.junit.jupiter.api.util.DefaultLocale;
 import picocli.CommandLine;
 import picocli.CommandLine.Help.Ansi;
 
-/** The help of {@code ./ottla}, and of each of its commands. */
+/** Compares the help of {@code ./ottla} and all its commands with a golden file. */
 class HelpTest {
   private final Golden golden = Golden.named("help");
 
   /**
-   * The order of options depends on the locale, and each program's {@code main} sets the root one.
+   * Uses the root locale, as every {@code main} does, because the order of options depends on the
+   * locale.
    */
   @Test
   @DefaultLocale("und")
-  void everyCommandKeepsItsHelp() throws IOException {
-    OutputStream nowhere = OutputStream.nullOutputStream();
-    Console console = new Console(InputStream.nullInputStream(), nowhere, nowhere, Map.of(), "");
+  void helpMatchesGoldenFile() throws IOException {
+    OutputStream nullOutput = OutputStream.nullOutputStream();
+    Console console =
+        new Console(InputStream.nullInputStream(), nullOutput, nullOutput, Map.of(), "");
     golden.add("./ottla help", CommandTree.build(console, "--help").getUsageMessage(Ansi.OFF));
-    Programs.load().forEach(this::add);
-    CommandTree.build(console, "").getSubcommands().forEach(this::add);
+    ExternalCommands.load().forEach(this::addHelp);
+    CommandTree.build(console, "").getSubcommands().forEach(this::addHelp);
 
     golden.verify();
   }
 
-  private void add(String words, CommandLine command) {
-    golden.add("./ottla " + words + " --help", command.getUsageMessage(Ansi.OFF));
-    command.getSubcommands().forEach((name, subcommand) -> add(words + " " + name, subcommand));
+  private void addHelp(String commandPath, CommandLine command) {
+    golden.add("./ottla " + commandPath + " --help", command.getUsageMessage(Ansi.OFF));
+    command
+        .getSubcommands()
+        .forEach((name, subcommand) -> addHelp(commandPath + " " + name, subcommand));
   }
 }

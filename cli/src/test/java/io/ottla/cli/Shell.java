@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Runs commands in this process against a fake server. One owner at a time. */
+/** Runs CLI commands in this process against a fake server. Not thread-safe. */
 final class Shell implements AutoCloseable {
   static final String TOPIC =
       """
@@ -30,35 +30,36 @@ final class Shell implements AutoCloseable {
     environment.put("OTTLA_URL", server.url().toString());
   }
 
-  /** How a command ended, and what it wrote. */
-  record Ended(int exitCode, String out, String err) {}
+  /** The exit code, stdout and stderr of a command. */
+  record Result(int exitCode, String out, String err) {}
 
-  Shell with(String variable, String value) {
+  Shell withEnv(String variable, String value) {
     environment.put(variable, value);
     return this;
   }
 
-  Ended run(String... arguments) {
-    return runOn("", "", arguments);
+  Result run(String... arguments) {
+    return runWithInput("", "", arguments);
   }
 
   /**
-   * Runs a command.
+   * Runs a command with the given text on stdin.
    *
-   * @param terminals which of its output streams are terminals
+   * @param terminals the file descriptors to treat as terminals, for example {@code "12"} for
+   *     stdout and stderr
    */
-  Ended runOn(String terminals, String in, String... arguments) {
+  Result runWithInput(String terminals, String stdin, String... arguments) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteArrayOutputStream err = new ByteArrayOutputStream();
     Console console =
         new Console(
-            new ByteArrayInputStream(in.getBytes(StandardCharsets.UTF_8)),
+            new ByteArrayInputStream(stdin.getBytes(StandardCharsets.UTF_8)),
             out,
             err,
             environment,
             terminals);
     int exitCode = Main.run(console, arguments);
-    return new Ended(
+    return new Result(
         exitCode, out.toString(StandardCharsets.UTF_8), err.toString(StandardCharsets.UTF_8));
   }
 

@@ -2,14 +2,14 @@ package io.ottla.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.cli.Shell.Ended;
+import io.ottla.cli.Shell.Result;
 import java.io.IOException;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class TopicCommandsTest {
-  private static final String INTERNAL =
+  private static final String INTERNAL_TOPIC =
       Shell.TOPIC
           .replace("\"liked\"", "\"__consumer_offsets\"")
           .replace("\"internal\":false", "\"internal\":true");
@@ -25,7 +25,7 @@ class TopicCommandsTest {
   void createSendsEveryOption() {
     shell.server.answer("POST /topic", 201, Shell.TOPIC);
 
-    Ended ended =
+    Result result =
         shell.run(
             "topic",
             "create",
@@ -47,17 +47,17 @@ class TopicCommandsTest {
             "retention_bytes":5,"segment_bytes":6,"compression":"zstd",\
             "cleanup_policy":"compact","max_record_bytes":7,"timestamp_type":"log_append_time"}\
             """);
-    assertThat(ended.exitCode()).isZero();
+    assertThat(result.exitCode()).isZero();
   }
 
   @Test
-  void listLeavesTheServersOwnTopicsOutUnlessAskedFor() {
+  void listHidesInternalTopicsByDefault() {
     shell.server.answer(
-        "GET /topic?cluster=c1", 200, "{\"topics\":[" + INTERNAL + "," + Shell.TOPIC + "]}");
+        "GET /topic?cluster=c1", 200, "{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}");
 
-    Ended table = shell.run("topic", "list", "--cluster", "c1");
-    Ended json = shell.run("topic", "list", "--cluster", "c1", "--json");
-    Ended all = shell.run("topic", "list", "--cluster", "c1", "--json", "--internal");
+    Result table = shell.run("topic", "list", "--cluster", "c1");
+    Result json = shell.run("topic", "list", "--cluster", "c1", "--json");
+    Result all = shell.run("topic", "list", "--cluster", "c1", "--json", "--internal");
 
     assertThat(table.out())
         .isEqualTo(
@@ -66,16 +66,16 @@ class TopicCommandsTest {
             liked  c1                2       4  168 h      delete   lz4
             """);
     assertThat(json.out()).isEqualTo("{\"topics\":[" + Shell.TOPIC + "]}\n");
-    assertThat(all.out()).isEqualTo("{\"topics\":[" + INTERNAL + "," + Shell.TOPIC + "]}\n");
+    assertThat(all.out()).isEqualTo("{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}\n");
   }
 
   @Test
-  void describeShowsPartitionsOneWithoutALeader() {
+  void describeShowsPartitionsWithAndWithoutLeader() {
     shell.server.answer("GET /topic/liked", 200, Shell.TOPIC);
 
-    Ended ended = shell.run("topic", "describe", "liked");
+    Result result = shell.run("topic", "describe", "liked");
 
-    assertThat(ended.out())
+    assertThat(result.out())
         .endsWith(
             """
             PARTITION  LEADER  REPLICAS  START  END  BYTES
@@ -85,7 +85,7 @@ class TopicCommandsTest {
   }
 
   @Test
-  void alterChangesWhatIsNamed() {
+  void alterSendsOnlySpecifiedSettings() {
     shell.server.answer("PATCH /topic/liked", 200, Shell.TOPIC);
 
     shell.run("topic", "alter", "liked", "--partitions", "6", "--compression", "none");
@@ -95,7 +95,7 @@ class TopicCommandsTest {
   }
 
   @Test
-  void alterChangesThePolicyAndTheSegments() {
+  void alterChangesCleanupPolicyAndSegmentSize() {
     shell.server.answer("PATCH /topic/liked", 200, Shell.TOPIC);
 
     shell.run("topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-bytes", "4096");
@@ -105,59 +105,60 @@ class TopicCommandsTest {
   }
 
   @Test
-  void alterWithoutAChangeIsNotSent() {
-    Ended ended = shell.run("topic", "alter", "liked");
+  void alterRequiresAtLeastOneSetting() {
+    Result result = shell.run("topic", "alter", "liked");
 
-    assertThat(ended.exitCode()).isEqualTo(2);
+    assertThat(result.exitCode()).isEqualTo(2);
     assertThat(shell.server.received()).isEmpty();
   }
 
   @Test
-  void deleteAsJsonIsAnEmptyDocument() {
+  void deleteWithJsonPrintsEmptyObject() {
     shell.server.answer("DELETE /topic/liked", 204, "");
 
-    Ended ended = shell.run("topic", "delete", "liked", "--json");
+    Result result = shell.run("topic", "delete", "liked", "--json");
 
-    assertThat(ended).isEqualTo(new Ended(0, "{}\n", "deleted the topic liked\n"));
+    assertThat(result).isEqualTo(new Result(0, "{}\n", "deleted the topic liked\n"));
   }
 
   @Test
-  void deleteEventsShowsWhatIsLeft() {
-    String left =
+  void deleteEventsShowsRemainingOffsetRange() {
+    String response =
         "{\"topic\":\"liked\",\"partitions\":[{\"partition\":1,\"start_offset\":17,"
             + "\"end_offset\":42}]}";
-    shell.server.answer("DELETE /topic/liked/events?cluster=c1&partition=1&before=17", 200, left);
-    shell.server.answer("DELETE /topic/liked/events", 200, left);
+    shell.server.answer(
+        "DELETE /topic/liked/events?cluster=c1&partition=1&before=17", 200, response);
+    shell.server.answer("DELETE /topic/liked/events", 200, response);
 
-    Ended some =
+    Result partial =
         shell.run(
             "topic", "delete-events", "liked", "--cluster=c1", "--partition=1", "--before=17");
-    Ended all = shell.run("topic", "delete-events", "liked", "--json");
+    Result all = shell.run("topic", "delete-events", "liked", "--json");
 
-    assertThat(some.out())
+    assertThat(partial.out())
         .isEqualTo(
             """
             PARTITION  START  END
                     1     17   42
             """);
-    assertThat(all.out()).isEqualTo(left + "\n");
+    assertThat(all.out()).isEqualTo(response + "\n");
   }
 
   @Test
-  void anOffsetWithoutItsPartitionDeletesNothing() {
-    Ended ended = shell.run("topic", "delete-events", "liked", "--before=17");
+  void deleteEventsRejectsOffsetWithoutPartition() {
+    Result result = shell.run("topic", "delete-events", "liked", "--before=17");
 
-    assertThat(ended.exitCode()).isEqualTo(2);
+    assertThat(result.exitCode()).isEqualTo(2);
     assertThat(shell.server.received()).isEmpty();
   }
 
   @Test
-  void theHeaderIsBoldOnATerminalOnlyAndNotIfColoursAreUnwanted() {
+  void headerIsBoldOnlyOnTerminalWithoutNoColor() {
     shell.server.answer("GET /topic", 200, "{\"topics\":[]}");
 
-    assertThat(shell.runOn("1", "", "topic", "list").out()).startsWith("\u001B[1mTOPIC");
-    assertThat(shell.runOn("2", "", "topic", "list").out()).startsWith("TOPIC");
-    shell.with("NO_COLOR", "1");
-    assertThat(shell.runOn("1", "", "topic", "list").out()).startsWith("TOPIC");
+    assertThat(shell.runWithInput("1", "", "topic", "list").out()).startsWith("\u001B[1mTOPIC");
+    assertThat(shell.runWithInput("2", "", "topic", "list").out()).startsWith("TOPIC");
+    shell.withEnv("NO_COLOR", "1");
+    assertThat(shell.runWithInput("1", "", "topic", "list").out()).startsWith("TOPIC");
   }
 }

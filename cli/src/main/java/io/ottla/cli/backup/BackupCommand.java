@@ -3,9 +3,9 @@ package io.ottla.cli.backup;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.platform.disk.SystemDisk;
@@ -26,12 +26,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla backup}. */
+/** {@code ./ottla backup}: downloads and verifies an online backup. */
 @Command(
     name = "backup",
     description = {
-      "Saves a cluster, or some of its topics, while the server works.",
-      "The backup is checked as it is saved. The file appears only when it is whole."
+      "Creates an online backup of a cluster or of selected topics.",
+      "The backup is verified while it is saved. The file appears only once it is complete."
     })
 public final class BackupCommand extends AdminCommand {
   private static final String STANDARD_OUTPUT = "-";
@@ -41,7 +41,8 @@ public final class BackupCommand extends AdminCommand {
       paramLabel = "FILE",
       arity = "0..1",
       description =
-          "The file to write; a directory, for a file named after cluster and time; or -.")
+          "The output file, or - for standard output. For a directory, the file is named after"
+              + " the cluster and the time.")
   private @Nullable String target;
 
   @Mixin private ClusterOption cluster;
@@ -49,109 +50,114 @@ public final class BackupCommand extends AdminCommand {
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      completionCandidates = Names.Topics.class,
-      description = "A topic to save; repeat it for more. Default: all topics.")
+      completionCandidates = Completions.Topics.class,
+      description = "A topic to back up. Can be repeated. Default: all topics.")
   private List<String> topics = List.of();
 
   @Option(
       names = "--max-rate",
       paramLabel = "MIB",
-      description = "The most MiB that the server reads in a second. Default: 64.")
-  private @Nullable Integer maxRate;
+      description = "The maximum read rate on the server, in MiB per second. Default: 64.")
+  private @Nullable Integer maxRateMib;
 
-  /** A command that reads from and writes to that console. */
   public BackupCommand(Console console) {
     super(console);
   }
 
   @Override
   protected int run(OttlaAdmin admin) {
-    String wanted = target;
-    if (wanted == null) {
-      throw CommandFailure.usage("name the file to write, or - for standard output");
+    String destination = target;
+    if (destination == null) {
+      throw CommandFailure.usage("specify the output file, or - for standard output");
     }
-    if (maxRate != null && maxRate < 1) {
+    if (maxRateMib != null && maxRateMib < 1) {
       throw CommandFailure.usage("--max-rate must be at least 1");
     }
-    String name = cluster.name() == null ? onlyCluster(admin) : cluster.name();
-    Long bytesPerSecond = maxRate == null ? null : maxRate * MIB;
-    try (InputStream backup = admin.backup(name, topics, bytesPerSecond)) {
-      if (wanted.equals(STANDARD_OUTPUT)) {
-        Summary summary = Summary.of(new SavedInput(backup, console().stream()));
+    String clusterName = cluster.name() == null ? soleClusterName(admin) : cluster.name();
+    Long bytesPerSecond = maxRateMib == null ? null : maxRateMib * MIB;
+    try (InputStream backup = admin.backup(clusterName, topics, bytesPerSecond)) {
+      if (destination.equals(STANDARD_OUTPUT)) {
+        BackupSummary summary =
+            BackupSummary.readAndVerify(new TeeInputStream(backup, console().outputStream()));
         console().flush();
-        console().say("saved " + summary.text());
+        console().printMessage("saved " + summary.toText());
       } else {
-        save(backup, Path.of(wanted));
+        save(backup, Path.of(destination));
       }
       return ExitCode.OK;
     } catch (IOException e) {
-      throw CommandFailure.failed("the backup is not whole: " + e.getMessage());
+      throw CommandFailure.failed("the backup is incomplete: " + e.getMessage());
     }
   }
 
-  private static String onlyCluster(OttlaAdmin admin) {
+  private static String soleClusterName(OttlaAdmin admin) {
     List<ClusterDescription> clusters = admin.listClusters();
     if (clusters.size() != 1) {
       throw CommandFailure.usage(
-          clusters.isEmpty() ? "there is no cluster" : "there are several clusters: use --cluster");
+          clusters.isEmpty()
+              ? "the server has no clusters"
+              : "the server has several clusters: select one with --cluster");
     }
     return clusters.getFirst().name();
   }
 
-  /** Saves the backup under another name first, so that an older file stays until this is whole. */
-  private void save(InputStream backup, Path wanted) throws IOException {
-    boolean intoDirectory = Files.isDirectory(wanted);
-    Path directory = intoDirectory ? wanted : wanted.toAbsolutePath().getParent();
+  /**
+   * Writes the backup to a temporary file and renames it, so that an existing file is replaced only
+   * by a verified backup.
+   */
+  private void save(InputStream backup, Path destination) throws IOException {
+    boolean intoDirectory = Files.isDirectory(destination);
+    Path directory = intoDirectory ? destination : destination.toAbsolutePath().getParent();
     if (!Files.isDirectory(directory)) {
-      throw CommandFailure.usage("there is no directory " + directory);
+      throw CommandFailure.usage("directory not found: " + directory);
     }
-    Path unfinished = Files.createTempFile(directory, ".ottla-backup-", ".part");
+    Path tempFile = Files.createTempFile(directory, ".ottla-backup-", ".part");
     try {
-      Summary summary;
-      try (FileChannel file = FileChannel.open(unfinished, StandardOpenOption.WRITE)) {
+      BackupSummary summary;
+      try (FileChannel file = FileChannel.open(tempFile, StandardOpenOption.WRITE)) {
         OutputStream out = Channels.newOutputStream(file);
-        summary = Summary.of(new SavedInput(backup, out));
+        summary = BackupSummary.readAndVerify(new TeeInputStream(backup, out));
         file.force(true);
       }
-      Path saved = intoDirectory ? wanted.resolve(summary.fileName()) : wanted;
+      Path finalPath = intoDirectory ? destination.resolve(summary.fileName()) : destination;
       Files.move(
-          unfinished, saved, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
-      new SystemDisk().forceDirectory(directory); // the new name must outlast a power cut, too
-      console().say("saved " + summary.text());
-      console().line(json() ? summary.json() : saved.toString());
+          tempFile, finalPath, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+      new SystemDisk().forceDirectory(directory); // make the rename durable
+      console().printMessage("saved " + summary.toText());
+      console().printLine(json() ? summary.toJson() : finalPath.toString());
     } finally {
-      Files.deleteIfExists(unfinished);
+      Files.deleteIfExists(tempFile);
     }
   }
 
-  /** A stream whose bytes are written to an output as they are read. Has one owner. */
-  private static final class SavedInput extends FilterInputStream {
-    private final OutputStream saved;
+  /** Copies all bytes to an output stream as they are read. Not thread-safe. */
+  private static final class TeeInputStream extends FilterInputStream {
+    private final OutputStream out;
 
-    SavedInput(InputStream in, OutputStream saved) {
+    TeeInputStream(InputStream in, OutputStream out) {
       super(in);
-      this.saved = saved;
+      this.out = out;
     }
 
     @Override
     public int read() throws IOException {
       int next = in.read();
       if (next >= 0) {
-        saved.write(next);
+        out.write(next);
       }
       return next;
     }
 
     @Override
-    public int read(byte[] into, int from, int length) throws IOException {
-      int count = in.read(into, from, length);
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      int count = in.read(buffer, offset, length);
       if (count > 0) {
-        saved.write(into, from, count);
+        out.write(buffer, offset, count);
       }
       return count;
     }
 
-    /** Returns false, since a reader that goes back would save bytes twice. */
+    /** Returns false, because a reset would copy bytes twice. */
     @Override
     public boolean markSupported() {
       return false;

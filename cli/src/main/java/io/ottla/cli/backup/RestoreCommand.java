@@ -2,9 +2,9 @@ package io.ottla.cli.backup;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.RestoredBackup;
 import io.ottla.client.admin.TopicDescription;
@@ -19,45 +19,47 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla restore}. */
+/** {@code ./ottla restore}: uploads a backup to a running server. */
 @Command(
     name = "restore",
     description = {
       "Restores topics from a backup into a running server.",
-      "Events keep their offsets, and groups their committed offsets. Nothing that exists is"
-          + " changed."
+      "Event offsets and the committed offsets of groups are preserved. Existing data is not"
+          + " modified."
     })
 public final class RestoreCommand extends AdminCommand {
-  @Parameters(paramLabel = "FILE", description = "The backup, or - for standard input.")
+  @Parameters(paramLabel = "FILE", description = "The backup file, or - for standard input.")
   private String file;
 
   @Option(
       names = "--cluster",
       paramLabel = "CLUSTER",
-      completionCandidates = Names.Clusters.class,
+      completionCandidates = Completions.Clusters.class,
       description =
-          "The cluster to restore into; it is made if it is not there. Default: as saved.")
+          "The cluster to restore into, created if it does not exist. Default: the cluster named"
+              + " in the backup.")
   private @Nullable String cluster;
 
   @Option(
       names = "--topic",
       paramLabel = "TOPIC",
-      description = "A topic to restore; repeat it for more. Default: all topics.")
+      description = "A topic to restore. Can be repeated. Default: all topics.")
   private List<String> topics = List.of();
 
   @Option(
       names = "--as",
       paramLabel = "NAME",
-      description = "Another name for the topic, if only one is restored.")
-  private @Nullable String as;
+      description = "A new name for the topic. Allowed only when restoring a single topic.")
+  private @Nullable String newTopicName;
 
   @Option(
       names = "--commits",
       negatable = true,
-      description = "Restore the committed offsets of groups. Default: yes, but not with --as.")
-  private @Nullable Boolean commits;
+      description =
+          "Restore the committed offsets of consumer groups. Default: true, unless --as is"
+              + " given.")
+  private @Nullable Boolean restoreOffsets;
 
-  /** A command that reads from and writes to that console. */
   public RestoreCommand(Console console) {
     super(console);
   }
@@ -67,60 +69,69 @@ public final class RestoreCommand extends AdminCommand {
     RestoredBackup restored;
     try {
       if (!file.equals("-")) {
-        refuseExisting(admin);
+        failIfTopicExists(admin);
       }
-      InputStream backup = BackupVerify.open(console(), file);
-      restored = admin.restore(backup, cluster, topics, as, commits == null ? as == null : commits);
+      InputStream backup = BackupVerifyCommand.open(console(), file);
+      restored =
+          admin.restore(
+              backup,
+              cluster,
+              topics,
+              newTopicName,
+              restoreOffsets == null ? newTopicName == null : restoreOffsets);
     } catch (IOException e) {
-      throw CommandFailure.failed(file + " cannot be read: " + e.getMessage());
+      throw CommandFailure.failed("cannot read " + file + ": " + e.getMessage());
     }
     console()
-        .say(
+        .printMessage(
             "restored %d topics and the offsets of %d groups in cluster %s"
                 .formatted(restored.topics().size(), restored.groups(), restored.cluster()));
     if (!restored.missingQueues().isEmpty()) {
       console()
-          .say(
-              "a backup holds no queues or webhooks. Create these again, from a time that repeats"
-                  + " no finished work: "
+          .printMessage(
+              "backups do not include queues or webhooks. Recreate these queues (an early start"
+                  + " time redelivers completed jobs, a late one skips unfinished jobs): "
                   + String.join(", ", restored.missingQueues()));
     }
     if (!restored.leftOut().isEmpty()) {
       console()
-          .say(
-              "left out, since they were deleted while the backup was made: "
+          .printMessage(
+              "skipped topics that were deleted during the backup: "
                   + String.join(", ", restored.leftOut()));
     }
     if (json()) {
-      console().line(restored.json());
+      console().printLine(restored.json());
     } else {
-      restored.topics().forEach(topic -> console().line(topic));
+      restored.topics().forEach(topic -> console().printLine(topic));
     }
     return ExitCode.OK;
   }
 
   /**
-   * Fails if a topic exists already. The server refuses that as well, but a refusal cannot reach a
-   * client that is still sending a large file.
+   * Fails before the upload if a target topic already exists. The server also rejects this, but its
+   * error response cannot reach a client that is still sending a large file.
    */
-  private void refuseExisting(OttlaAdmin admin) throws IOException {
-    BackupHeader heading;
-    try (InputStream backup = BackupVerify.open(console(), file)) {
-      heading = BackupReader.readHeader(backup);
+  private void failIfTopicExists(OttlaAdmin admin) throws IOException {
+    BackupHeader header;
+    try (InputStream backup = BackupVerifyCommand.open(console(), file)) {
+      header = BackupReader.readHeader(backup);
     } catch (DamagedBackupException e) {
       throw CommandFailure.failed(file + ": " + e.getMessage());
     }
-    String wanted = cluster == null ? heading.cluster().name() : cluster;
-    if (admin.listClusters().stream().noneMatch(one -> one.name().equals(wanted))) {
+    String targetCluster = cluster == null ? header.cluster().name() : cluster;
+    if (admin.listClusters().stream()
+        .noneMatch(candidate -> candidate.name().equals(targetCluster))) {
       return;
     }
-    for (TopicDescription existing : admin.listTopics(wanted)) {
-      for (BackupHeader.BackedUpTopic topic : heading.topics()) {
-        boolean isChosen = topics.isEmpty() || topics.contains(topic.name());
-        if (isChosen && existing.name().equals(as == null ? topic.name() : as)) {
+    for (TopicDescription existing : admin.listTopics(targetCluster)) {
+      for (BackupHeader.BackedUpTopic topic : header.topics()) {
+        boolean selected = topics.isEmpty() || topics.contains(topic.name());
+        if (selected
+            && existing.name().equals(newTopicName == null ? topic.name() : newTopicName)) {
           throw CommandFailure.failed(
-              "cluster %s has a topic %s already; --as gives another name, --cluster another cluster"
-                  .formatted(wanted, existing.name()));
+              ("cluster %s already has a topic named %s; use --as to restore under another name,"
+                      + " or --cluster to choose another cluster")
+                  .formatted(targetCluster, existing.name()));
         }
       }
     }

@@ -1,6 +1,6 @@
 /**
- * The commands for backups: {@code backup}, {@code backup verify} and {@code restore}. Each backup
- * is checked while it is saved.
+ * The {@code backup}, {@code backup verify} and {@code restore} commands. Every backup is verified
+ * while it is saved.
  */
 @NullMarked
 package io.ottla.cli.backup;

@@ -1,11 +1,11 @@
 package io.ottla.cli.cluster;
 
 import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.LowerCase;
-import io.ottla.cli.terminal.Names;
+import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.BrokerState;
 import io.ottla.client.admin.BrokerState.StopMode;
@@ -21,43 +21,44 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla broker}, one class for each verb. */
+/** The subcommands of {@code ./ottla broker}. */
 public final class BrokerCommands {
   private BrokerCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
+  /** Creates the subcommands, using the given console for input and output. */
   public static List<Object> on(Console console) {
     return List.of(new BrokerStop(console), new BrokerStart(console));
   }
 
-  @Command(name = "stop", description = "Stops a broker; its partitions go on with the others.")
+  @Command(
+      name = "stop",
+      description = "Stops a broker. The remaining brokers take over its partitions.")
   static final class BrokerStop extends AdminCommand {
     @Parameters(
         index = "0",
         paramLabel = "CLUSTER",
-        completionCandidates = Names.Clusters.class,
-        description = "The cluster's name.")
+        completionCandidates = Completions.Clusters.class,
+        description = "The cluster name.")
     private String cluster;
 
-    @Parameters(index = "1", paramLabel = "ID", description = "The broker's number.")
+    @Parameters(index = "1", paramLabel = "ID", description = "The broker id.")
     private int id;
 
     @Option(
         names = "--mode",
         paramLabel = "MODE",
         defaultValue = "clean",
-        converter = Mode.class,
-        completionCandidates = Mode.class,
+        converter = StopModeConverter.class,
+        completionCandidates = StopModeConverter.class,
         description =
-            "clean: it hands its leadership over first. crash: as if its machine were lost."
-                + " Default: clean.")
+            "clean: transfer leadership first. crash: simulate a machine failure. Default: clean.")
     private StopMode mode;
 
-    @Mixin private Confirmation yes;
+    @Mixin private Confirmation confirmation;
 
-    /** {@code clean} or {@code crash}. */
-    static final class Mode extends LowerCase<StopMode> {
-      Mode() {
+    /** Parses and completes {@code clean} and {@code crash}. */
+    static final class StopModeConverter extends LowerCaseEnumConverter<StopMode> {
+      StopModeConverter() {
         super(StopMode.class);
       }
     }
@@ -68,65 +69,71 @@ public final class BrokerCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      confirm(yes, () -> question(Quorum.without(admin.describeCluster(cluster), id)));
-      return BrokerStart.show(console(), json(), admin.stopBroker(cluster, id, mode));
+      confirm(
+          confirmation,
+          () -> confirmationPrompt(QuorumImpact.ofStopping(admin.describeCluster(cluster), id)));
+      return BrokerStart.printState(console(), json(), admin.stopBroker(cluster, id, mode));
     }
 
-    private @Nullable String question(Quorum left) {
-      return left.isKept()
+    private @Nullable String confirmationPrompt(QuorumImpact impact) {
+      return impact.isSafe()
           ? null
           : "without broker "
               + id
-              + " "
-              + left.lost()
-              + " partitions of "
+              + ", "
+              + impact.affectedPartitions()
+              + " partitions of cluster "
               + cluster
-              + " have no majority: nothing can be published to them. Stop it?";
+              + " lose their majority and cannot accept writes. Stop it?";
     }
 
     /**
-     * The effect on a cluster's partitions when one more broker is stopped. Immutable.
+     * The effect of stopping one more broker on a cluster's partitions. Immutable.
      *
-     * @param lost the number of partitions that lose their majority when the broker stops
+     * @param affectedPartitions the number of partitions that would lose their majority
      */
-    private record Quorum(long lost) {
-      static Quorum without(ClusterDescription cluster, int broker) {
-        Set<Integer> before =
+    private record QuorumImpact(long affectedPartitions) {
+      static QuorumImpact ofStopping(ClusterDescription cluster, int brokerId) {
+        Set<Integer> runningBefore =
             cluster.brokers().stream()
-                .filter(one -> one.state().equals("running"))
+                .filter(broker -> broker.state().equals("running"))
                 .map(ClusterDescription.Broker::id)
                 .collect(Collectors.toSet());
-        Set<Integer> after =
-            before.stream().filter(id -> id != broker).collect(Collectors.toUnmodifiableSet());
-        return new Quorum(
+        Set<Integer> runningAfter =
+            runningBefore.stream()
+                .filter(id -> id != brokerId)
+                .collect(Collectors.toUnmodifiableSet());
+        return new QuorumImpact(
             cluster.topics().stream()
                 .flatMap(topic -> topic.partitions().stream())
                 .filter(
-                    partition -> hasMajority(partition, before) && !hasMajority(partition, after))
+                    partition ->
+                        hasMajority(partition, runningBefore)
+                            && !hasMajority(partition, runningAfter))
                 .count());
       }
 
       private static boolean hasMajority(PartitionDescription partition, Set<Integer> running) {
-        long there = partition.replicas().stream().filter(running::contains).count();
-        return there > partition.replicas().size() / 2;
+        long runningReplicas = partition.replicas().stream().filter(running::contains).count();
+        return runningReplicas > partition.replicas().size() / 2;
       }
 
-      boolean isKept() {
-        return lost == 0;
+      boolean isSafe() {
+        return affectedPartitions == 0;
       }
     }
   }
 
-  @Command(name = "start", description = "Starts a broker that was stopped.")
+  @Command(name = "start", description = "Starts a stopped broker.")
   static final class BrokerStart extends AdminCommand {
     @Parameters(
         index = "0",
         paramLabel = "CLUSTER",
-        completionCandidates = Names.Clusters.class,
-        description = "The cluster's name.")
+        completionCandidates = Completions.Clusters.class,
+        description = "The cluster name.")
     private String cluster;
 
-    @Parameters(index = "1", paramLabel = "ID", description = "The broker's number.")
+    @Parameters(index = "1", paramLabel = "ID", description = "The broker id.")
     private int id;
 
     BrokerStart(Console console) {
@@ -135,14 +142,14 @@ public final class BrokerCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return show(console(), json(), admin.startBroker(cluster, id));
+      return printState(console(), json(), admin.startBroker(cluster, id));
     }
 
-    static int show(Console console, boolean json, BrokerState broker) {
+    static int printState(Console console, boolean json, BrokerState broker) {
       if (json) {
-        console.line(broker.json());
+        console.printLine(broker.json());
       } else {
-        new Table("BROKER", "STATE").row(broker.id(), broker.state()).print(console);
+        new Table("BROKER", "STATE").addRow(broker.id(), broker.state()).print(console);
       }
       return ExitCode.OK;
     }

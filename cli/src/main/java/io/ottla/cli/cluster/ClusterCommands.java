@@ -1,10 +1,10 @@
 package io.ottla.cli.cluster;
 
 import io.ottla.cli.terminal.AdminCommand;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.client.admin.ClusterDescription;
 import io.ottla.client.admin.OttlaAdmin;
@@ -17,12 +17,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla cluster}, one class for each verb. */
+/** The subcommands of {@code ./ottla cluster}. */
 public final class ClusterCommands {
   private ClusterCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(
         new ClusterCreate(console),
         new ClusterList(console),
@@ -31,43 +31,47 @@ public final class ClusterCommands {
         new ClusterDelete(console));
   }
 
-  @Command(name = "create", description = "Makes a cluster and waits until it can be used.")
+  @Command(name = "create", description = "Creates a cluster and waits until it is ready.")
   static final class ClusterCreate extends AdminCommand {
-    @Parameters(paramLabel = "NAME", description = "The cluster's name.")
+    @Parameters(paramLabel = "NAME", description = "Cluster name.")
     private String name;
 
     @Option(
         names = "--brokers",
         paramLabel = "N",
         description =
-            "1 to 9. On several nodes 3, 6, … 99: the most nodes that it can use. Default: 3, or"
-                + " two for each of more nodes.")
+            "Number of brokers: 1 to 9 on a single node. On multiple nodes: 3, 6, … 99, which"
+                + " also limits how many nodes the cluster can use. Default: 3, or two per node"
+                + " with more than three nodes.")
     private @Nullable Integer brokers;
 
     @Option(
         names = "--partitions",
         paramLabel = "N",
-        description = "Partitions of a topic that does not say. Default: 3.")
+        description = "Default partition count for new topics. Default: 3.")
     private @Nullable Integer partitions;
 
     @Option(
         names = "--retention-hours",
         paramLabel = "HOURS",
-        description = "Of a topic that does not say; -1: for ever. Default: 168.")
+        description = "Default retention time for new topics; -1 for unlimited. Default: 168.")
     private @Nullable Double retentionHours;
 
     @Option(
         names = "--log-directory",
         paramLabel = "PATH",
-        description = "Below the server's data directory. Default: the name.")
+        description =
+            "Directory for the cluster's files, relative to the server's data directory."
+                + " Default: the cluster name.")
     private @Nullable String logDirectory;
 
     @Option(
         names = "--kafka-port",
         paramLabel = "PORT",
         description =
-            "The first of the brokers' ports for Kafka's clients; 0: any free ones; off: none."
-                + " Default: the usual ones, if no cluster has them.")
+            "Kafka port of the first broker; 0 picks free ports, off disables the Kafka"
+                + " listeners. Default: the server's default ports, unless another cluster uses"
+                + " them.")
     private @Nullable String kafkaPort;
 
     ClusterCreate(Console console) {
@@ -86,9 +90,9 @@ public final class ClusterCommands {
                   .with("log_directory", logDirectory)
                   .with("kafka_port", kafkaPort == null ? null : KafkaPort.parse(kafkaPort)));
       if (json()) {
-        console().line(cluster.json());
+        console().printLine(cluster.json());
       } else {
-        ClusterTables.list(console(), List.of(cluster));
+        ClusterTables.printList(console(), List.of(cluster));
       }
       return ExitCode.OK;
     }
@@ -106,11 +110,11 @@ public final class ClusterCommands {
     protected int run(OttlaAdmin admin) {
       List<ClusterDescription> clusters = admin.listClusters();
       if (json()) {
-        console().line(document("clusters", clusters, ClusterDescription::json));
-      } else if (names.areWanted()) {
-        clusters.forEach(cluster -> console().line(cluster.name()));
+        console().printLine(jsonList("clusters", clusters, ClusterDescription::json));
+      } else if (names.isSet()) {
+        clusters.forEach(cluster -> console().printLine(cluster.name()));
       } else {
-        ClusterTables.list(console(), clusters);
+        ClusterTables.printList(console(), clusters);
       }
       return ExitCode.OK;
     }
@@ -120,8 +124,8 @@ public final class ClusterCommands {
   static final class ClusterDescribe extends AdminCommand {
     @Parameters(
         paramLabel = "NAME",
-        completionCandidates = Names.Clusters.class,
-        description = "The cluster's name.")
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name.")
     private String name;
 
     ClusterDescribe(Console console) {
@@ -132,24 +136,22 @@ public final class ClusterCommands {
     protected int run(OttlaAdmin admin) {
       ClusterDescription cluster = admin.describeCluster(name);
       if (json()) {
-        console().line(cluster.json());
+        console().printLine(cluster.json());
       } else {
-        ClusterTables.list(console(), List.of(cluster));
-        console().line("");
-        ClusterTables.describe(console(), cluster);
+        ClusterTables.printList(console(), List.of(cluster));
+        console().printLine("");
+        ClusterTables.printDetails(console(), cluster);
       }
       return ExitCode.OK;
     }
   }
 
-  @Command(
-      name = "alter",
-      description = "Gives a cluster more brokers, or other ports for Kafka's clients.")
+  @Command(name = "alter", description = "Adds brokers to a cluster or changes its Kafka ports.")
   static final class ClusterAlter extends AdminCommand {
     @Parameters(
         paramLabel = "NAME",
-        completionCandidates = Names.Clusters.class,
-        description = "The cluster's name.")
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name.")
     private String name;
 
     @ArgGroup(multiplicity = "1")
@@ -160,14 +162,16 @@ public final class ClusterCommands {
           names = "--brokers",
           paramLabel = "N",
           description =
-              "A multiple of the present number, so that it can use more nodes. This cannot be"
-                  + " undone.")
+              "New number of brokers, a multiple of the current one. Lets the cluster use more"
+                  + " nodes. Cannot be undone.")
       private @Nullable Integer brokers;
 
       @Option(
           names = "--kafka-port",
           paramLabel = "PORT",
-          description = "The first of the brokers' ports; 0: any free ones; off: none.")
+          description =
+              "Kafka port of the first broker; 0 picks free ports, off disables the Kafka"
+                  + " listeners.")
       private @Nullable String kafkaPort;
     }
 
@@ -184,9 +188,9 @@ public final class ClusterCommands {
                   ? Settings.NONE.with("num_brokers", change.brokers)
                   : Settings.NONE.with("kafka_port", KafkaPort.parse(change.kafkaPort)));
       if (json()) {
-        console().line(cluster.json());
+        console().printLine(cluster.json());
       } else {
-        ClusterTables.list(console(), List.of(cluster));
+        ClusterTables.printList(console(), List.of(cluster));
       }
       return ExitCode.OK;
     }
@@ -196,11 +200,11 @@ public final class ClusterCommands {
   static final class ClusterDelete extends AdminCommand {
     @Parameters(
         paramLabel = "NAME",
-        completionCandidates = Names.Clusters.class,
-        description = "The cluster's name.")
+        completionCandidates = Completions.Clusters.class,
+        description = "Cluster name.")
     private String name;
 
-    @Mixin private Confirmation yes;
+    @Mixin private Confirmation confirmation;
 
     ClusterDelete(Console console) {
       super(console);
@@ -208,9 +212,9 @@ public final class ClusterCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      confirm(yes, () -> "delete the cluster " + name + " with all its topics and files?");
+      confirm(confirmation, () -> "delete cluster " + name + " with all its topics and files?");
       admin.deleteCluster(name);
-      return done("deleted the cluster " + name);
+      return reportSuccess("deleted cluster " + name);
     }
   }
 }

@@ -2,10 +2,10 @@ package io.ottla.cli.consume;
 
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
@@ -27,55 +27,55 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla consume}: prints events as lines. */
+/** The {@code ./ottla consume} command: prints a topic's events, one per line. */
 @Command(
     name = "consume",
     description = {
-      "Prints the events of a topic, their values unless told otherwise, one per line.",
-      "Without --follow it stops at what was the end when it began."
+      "Prints a topic's events, one per line. By default, prints only the values.",
+      "Without --follow, stops after the events that existed when it started."
     })
 public final class ConsumeCommand extends ServerCommand {
-  private static final int MOST_EVENTS = 100_000;
-  private static final int MOST_BYTES = 1024 * 1024;
-  private static final int LEAST_BYTES = 64 * 1024;
-  private static final int ALL_BYTES = 32 * 1024 * 1024;
-  private static final Duration POLL = Duration.ofSeconds(1);
-  private static final int STOP_SECONDS = 10;
+  private static final int MAX_FETCH_EVENTS = 100_000;
+  private static final int MAX_FETCH_BYTES = 1024 * 1024;
+  private static final int MIN_FETCH_BYTES = 64 * 1024;
+  private static final int TOTAL_FETCH_BYTES = 32 * 1024 * 1024;
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
+  private static final int STOP_TIMEOUT_SECONDS = 10;
 
   @Parameters(
       paramLabel = "TOPIC",
-      completionCandidates = Names.Topics.class,
-      description = "The topic's name.")
+      completionCandidates = Completions.Topics.class,
+      description = "Topic name.")
   private String topic;
 
   @Option(
       names = {"-g", "--group"},
       paramLabel = "GROUP",
-      completionCandidates = Names.Groups.class,
-      description = "Read as a member of a group, and commit what was printed.")
+      completionCandidates = Completions.Groups.class,
+      description = "Consume as a member of this group, and commit the offsets of printed events.")
   private @Nullable String group;
 
   @Option(
       names = {"-o", "--offset"},
       paramLabel = "WHERE",
       defaultValue = "beginning",
-      converter = Place.PlaceConverter.class,
-      completionCandidates = Names.Places.class,
+      converter = ReadPosition.Converter.class,
+      completionCandidates = Completions.Positions.class,
       description =
-          "beginning, end, -10 (the last ten of each partition), @TIME (2026-01-31,"
-              + " 2026-01-31T12:00Z, or milliseconds since 1970) or an offset of one partition."
-              + " In a group: where it starts without a commit; beginning, end or @TIME."
-              + " Default: beginning.")
-  private Place start;
+          "Start position: beginning, end, -10 (the last ten events of each partition), @TIME"
+              + " (2026-01-31, 2026-01-31T12:00Z, or epoch milliseconds) or an offset in a"
+              + " single partition. With --group, applies only if no offset is committed, and"
+              + " must be beginning, end or @TIME. Default: beginning.")
+  private ReadPosition start;
 
   @Option(
       names = "--until",
       paramLabel = "WHERE",
       defaultValue = "end",
-      converter = Place.PlaceConverter.class,
-      completionCandidates = Names.Places.class,
-      description = "Stop before that place, written as for --offset. Default: end.")
-  private Place end;
+      converter = ReadPosition.Converter.class,
+      completionCandidates = Completions.Positions.class,
+      description = "Stop before this position; same syntax as --offset. Default: end.")
+  private ReadPosition end;
 
   @Option(
       names = {"-p", "--partition"},
@@ -86,53 +86,55 @@ public final class ConsumeCommand extends ServerCommand {
   @Option(
       names = {"-c", "--count"},
       paramLabel = "COUNT",
-      description = "Stop after so many events.")
+      description = "Stop after this many events.")
   private long count = Long.MAX_VALUE;
 
-  @Option(names = "--follow", description = "Wait for more at the end.")
+  @Option(names = "--follow", description = "Keep running and print new events as they arrive.")
   private boolean follow;
 
-  @Option(names = "--lag", description = "With --follow: say how many events are still to come.")
+  @Option(
+      names = "--lag",
+      description = "With --follow, report the number of events not yet consumed.")
   private boolean lag;
 
   @Option(
       names = {"-f", "--format"},
       paramLabel = "FORMAT",
       description =
-          "%%k key, %%v value, %%K and %%V their lengths (-1: none), %%o offset, %%p partition,"
-              + " %%t time in milliseconds, %%T topic, %%h headers, %%%% a percent sign; \\n, \\t,"
-              + " \\r, \\0, \\x1e, \\\\.")
+          "Output format: %%k key, %%v value, %%K and %%V their lengths (-1 for null), %%o"
+              + " offset, %%p partition, %%t timestamp in milliseconds, %%T topic, %%h headers,"
+              + " %%%% a percent sign. Escapes: \\n, \\t, \\r, \\0, \\x1e, \\\\.")
   private @Nullable String format;
 
   @Option(
       names = {"-d", "--delimiter"},
       paramLabel = "TEXT",
       description =
-          "What stands behind each value, such as \\0; '' for nothing. Default: a line feed, or CR"
-              + " LF where the value had that when it was produced.")
+          "Delimiter printed after each value, such as \\0; '' for none. Default: LF, or CRLF if"
+              + " the line ended in CRLF when it was produced.")
   private @Nullable String delimiter;
 
   @Option(
       names = "--null",
       paramLabel = "TEXT",
       defaultValue = "null",
-      description = "What is printed for an event without a value. Default: null.")
-  private String none;
+      description = "Text to print for a null value. Default: null.")
+  private String nullText;
 
   @Mixin private ClusterOption cluster;
 
-  /** A command that reads from and writes to that console. */
+  /** Creates the command, bound to the given console. */
   public ConsumeCommand(Console console) {
     super(console);
   }
 
   @Override
   public Integer call() throws InterruptedException {
-    check();
+    validateOptions();
     if (follow) {
-      console().endWithReader();
+      console().exitOnBrokenPipe();
     }
-    Printer printer = new Printer(console(), form(), count);
+    Printer printer = new Printer(console(), eventFormat(), count);
     try (OttlaAdmin admin = new OttlaAdmin(server());
         OttlaReader reader = new OttlaReader(server())) {
       ReadContext context =
@@ -140,7 +142,7 @@ public final class ConsumeCommand extends ServerCommand {
               admin,
               reader,
               admin.describeTopic(cluster.name(), topic),
-              follow ? Patience.ofFollower(console()) : Patience.ofReader(console()));
+              follow ? Retrier.withoutTimeout(console()) : Retrier.withDefaultTimeout(console()));
       int exitCode =
           group == null ? readTopic(context, printer) : readGroup(group, context, printer);
       printer.finish();
@@ -149,207 +151,227 @@ public final class ConsumeCommand extends ServerCommand {
   }
 
   private record ReadContext(
-      OttlaAdmin admin, OttlaReader reader, TopicDescription topic, Patience patience) {}
+      OttlaAdmin admin, OttlaReader reader, TopicDescription topic, Retrier retrier) {}
 
-  private EventFormat form() {
-    byte[] noValue = none.getBytes(StandardCharsets.UTF_8);
+  private EventFormat eventFormat() {
+    byte[] nullBytes = nullText.getBytes(StandardCharsets.UTF_8);
     if (format != null) {
-      return EventFormat.of(format, noValue);
+      return EventFormat.parse(format, nullBytes);
     }
     return json()
         ? EventFormat.json()
-        : EventFormat.values(delimiter == null ? null : Escapes.bytes(delimiter), noValue);
+        : EventFormat.values(delimiter == null ? null : Escapes.unescape(delimiter), nullBytes);
   }
 
-  private void check() {
+  private void validateOptions() {
     if ((json() && format != null) || (delimiter != null && (json() || format != null))) {
-      throw CommandFailure.usage("--json, --format and --delimiter exclude each other");
+      throw CommandFailure.usage("--json, --format and --delimiter are mutually exclusive");
     }
     if (count < 0) {
       throw CommandFailure.usage("--count must not be negative");
     }
-    if (follow && !(end instanceof Place.End)) {
-      throw CommandFailure.usage("--follow and --until exclude each other");
+    if (follow && !(end instanceof ReadPosition.End)) {
+      throw CommandFailure.usage("--follow and --until are mutually exclusive");
     }
     if (lag && !follow) {
-      throw CommandFailure.usage("--lag needs --follow");
+      throw CommandFailure.usage("--lag requires --follow");
     }
     if (group != null && partition != null) {
-      throw CommandFailure.usage("in a group the partitions are given out: no --partition");
+      throw CommandFailure.usage(
+          "--partition cannot be used with --group, which assigns the partitions");
     }
-    if (group != null && (start instanceof Place.Offset || start instanceof Place.Last)) {
-      throw CommandFailure.usage("a group without a commit starts at beginning, end or @TIME");
+    if (group != null
+        && (start instanceof ReadPosition.Offset || start instanceof ReadPosition.Last)) {
+      throw CommandFailure.usage("with --group, --offset must be beginning, end or @TIME");
     }
   }
 
   private int readTopic(ReadContext context, Printer printer) throws InterruptedException {
-    List<PartitionDescription> partitions = partitions(context.topic());
-    Map<Integer, Long> ends = ends(context, partitions);
-    int bytes = Math.clamp(ALL_BYTES / partitions.size(), LEAST_BYTES, MOST_BYTES);
-    TopicRead read = new TopicRead(request(context.topic(), bytes), printer);
-    List<TopicRead.Source> sources =
+    List<PartitionDescription> partitions = selectPartitions(context.topic());
+    Map<Integer, Long> endOffsets = resolveEndOffsets(context, partitions);
+    int maxBytes =
+        Math.clamp(TOTAL_FETCH_BYTES / partitions.size(), MIN_FETCH_BYTES, MAX_FETCH_BYTES);
+    TopicConsumeLoop loop = new TopicConsumeLoop(request(context.topic(), maxBytes), printer);
+    List<TopicConsumeLoop.Source> sources =
         partitions.stream()
             .map(
-                one ->
-                    new TopicRead.Source(
-                        one.partition(), source(context, one), ends.get(one.partition())))
+                info ->
+                    new TopicConsumeLoop.Source(
+                        info.partition(),
+                        createSource(context, info),
+                        endOffsets.get(info.partition())))
             .toList();
-    read.printExisting(sources);
+    loop.printExisting(sources);
     if (follow) {
-      Thread reporter = lag ? Lag.report(console(), behind(context, printer, ends)) : null;
-      read.follow(sources);
-      end(reporter);
-    } else if (!printer.isDone() && !areLed(partitions)) {
+      Thread reporter =
+          lag ? LagReporter.start(console(), topicLag(context, printer, endOffsets)) : null;
+      loop.follow(sources);
+      stopReporter(reporter);
+    } else if (!printer.isDone() && !allHaveLeaders(partitions)) {
       printer.flush();
-      Map<Integer, Long> trueEnds = ends(context, awaitLeaders(context));
-      read.printExisting(
+      Map<Integer, Long> leaderEndOffsets = resolveEndOffsets(context, awaitLeaders(context));
+      loop.printExisting(
           sources.stream()
               .map(
-                  one ->
-                      new TopicRead.Source(
-                          one.partition(), one.events(), trueEnds.get(one.partition())))
+                  source ->
+                      new TopicConsumeLoop.Source(
+                          source.partition(),
+                          source.events(),
+                          leaderEndOffsets.get(source.partition())))
               .toList());
     }
     return ExitCode.OK;
   }
 
-  /** Only a leader knows a partition's end. Other replicas may lack its newest events. */
-  private static boolean areLed(List<PartitionDescription> partitions) {
-    return partitions.stream().allMatch(one -> one.leader() != null);
+  /**
+   * Returns whether every partition has a leader. Only a leader's end offset is reliable, because
+   * followers may lack the newest events.
+   */
+  private static boolean allHaveLeaders(List<PartitionDescription> partitions) {
+    return partitions.stream().allMatch(info -> info.leader() != null);
   }
 
-  /** Returns the partitions that are read, as soon as all of them have leaders. */
+  /** Blocks until all selected partitions have a leader, and returns their new descriptions. */
   private List<PartitionDescription> awaitLeaders(ReadContext context) throws InterruptedException {
     return context
-        .patience()
-        .ask(
+        .retrier()
+        .call(
             () -> {
-              List<PartitionDescription> now =
-                  partitions(context.admin().describeTopic(context.topic().cluster(), topic));
-              if (!areLed(now)) {
+              List<PartitionDescription> current =
+                  selectPartitions(context.admin().describeTopic(context.topic().cluster(), topic));
+              if (!allHaveLeaders(current)) {
                 throw OttlaException.noAnswer(
                     "no_leader",
                     "A partition has no leader, so its newest events may be missing.",
                     null);
               }
-              return now;
+              return current;
             });
   }
 
-  /**
-   * Returns the partitions that are read: all of them, or the one that {@code --partition} names.
-   */
-  private List<PartitionDescription> partitions(TopicDescription described) {
-    List<PartitionDescription> all = described.partitions();
+  /** Returns the partition given by {@code --partition}, or all partitions without that option. */
+  private List<PartitionDescription> selectPartitions(TopicDescription description) {
+    List<PartitionDescription> partitions = description.partitions();
     if (partition == null) {
-      boolean byOffset = start instanceof Place.Offset || end instanceof Place.Offset;
-      if (byOffset && all.size() > 1) {
-        throw CommandFailure.usage("every partition counts its own offsets: say --partition too");
+      boolean byOffset = start instanceof ReadPosition.Offset || end instanceof ReadPosition.Offset;
+      if (byOffset && partitions.size() > 1) {
+        throw CommandFailure.usage(
+            "a numeric offset requires --partition, because offsets are per partition");
       }
-      return all;
+      return partitions;
     }
-    if (partition < 0 || partition >= all.size()) {
-      throw CommandFailure.usage(topic + " has the partitions 0 to " + (all.size() - 1) + " only");
+    if (partition < 0 || partition >= partitions.size()) {
+      throw CommandFailure.usage(
+          "topic " + topic + " has only partitions 0 to " + (partitions.size() - 1));
     }
-    return List.of(all.get(partition));
+    return List.of(partitions.get(partition));
   }
 
   /**
-   * Returns the offset at which reading stops, by partition, exclusive. It is never past the
-   * partition's present end.
+   * Returns the exclusive offset at which to stop in each partition, capped at the partition's
+   * current end offset.
    */
-  private Map<Integer, Long> ends(ReadContext context, List<PartitionDescription> partitions)
-      throws InterruptedException {
-    TimeLookup times = new TimeLookup(context.reader(), context.topic());
-    Map<Integer, Long> ends = new TreeMap<>();
-    for (PartitionDescription one : partitions) {
+  private Map<Integer, Long> resolveEndOffsets(
+      ReadContext context, List<PartitionDescription> partitions) throws InterruptedException {
+    TimeLookup timeLookup = new TimeLookup(context.reader(), context.topic());
+    Map<Integer, Long> endOffsets = new TreeMap<>();
+    for (PartitionDescription info : partitions) {
       long offset =
-          end instanceof Place.At(long timestampMs)
-              ? context.patience().ask(() -> times.offsetAt(one.partition(), timestampMs))
-              : end.in(one);
-      ends.put(one.partition(), Math.min(offset, one.endOffset()));
+          end instanceof ReadPosition.Timestamp(long timestampMs)
+              ? context.retrier().call(() -> timeLookup.offsetAt(info.partition(), timestampMs))
+              : end.offsetIn(info);
+      endOffsets.put(info.partition(), Math.min(offset, info.endOffset()));
     }
-    return ends;
+    return endOffsets;
   }
 
-  private PartitionSource source(ReadContext context, PartitionDescription one) {
-    return start instanceof Place.At(long timestampMs)
-        ? PartitionSource.atTime(context.reader(), context.patience(), one.partition(), timestampMs)
+  private PartitionSource createSource(ReadContext context, PartitionDescription info) {
+    return start instanceof ReadPosition.Timestamp(long timestampMs)
+        ? PartitionSource.atTime(context.reader(), context.retrier(), info.partition(), timestampMs)
         : PartitionSource.atOffset(
-            context.reader(), context.patience(), one.partition(), start.in(one));
+            context.reader(), context.retrier(), info.partition(), start.offsetIn(info));
   }
 
   /**
-   * Returns a supplier that asks the server how many events of the partitions read are not printed
-   * yet.
+   * Returns a supplier that queries the server for the number of unprinted events in the selected
+   * partitions.
    */
-  private LongSupplier behind(ReadContext context, Printer printer, Map<Integer, Long> ends) {
+  private LongSupplier topicLag(
+      ReadContext context, Printer printer, Map<Integer, Long> endOffsets) {
     return () ->
         context.admin().describeTopic(context.topic().cluster(), topic).partitions().stream()
-            .filter(one -> ends.containsKey(one.partition()))
+            .filter(info -> endOffsets.containsKey(info.partition()))
             .mapToLong(
-                one ->
-                    one.endOffset()
+                info ->
+                    info.endOffset()
                         - Math.max(
-                            ends.get(one.partition()),
-                            printer.nextOffsets().getOrDefault(one.partition(), 0L)))
+                            endOffsets.get(info.partition()),
+                            printer.nextOffsets().getOrDefault(info.partition(), 0L)))
             .sum();
   }
 
-  private int readGroup(String name, ReadContext context, Printer printer)
+  private int readGroup(String groupName, ReadContext context, Printer printer)
       throws InterruptedException {
-    GroupRead read =
-        new GroupRead(
+    GroupConsumeLoop loop =
+        new GroupConsumeLoop(
             context.reader(),
             context.admin(),
-            request(context.topic(), MOST_BYTES),
-            context.patience(),
+            request(context.topic(), MAX_FETCH_BYTES),
+            context.retrier(),
             printer,
             console());
     String from =
         switch (start) {
-          case Place.End() -> "latest";
-          case Place.At(long timestampMs) -> Long.toString(timestampMs);
+          case ReadPosition.End() -> "latest";
+          case ReadPosition.Timestamp(long timestampMs) -> Long.toString(timestampMs);
           default -> "earliest";
         };
-    List<PartitionDescription> all = context.topic().partitions();
-    Map<Integer, Long> ends =
-        follow ? null : ends(context, areLed(all) ? all : awaitLeaders(context));
-    Thread reporter = lag ? Lag.report(console(), behindInGroup(name, context)) : null;
-    CountDownLatch ended = new CountDownLatch(1);
-    Thread atSignal = Thread.ofPlatform().unstarted(() -> stop(read, ended));
-    Runtime.getRuntime().addShutdownHook(atSignal);
+    List<PartitionDescription> partitions = context.topic().partitions();
+    Map<Integer, Long> endOffsets =
+        follow
+            ? null
+            : resolveEndOffsets(
+                context, allHaveLeaders(partitions) ? partitions : awaitLeaders(context));
+    Thread reporter = lag ? LagReporter.start(console(), groupLag(groupName, context)) : null;
+    CountDownLatch finished = new CountDownLatch(1);
+    Thread shutdownHook = Thread.ofPlatform().unstarted(() -> stop(loop, finished));
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     try {
-      return read.run(name, from, ends) ? ExitCode.OK : ExitCode.NOT_COMMITTED;
+      return loop.run(groupName, from, endOffsets) ? ExitCode.OK : ExitCode.NOT_COMMITTED;
     } finally {
-      end(reporter);
-      ended.countDown();
-      removeHook(atSignal);
+      stopReporter(reporter);
+      finished.countDown();
+      removeHook(shutdownHook);
     }
   }
 
-  private LongSupplier behindInGroup(String name, ReadContext context) {
+  private LongSupplier groupLag(String groupName, ReadContext context) {
     return () ->
-        context.admin().groupOffsets(context.topic().cluster(), name, topic).partitions().stream()
-            .mapToLong(one -> one.lag() == null ? 0 : one.lag())
+        context
+            .admin()
+            .groupOffsets(context.topic().cluster(), groupName, topic)
+            .partitions()
+            .stream()
+            .mapToLong(progress -> progress.lag() == null ? 0 : progress.lag())
             .sum();
   }
 
-  private static void end(@Nullable Thread reporter) {
+  private static void stopReporter(@Nullable Thread reporter) {
     if (reporter != null) {
       reporter.interrupt();
     }
   }
 
   /**
-   * Ends the reading when the process is to end, as at Ctrl-C. Waits at most 10 s until the printed
-   * events are committed and the member has left the group.
+   * Stops consuming on JVM shutdown, for example after Ctrl-C. Waits up to 10 s for the loop to
+   * commit the printed events and leave the group.
    */
-  private void stop(GroupRead read, CountDownLatch ended) {
-    read.stop();
+  private void stop(GroupConsumeLoop loop, CountDownLatch finished) {
+    loop.stop();
     try {
-      if (!ended.await(STOP_SECONDS, TimeUnit.SECONDS)) {
-        console().say("ottla: what was printed last may not be committed");
+      if (!finished.await(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+        console()
+            .printMessage("ottla: the offsets of the last printed events may not be committed");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -359,39 +381,42 @@ public final class ConsumeCommand extends ServerCommand {
   private static void removeHook(Thread hook) {
     try {
       Runtime.getRuntime().removeShutdownHook(hook);
-    } catch (IllegalStateException alreadyEnding) {
-      // The process is ending: the hook has run or is running.
+    } catch (IllegalStateException shutdownInProgress) {
+      // The JVM is shutting down, so the hook has already been started.
     }
   }
 
-  private ReadRequest request(TopicDescription described, int bytes) {
-    int events = Math.clamp(count, 1, MOST_EVENTS);
-    return new ReadRequest(described.cluster(), topic, events, bytes, POLL);
+  private ReadRequest request(TopicDescription description, int maxBytes) {
+    int maxEvents = Math.clamp(count, 1, MAX_FETCH_EVENTS);
+    return new ReadRequest(description.cluster(), topic, maxEvents, maxBytes, POLL_TIMEOUT);
   }
 
-  /** Reports every two seconds how far a follower is behind, if that has changed. */
-  private static final class Lag {
+  /**
+   * Implements {@code --lag}: polls the consumer lag every two seconds and prints it when it
+   * changes.
+   */
+  private static final class LagReporter {
     private static final Duration INTERVAL = Duration.ofSeconds(2);
 
-    private Lag() {}
+    private LagReporter() {}
 
     /**
-     * Starts a thread that reports; interrupting this thread ends the reports.
+     * Starts and returns the reporter thread. Interrupt it to stop reporting.
      *
-     * @param events asks the server how many events are still to come
+     * @param lagSupplier queries the server for the lag, in events
      */
-    static Thread report(Console console, LongSupplier events) {
-      return Thread.ofVirtual().name("lag").start(() -> run(console, events));
+    static Thread start(Console console, LongSupplier lagSupplier) {
+      return Thread.ofVirtual().name("lag").start(() -> run(console, lagSupplier));
     }
 
-    private static void run(Console console, LongSupplier events) {
-      long said = -1;
+    private static void run(Console console, LongSupplier lagSupplier) {
+      long reportedLag = -1;
       try {
         while (true) {
-          long now = ask(events, said);
-          if (now != said) {
-            console.say(now + " events behind");
-            said = now;
+          long currentLag = fetchLag(lagSupplier, reportedLag);
+          if (currentLag != reportedLag) {
+            console.printMessage(currentLag + " events behind");
+            reportedLag = currentLag;
           }
           Thread.sleep(INTERVAL);
         }
@@ -401,14 +426,14 @@ public final class ConsumeCommand extends ServerCommand {
     }
 
     /**
-     * Returns the present lag, or the previous one if the server gives no answer. The reader itself
-     * reports a missing answer.
+     * Returns the current lag, or the previous value if the request fails. The consume loop reports
+     * request failures itself.
      */
-    private static long ask(LongSupplier events, long before) {
+    private static long fetchLag(LongSupplier lagSupplier, long previousLag) {
       try {
-        return events.getAsLong();
+        return lagSupplier.getAsLong();
       } catch (OttlaException e) {
-        return before;
+        return previousLag;
       }
     }
   }

@@ -16,73 +16,72 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** The format in which an event is printed. Immutable. */
+/** The output format of an event. Immutable. */
 final class EventFormat {
   private static final byte[] LINE_FEED = {'\n'};
   private static final byte[] CRLF = {'\r', '\n'};
 
-  /** The functions that each give a part of the printed event, or null for nothing. */
+  /** The parts of the output, in order. A part that returns null prints nothing. */
   private final List<Function<JsonEvent, byte[]>> parts;
 
   /**
-   * The bytes printed after each event. If null, CR LF for an event that was produced with it, and
-   * a line feed for all others.
+   * The bytes printed after each event. Null means CRLF if the produced line ended in CRLF, and LF
+   * otherwise.
    */
-  private final byte @Nullable [] end;
+  private final byte @Nullable [] terminator;
 
-  private final boolean ofValues;
+  private final boolean valuesOnly;
 
   private EventFormat(
-      List<Function<JsonEvent, byte[]>> parts, byte @Nullable [] end, boolean ofValues) {
+      List<Function<JsonEvent, byte[]>> parts, byte @Nullable [] terminator, boolean valuesOnly) {
     this.parts = List.copyOf(parts);
-    this.end = end;
-    this.ofValues = ofValues;
+    this.terminator = terminator;
+    this.valuesOnly = valuesOnly;
   }
 
   /**
-   * Returns a format that prints the value.
+   * Returns a format that prints only the value.
    *
-   * @param delimiter the bytes after each value; if null, CR LF for a value that was produced with
-   *     it, and a line feed for all others
-   * @param none the text for an event without a value
+   * @param delimiter printed after each value; null for CRLF if the produced line ended in CRLF,
+   *     and LF otherwise
+   * @param nullText printed in place of a null value
    */
-  static EventFormat values(byte @Nullable [] delimiter, byte[] none) {
-    return new EventFormat(List.of(value(none)), delimiter, true);
+  static EventFormat values(byte @Nullable [] delimiter, byte[] nullText) {
+    return new EventFormat(List.of(value(nullText)), delimiter, true);
   }
 
-  /** Returns a format that prints the server's own JSON, one line per event. */
+  /** Returns a format that prints each event's JSON, as received from the server, on one line. */
   static EventFormat json() {
-    return new EventFormat(List.of(EventFormat::line), LINE_FEED, false);
+    return new EventFormat(List.of(EventFormat::jsonLine), LINE_FEED, false);
   }
 
   /**
-   * Returns the format that a text describes. In the text, {@code %k} and the like stand for parts
-   * of the event, and \n for a line feed.
+   * Parses a format string with placeholders such as {@code %k} and escapes such as {@code \n}.
    *
-   * @param none the text for an event without a value
+   * @param nullText printed in place of a null value
    */
-  static EventFormat of(String format, byte[] none) {
+  static EventFormat parse(String format, byte[] nullText) {
     List<Function<JsonEvent, byte[]>> parts = new ArrayList<>();
     int from = 0;
-    for (int at = format.indexOf('%'); at >= 0; at = format.indexOf('%', from)) {
-      if (at + 1 == format.length()) {
-        throw CommandFailure.usage("the format ends with a lone %");
+    for (int index = format.indexOf('%'); index >= 0; index = format.indexOf('%', from)) {
+      if (index + 1 == format.length()) {
+        throw CommandFailure.usage("the format ends with an incomplete placeholder: %");
       }
-      parts.add(literal(Escapes.bytes(format.substring(from, at))));
-      parts.add(part(format.charAt(at + 1), none));
-      from = at + 2;
+      parts.add(literal(Escapes.unescape(format.substring(from, index))));
+      parts.add(placeholder(format.charAt(index + 1), nullText));
+      from = index + 2;
     }
-    parts.add(literal(Escapes.bytes(format.substring(from))));
+    parts.add(literal(Escapes.unescape(format.substring(from))));
     return new EventFormat(parts, new byte[0], false);
   }
 
   /**
-   * Returns the server's JSON on one line, without a line feed. A value that has line breaks
-   * between its tokens is written in base64, so that no byte of it is lost. Everything else stays
-   * as it is.
+   * Returns the event's JSON as a single unterminated line. A value with line breaks between its
+   * tokens is re-encoded as base64 to preserve its exact bytes. Other fields are unchanged.
    */
-  private static byte[] line(JsonEvent event) {
-    // One character for each byte. Only a value can have line breaks, so it occurs only once.
+  private static byte[] jsonLine(JsonEvent event) {
+    // ISO-8859-1 maps each byte to one char. Only the value can contain line breaks, so the
+    // replacement below matches exactly once.
     String json = new String(event.json(), StandardCharsets.ISO_8859_1);
     if (json.indexOf('\n') < 0 && json.indexOf('\r') < 0) {
       return event.json();
@@ -98,7 +97,10 @@ final class EventFormat {
     return new Literal(bytes);
   }
 
-  /** A part that the user has written, who may well mean to steer the terminal with it. */
+  /**
+   * Literal text from the format string. Printed unescaped, because the user may have included
+   * terminal control sequences on purpose.
+   */
   @SuppressWarnings("ArrayRecordComponent")
   private record Literal(byte[] bytes) implements Function<JsonEvent, byte[]> {
     @Override
@@ -107,18 +109,18 @@ final class EventFormat {
     }
   }
 
-  private static Function<JsonEvent, byte[]> value(byte[] none) {
+  private static Function<JsonEvent, byte[]> value(byte[] nullText) {
     return event -> {
       byte[] value = event.record().value();
-      return value == null ? none : value;
+      return value == null ? nullText : value;
     };
   }
 
-  private static Function<JsonEvent, byte[]> part(char letter, byte[] none) {
+  private static Function<JsonEvent, byte[]> placeholder(char letter, byte[] nullText) {
     return switch (letter) {
       case 'k' -> event -> event.record().key();
       case 'K' -> event -> length(event.record().key());
-      case 'v' -> value(none);
+      case 'v' -> value(nullText);
       case 'V' -> event -> length(event.record().value());
       case 'o' -> event -> number(event.record().offset());
       case 'p' -> event -> number(event.record().partition());
@@ -128,19 +130,19 @@ final class EventFormat {
       case '%' -> literal(new byte[] {'%'});
       default ->
           throw CommandFailure.usage(
-              "%" + letter + " is none of %k %K %v %V %o %p %t %T %h and %% in a format");
+              "unknown format placeholder %" + letter + "; use %k %K %v %V %o %p %t %T %h or %%");
     };
   }
 
   private static byte[] headers(ConsumerRecord event) {
     return event.headers().stream()
-        .map(header -> header.name() + "=" + text(header))
+        .map(header -> header.name() + "=" + headerValue(header))
         .collect(Collectors.joining(","))
         .getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Returns the header's value as text; a value that is not UTF-8 is in base64. */
-  private static String text(Header header) {
+  /** Returns the header value decoded as UTF-8, or as base64 if it is not valid UTF-8. */
+  private static String headerValue(Header header) {
     if (header.value() == null) {
       return "null";
     }
@@ -159,28 +161,34 @@ final class EventFormat {
     return Long.toString(number).getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Prints the event without the bytes that end it. */
+  /** Prints the event without its terminator. */
   void print(Console console, JsonEvent event) {
     for (Function<JsonEvent, byte[]> part : parts) {
       byte[] bytes = part.apply(event);
       if (part instanceof Literal) {
         console.write(bytes);
       } else if (bytes != null) {
-        console.show(bytes);
+        console.writeEscaped(bytes);
       }
     }
   }
 
-  /** Returns the bytes to print after the event; empty if the format's text includes them. */
-  byte[] end(ConsumerRecord event) {
-    if (end != null) {
-      return end;
+  /**
+   * Returns the bytes to print after the event. Empty for a format string, which includes its own
+   * terminator.
+   */
+  byte[] terminator(ConsumerRecord event) {
+    if (terminator != null) {
+      return terminator;
     }
     return LineEnd.of(event) == LineEnd.CRLF ? CRLF : LINE_FEED;
   }
 
-  /** Returns whether this format prints values and the event was produced without a line end. */
-  boolean isWithoutEnd(ConsumerRecord event) {
-    return ofValues && LineEnd.of(event) == LineEnd.NONE;
+  /**
+   * Returns whether this format prints only values and the event was produced from an unterminated
+   * line.
+   */
+  boolean isUnterminated(ConsumerRecord event) {
+    return valuesOnly && LineEnd.of(event) == LineEnd.NONE;
   }
 }

@@ -5,23 +5,23 @@ import io.ottla.client.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The bytes after a value in the input of {@code produce}. Readers get values without these bytes.
- * A header records an unusual line end, so that {@code consume} can print it again.
+ * The terminator of an input line of {@code produce}. It is not part of the event's value. A
+ * non-default terminator is recorded in a header so that {@code consume} can reproduce it.
  */
 public enum LineEnd {
-  /** The usual line end: a line feed, or another delimiter that was chosen. */
-  USUAL,
+  /** A line feed, or the custom delimiter if one was specified. */
+  DEFAULT,
   /** A carriage return and a line feed. */
   CRLF,
-  /** No line end, since the input ended after the value. */
+  /** No terminator: the input ended directly after the value. */
   NONE;
 
   private static final String HEADER = "ottla-line-end";
 
-  /** Returns the header that records this line end; null for the usual one. */
+  /** Returns the header that records this terminator, or null for the default. */
   public @Nullable Header header() {
     return switch (this) {
-      case USUAL -> null;
+      case DEFAULT -> null;
       case CRLF -> Header.of(HEADER, "crlf");
       case NONE -> Header.of(HEADER, "none");
     };
@@ -33,6 +33,6 @@ public enum LineEnd {
         return "crlf".equals(header.text()) ? CRLF : NONE;
       }
     }
-    return USUAL;
+    return DEFAULT;
   }
 }

@@ -14,19 +14,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One partition's events, read without a consumer, up to an end. Holds the events of one answer.
- * One owner at a time.
+ * A cursor over the events of one partition, read without a consumer group. Buffers one fetch
+ * response. Not thread-safe.
  */
 final class PartitionSource {
-  /** The most answers in a row without the events that should be there. */
-  static final int EMPTY_ANSWERS = 30;
+  /** Maximum number of consecutive empty responses tolerated before the end offset is reached. */
+  static final int MAX_EMPTY_RESPONSES = 30;
 
   private final OttlaReader reader;
   private final int partition;
-  private final Patience patience;
+  private final Retrier retrier;
 
-  /** The time at which to begin, in milliseconds since 1970; null once the offset is known. */
-  private @Nullable Long fromMs;
+  /** Start timestamp in epoch milliseconds; null once the start offset is known. */
+  private @Nullable Long startTimestampMs;
 
   private long nextOffset;
   private final Deque<JsonEvent> events = new ArrayDeque<>();
@@ -34,44 +34,44 @@ final class PartitionSource {
 
   private PartitionSource(
       OttlaReader reader,
-      Patience patience,
+      Retrier retrier,
       int partition,
-      @Nullable Long fromMs,
+      @Nullable Long startTimestampMs,
       long nextOffset) {
     this.reader = reader;
-    this.patience = patience;
+    this.retrier = retrier;
     this.partition = partition;
-    this.fromMs = fromMs;
+    this.startTimestampMs = startTimestampMs;
     this.nextOffset = nextOffset;
   }
 
-  /** Returns a source that begins at an offset. */
-  static PartitionSource atOffset(
-      OttlaReader reader, Patience patience, int partition, long offset) {
-    return new PartitionSource(reader, patience, partition, null, offset);
+  /** Returns a source that starts at the given offset. */
+  static PartitionSource atOffset(OttlaReader reader, Retrier retrier, int partition, long offset) {
+    return new PartitionSource(reader, retrier, partition, null, offset);
   }
 
   /**
-   * Returns a source that begins at a time, in milliseconds since 1970. The first answer tells the
-   * offset of this time.
+   * Returns a source that starts at the given timestamp, in epoch milliseconds. The first fetch
+   * resolves it to an offset.
    */
   static PartitionSource atTime(
-      OttlaReader reader, Patience patience, int partition, long timestampMs) {
-    return new PartitionSource(reader, patience, partition, timestampMs, -1);
+      OttlaReader reader, Retrier retrier, int partition, long timestampMs) {
+    return new PartitionSource(reader, retrier, partition, timestampMs, -1);
   }
 
-  /** Returns the event that {@link #advance} has reached. */
+  /** Returns the event selected by the last successful {@link #advance}. */
   JsonEvent current() {
-    return Objects.requireNonNull(current, "advance first");
+    return Objects.requireNonNull(current, "call advance() first");
   }
 
   /**
-   * Moves to the next event and returns whether there is one before the end.
+   * Moves to the next event, fetching if necessary.
    *
-   * @param endOffset the end, exclusive
+   * @param endOffset exclusive upper bound
+   * @return false if no event remains below {@code endOffset}
    */
   boolean advance(ReadRequest request, long endOffset) throws InterruptedException {
-    int empty = 0;
+    int emptyResponses = 0;
     while (true) {
       if (!events.isEmpty()) {
         if (events.element().record().offset() >= endOffset) {
@@ -84,40 +84,46 @@ final class PartitionSource {
         return false;
       }
       events.addAll(fetch(request));
-      empty = events.isEmpty() ? empty + 1 : 0;
-      if (empty > EMPTY_ANSWERS) {
+      emptyResponses = events.isEmpty() ? emptyResponses + 1 : 0;
+      if (emptyResponses > MAX_EMPTY_RESPONSES) {
         throw CommandFailure.failed(
-            "partition " + partition + " has events up to " + endOffset + " but gives none");
+            "partition "
+                + partition
+                + " has events up to offset "
+                + endOffset
+                + " but fetches return none");
       }
     }
   }
 
-  /** Fetches the next events and returns them; {@link #advance} will not reach them. */
+  /** Fetches and returns the next events without buffering them for {@link #advance}. */
   List<JsonEvent> fetch(ReadRequest request) throws InterruptedException {
-    Page answer = patience.ask(() -> read(request));
-    nextOffset = answer.nextOffset();
-    fromMs = null;
-    return answer.events();
+    Page page = retrier.call(() -> read(request));
+    nextOffset = page.nextOffset();
+    startTimestampMs = null;
+    return page.events();
   }
 
   /**
-   * Returns the fetched events that {@link #advance} has not passed, since they are beyond the end.
+   * Returns the buffered events that {@link #advance} left unconsumed because they are at or past
+   * the end offset.
    */
-  List<JsonEvent> rest() {
+  List<JsonEvent> remaining() {
     return List.copyOf(events);
   }
 
   private Page read(ReadRequest request) {
     try {
-      return fromMs == null
+      return startTimestampMs == null
           ? reader.read(request, partition, nextOffset)
-          : reader.read(request.waiting(Duration.ZERO), partition, Long.toString(fromMs));
+          : reader.read(request.waiting(Duration.ZERO), partition, Long.toString(startTimestampMs));
     } catch (OttlaException e) {
-      if (e.attributes().get("start_offset") instanceof Long start && start > nextOffset) {
+      if (e.attributes().get("start_offset") instanceof Long startOffset
+          && startOffset > nextOffset) {
         // Retention has removed the events at nextOffset.
-        nextOffset = start;
-        fromMs = null;
-        return reader.read(request, partition, start);
+        nextOffset = startOffset;
+        startTimestampMs = null;
+        return reader.read(request, partition, startOffset);
       }
       throw e;
     }

@@ -7,72 +7,67 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
-/** Prints events until there are enough. One owner at a time, except for {@link #nextOffsets}. */
+/** Prints events up to a maximum count. Not thread-safe, except for {@link #nextOffsets}. */
 final class Printer {
   private final Console console;
   private final EventFormat format;
   private final Map<Integer, Long> nextOffsets = new ConcurrentHashMap<>();
-  private long left;
+  private long remaining;
 
-  /** The end of the event that was printed last; null if this end is printed, too. */
-  private byte @Nullable [] endDue;
+  /** The terminator of the last printed event; null if it has already been written. */
+  private byte @Nullable [] pendingTerminator;
 
-  /**
-   * Creates a printer that has printed nothing yet.
-   *
-   * @param count the number of events that are enough
-   */
-  Printer(Console console, EventFormat format, long count) {
+  Printer(Console console, EventFormat format, long maxEvents) {
     this.console = console;
     this.format = format;
-    this.left = count;
+    this.remaining = maxEvents;
   }
 
-  /** Returns whether enough events are printed. */
+  /** Returns whether the maximum number of events has been printed. */
   boolean isDone() {
-    return left <= 0;
+    return remaining <= 0;
   }
 
   void print(JsonEvent event) {
-    endLast();
+    writePendingTerminator();
     format.print(console, event);
     ConsumerRecord record = event.record();
-    endDue = format.end(record);
-    if (!format.isWithoutEnd(record)) {
-      endLast();
+    pendingTerminator = format.terminator(record);
+    if (!format.isUnterminated(record)) {
+      writePendingTerminator();
     }
     nextOffsets.put(record.partition(), record.offset() + 1);
-    left--;
+    remaining--;
   }
 
-  private void endLast() {
-    if (endDue != null) {
-      console.write(endDue);
-      endDue = null;
+  private void writePendingTerminator() {
+    if (pendingTerminator != null) {
+      console.write(pendingTerminator);
+      pendingTerminator = null;
     }
   }
 
   /**
-   * Writes out everything that was printed, including the last event's end, since a reader may wait
-   * for the whole line.
+   * Flushes the output. Terminates the last line first, because a downstream process may be waiting
+   * for a complete line.
    */
   void flush() {
-    endLast();
+    writePendingTerminator();
     console.flush();
   }
 
   /**
-   * Ends the output. The last event is printed without a line end if it was produced without one,
-   * except on a terminal.
+   * Flushes the output for the last time. If the last event was produced from an unterminated line,
+   * it stays unterminated unless the output is a terminal.
    */
   void finish() {
     if (console.outIsTerminal()) {
-      endLast();
+      writePendingTerminator();
     }
     console.flush();
   }
 
-  /** Returns the offset after the event that was printed last, by partition. */
+  /** Returns a live map from each partition to the offset after its last printed event. */
   Map<Integer, Long> nextOffsets() {
     return nextOffsets;
   }

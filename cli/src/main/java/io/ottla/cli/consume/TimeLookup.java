@@ -6,19 +6,17 @@ import io.ottla.client.consumer.Page;
 import io.ottla.client.consumer.ReadRequest;
 import java.time.Duration;
 
-/** Finds the offset of a time in a topic's partitions. Thread-safe, as the reader is. */
+/** Looks up offsets by timestamp in a topic's partitions. Thread-safe. */
 public record TimeLookup(OttlaReader reader, TopicDescription topic) {
   /**
-   * Returns the offset of a partition's first event of that time or later, or of the next event to
-   * come.
+   * Returns the offset of the first event at or after the timestamp, or the partition's end offset
+   * if there is none. Blocks for one request.
    *
-   * @param timestampMs the time in milliseconds since 1970
+   * @param timestampMs timestamp in epoch milliseconds
    */
   public long offsetAt(int partition, long timestampMs) {
-    ReadRequest one = new ReadRequest(topic.cluster(), topic.name(), 1, 1, Duration.ZERO);
-    Page events = reader.read(one, partition, Long.toString(timestampMs));
-    return events.events().isEmpty()
-        ? events.nextOffset()
-        : events.events().getFirst().record().offset();
+    ReadRequest request = new ReadRequest(topic.cluster(), topic.name(), 1, 1, Duration.ZERO);
+    Page page = reader.read(request, partition, Long.toString(timestampMs));
+    return page.events().isEmpty() ? page.nextOffset() : page.events().getFirst().record().offset();
   }
 }

@@ -1,6 +1,7 @@
 /**
- * {@code ./ottla consume}, which prints events as lines. The main thread prints; when following
- * without a group, a virtual thread per partition reads.
+ * The {@code ./ottla consume} command, which prints events one per line. All events are printed by
+ * the main thread. With {@code --follow} and no group, each partition is fetched by its own virtual
+ * thread.
  */
 @NullMarked
 package io.ottla.cli.consume;

@@ -2,10 +2,10 @@ package io.ottla.cli.group;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.GroupDescription;
@@ -18,16 +18,16 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla group}, one class for each verb. */
+/** The subcommands of {@code ./ottla group}. */
 public final class GroupCommands {
   private GroupCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(new GroupList(console), new GroupDescribe(console), new GroupDelete(console));
   }
 
-  @Command(name = "list", description = "Lists the consumer groups of a cluster, or of all.")
+  @Command(name = "list", description = "Lists the consumer groups of one or all clusters.")
   static final class GroupList extends AdminCommand {
     @Mixin private NamesOption names;
 
@@ -41,16 +41,16 @@ public final class GroupCommands {
     protected int run(OttlaAdmin admin) {
       List<GroupListing> groups = admin.listGroups(cluster.name());
       if (json()) {
-        console().line(document("groups", groups, GroupListing::json));
+        console().printLine(jsonList("groups", groups, GroupListing::json));
         return ExitCode.OK;
       }
-      if (names.areWanted()) {
-        groups.forEach(group -> console().line(group.group()));
+      if (names.isSet()) {
+        groups.forEach(group -> console().printLine(group.group()));
         return ExitCode.OK;
       }
       Table table = new Table("GROUP", "CLUSTER", "STATE", "MEMBERS", "GENERATION");
       for (GroupListing group : groups) {
-        table.row(
+        table.addRow(
             group.group(), group.cluster(), group.state(), group.members(), group.generation());
       }
       table.print(console());
@@ -58,12 +58,12 @@ public final class GroupCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a group's members and how far they are.")
+  @Command(name = "describe", description = "Shows a group's members, offsets and lag.")
   static final class GroupDescribe extends AdminCommand {
     @Parameters(
         paramLabel = "GROUP",
-        completionCandidates = Names.Groups.class,
-        description = "The group's name.")
+        completionCandidates = Completions.Groups.class,
+        description = "Group name.")
     private String name;
 
     @Mixin private ClusterOption cluster;
@@ -76,11 +76,11 @@ public final class GroupCommands {
     protected int run(OttlaAdmin admin) {
       GroupDescription group = admin.describeGroup(cluster.name(), name);
       if (json()) {
-        console().line(group.json());
+        console().printLine(group.json());
         return ExitCode.OK;
       }
-      new Table("GROUP", "CLUSTER", "STATE", "GENERATION", "LAG", "COMMITS IN")
-          .row(
+      new Table("GROUP", "CLUSTER", "STATE", "GENERATION", "LAG", "OFFSETS PARTITION")
+          .addRow(
               group.group(),
               group.cluster(),
               group.state(),
@@ -89,20 +89,20 @@ public final class GroupCommands {
               group.offsetsTopic() + "-" + group.offsetsPartition())
           .print(console());
       if (!group.members().isEmpty()) {
-        console().line("");
-        members(group).print(console());
+        console().printLine("");
+        memberTable(group).print(console());
       }
       if (!group.partitions().isEmpty()) {
-        console().line("");
-        partitions(group).print(console());
+        console().printLine("");
+        partitionTable(group).print(console());
       }
       return ExitCode.OK;
     }
 
-    private static Table members(GroupDescription group) {
+    private static Table memberTable(GroupDescription group) {
       Table table = new Table("CONSUMER", "ACTIVE", "PARTITIONS");
       for (GroupDescription.Member member : group.members()) {
-        table.row(
+        table.addRow(
             member.consumerId(),
             member.active() ? "yes" : "no",
             member.assignment().stream().map(String::valueOf).collect(Collectors.joining(" ")));
@@ -110,34 +110,34 @@ public final class GroupCommands {
       return table;
     }
 
-    private static Table partitions(GroupDescription group) {
+    private static Table partitionTable(GroupDescription group) {
       Table table =
           new Table("TOPIC", "PARTITION", "CONSUMER", "POSITION", "COMMITTED", "END", "LAG");
-      for (PartitionProgress one : group.partitions()) {
-        table.row(
-            one.topic(),
-            one.partition(),
-            one.owner(),
-            one.position(),
-            one.committed(),
-            one.endOffset(),
-            one.lag());
+      for (PartitionProgress progress : group.partitions()) {
+        table.addRow(
+            progress.topic(),
+            progress.partition(),
+            progress.owner(),
+            progress.position(),
+            progress.committed(),
+            progress.endOffset(),
+            progress.lag());
       }
       return table;
     }
   }
 
-  @Command(name = "delete", description = "Deletes a group that nobody uses, and its commits.")
+  @Command(name = "delete", description = "Deletes an inactive group and its committed offsets.")
   static final class GroupDelete extends AdminCommand {
     @Parameters(
         paramLabel = "GROUP",
-        completionCandidates = Names.Groups.class,
-        description = "The group's name.")
+        completionCandidates = Completions.Groups.class,
+        description = "Group name.")
     private String name;
 
     @Mixin private ClusterOption cluster;
 
-    @Mixin private Confirmation yes;
+    @Mixin private Confirmation confirmation;
 
     GroupDelete(Console console) {
       super(console);
@@ -145,9 +145,9 @@ public final class GroupCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      confirm(yes, () -> "delete the group " + name + " and its commits?");
+      confirm(confirmation, () -> "delete group " + name + " and its committed offsets?");
       admin.deleteGroup(cluster.name(), name);
-      return done("deleted the group " + name);
+      return reportSuccess("deleted group " + name);
     }
   }
 }

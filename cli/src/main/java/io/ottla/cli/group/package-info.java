@@ -1,4 +1,6 @@
-/** {@code ./ottla group}. Commands run on the main thread. */
+/**
+ * The {@code ./ottla group} commands, which manage consumer groups. They run on the main thread.
+ */
 @NullMarked
 package io.ottla.cli.group;
 

@@ -14,12 +14,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla node}, one class for each verb. */
+/** The subcommands of {@code ./ottla node}. */
 public final class NodeCommands {
   private NodeCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(
         new NodeList(console),
         new NodeDrain(console),
@@ -27,9 +27,7 @@ public final class NodeCommands {
         new NodeReplace(console));
   }
 
-  @Command(
-      name = "list",
-      description = "Lists the nodes of the deployment, and the brokers that move between them.")
+  @Command(name = "list", description = "Lists the nodes and any broker reassignments in progress.")
   static final class NodeList extends AdminCommand {
     NodeList(Console console) {
       super(console);
@@ -37,23 +35,23 @@ public final class NodeCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      int code = show(console(), json(), admin.listNodes());
-      for (BrokerMove move : json() ? List.<BrokerMove>of() : admin.listMoves()) {
+      int exitCode = printNodes(console(), json(), admin.listNodes());
+      for (BrokerMove reassignment : json() ? List.<BrokerMove>of() : admin.listMoves()) {
         console()
-            .line(
-                "broker "
-                    + move.broker()
+            .printLine(
+                "reassigning broker "
+                    + reassignment.broker()
                     + " of "
-                    + move.cluster()
-                    + " moves from node "
-                    + move.from()
+                    + reassignment.cluster()
+                    + " from node "
+                    + reassignment.from()
                     + " to "
-                    + move.to()
+                    + reassignment.to()
                     + ": "
-                    + move.percent()
+                    + reassignment.percent()
                     + " %");
       }
-      return code;
+      return exitCode;
     }
 
     private static String state(NodeDescription node) {
@@ -61,14 +59,14 @@ public final class NodeCommands {
       return node.state() + (!node.draining() ? "" : isEmpty ? ", drained" : ", draining");
     }
 
-    static int show(Console console, boolean json, List<NodeDescription> nodes) {
+    static int printNodes(Console console, boolean json, List<NodeDescription> nodes) {
       if (json) {
-        console.line(document("nodes", nodes, NodeDescription::json));
+        console.printLine(jsonList("nodes", nodes, NodeDescription::json));
         return ExitCode.OK;
       }
       Table table = new Table("NODE", "STATE", "LEADS", "BROKERS", "URL");
       for (NodeDescription node : nodes) {
-        table.row(
+        table.addRow(
             node.id(),
             state(node),
             node.leading() ? "yes" : null,
@@ -82,12 +80,12 @@ public final class NodeCommands {
 
   @Command(
       name = "replace",
-      description = "Gives the place of a lost node to the new one that waits to join.")
+      description = "Replaces a lost node with a new node that is waiting to join.")
   static final class NodeReplace extends AdminCommand {
-    @Parameters(paramLabel = "ID", description = "The number of the lost node.")
+    @Parameters(paramLabel = "ID", description = "Id of the lost node.")
     private int id;
 
-    @Mixin private Confirmation yes;
+    @Mixin private Confirmation confirmation;
 
     NodeReplace(Console console) {
       super(console);
@@ -96,23 +94,26 @@ public final class NodeCommands {
     @Override
     protected int run(OttlaAdmin admin) {
       confirm(
-          yes,
+          confirmation,
           () ->
               "the data of node "
                   + id
                   + " will never be used again, even if its machine comes back. Replace it?");
-      return NodeList.show(console(), json(), admin.replaceNode(id));
+      return NodeList.printNodes(console(), json(), admin.replaceNode(id));
     }
   }
 
   @Command(
       name = "drain",
-      description = "Moves all brokers away from a node. `node list` shows when it is drained.")
+      description =
+          "Reassigns all of a node's brokers to other nodes. `node list` shows the progress.")
   static final class NodeDrain extends AdminCommand {
-    @Parameters(paramLabel = "ID", description = "The number of the node.")
+    @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;
 
-    @Option(names = "--cancel", description = "Let the node have brokers again.")
+    @Option(
+        names = "--cancel",
+        description = "Cancel the drain, so that the node can host brokers again.")
     private boolean cancel;
 
     NodeDrain(Console console) {
@@ -121,13 +122,13 @@ public final class NodeCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return NodeList.show(console(), json(), admin.drainNode(id, !cancel));
+      return NodeList.printNodes(console(), json(), admin.drainNode(id, !cancel));
     }
   }
 
   @Command(name = "remove", description = "Removes a drained node from the deployment.")
   static final class NodeRemove extends AdminCommand {
-    @Parameters(paramLabel = "ID", description = "The number of the node.")
+    @Parameters(paramLabel = "ID", description = "Node id.")
     private int id;
 
     NodeRemove(Console console) {
@@ -136,7 +137,7 @@ public final class NodeCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return NodeList.show(console(), json(), admin.removeNode(id));
+      return NodeList.printNodes(console(), json(), admin.removeNode(id));
     }
   }
 }

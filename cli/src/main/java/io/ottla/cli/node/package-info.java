@@ -1,4 +1,4 @@
-/** The commands {@code ./ottla node}: the machines of a deployment. */
+/** The {@code ./ottla node} commands, which manage the nodes of a deployment. */
 @NullMarked
 package io.ottla.cli.node;
 

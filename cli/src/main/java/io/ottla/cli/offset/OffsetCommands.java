@@ -4,11 +4,11 @@ import io.ottla.cli.consume.TimeLookup;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.Table;
-import io.ottla.cli.terminal.Time;
+import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.admin.CommittedOffsets;
 import io.ottla.client.admin.GroupOffsets;
@@ -29,36 +29,36 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** The commands of {@code ./ottla offset}, one class for each verb. */
+/** The subcommands of {@code ./ottla offset}. */
 public final class OffsetCommands {
   private OffsetCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(new OffsetShow(console), new OffsetCommit(console), new OffsetReset(console));
   }
 
-  @Command(name = "show", description = "Shows how far a group, or a consumer, is.")
+  @Command(name = "show", description = "Shows the offsets and lag of a group or a consumer.")
   static final class OffsetShow extends AdminCommand {
     @Option(
         names = {"-g", "--group"},
         paramLabel = "GROUP",
-        completionCandidates = Names.Groups.class,
-        description = "The group's name; with --topic.")
+        completionCandidates = Completions.Groups.class,
+        description = "Group name. Requires --topic.")
     private @Nullable String group;
 
     @Option(
         names = {"-t", "--topic"},
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topic's name; with --group.")
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name. Requires --group.")
     private @Nullable String topic;
 
     @Option(
         names = "--consumer",
         paramLabel = "ID",
-        description = "The consumer's number, instead of group and topic.")
-    private @Nullable Long consumer;
+        description = "Consumer id, as an alternative to --group and --topic.")
+    private @Nullable Long consumerId;
 
     @Mixin private ClusterOption cluster;
 
@@ -68,59 +68,57 @@ public final class OffsetCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      GroupOffsets offsets = offsets(admin);
+      GroupOffsets offsets = fetchOffsets(admin);
       if (json()) {
-        console().line(offsets.json());
+        console().printLine(offsets.json());
         return ExitCode.OK;
       }
       Table table = new Table("TOPIC", "PARTITION", "POSITION", "COMMITTED", "END", "LAG");
-      for (PartitionProgress one : offsets.partitions()) {
-        table.row(
-            one.topic(),
-            one.partition(),
-            one.position(),
-            one.committed(),
-            one.endOffset(),
-            one.lag());
+      for (PartitionProgress progress : offsets.partitions()) {
+        table.addRow(
+            progress.topic(),
+            progress.partition(),
+            progress.position(),
+            progress.committed(),
+            progress.endOffset(),
+            progress.lag());
       }
       table.print(console());
       return ExitCode.OK;
     }
 
-    private GroupOffsets offsets(OttlaAdmin admin) {
-      if (group != null && topic != null && consumer == null) {
+    private GroupOffsets fetchOffsets(OttlaAdmin admin) {
+      if (group != null && topic != null && consumerId == null) {
         return admin.groupOffsets(cluster.name(), group, topic);
       }
-      if (consumer != null && group == null && topic == null) {
-        return admin.consumerOffsets(consumer);
+      if (consumerId != null && group == null && topic == null) {
+        return admin.consumerOffsets(consumerId);
       }
-      throw CommandFailure.usage("say either --group and --topic, or --consumer");
+      throw CommandFailure.usage("specify either --group and --topic, or --consumer");
     }
   }
 
   @Command(
       name = "commit",
-      description = "Commits what a consumer was given so far, or exact offsets of what it has.")
+      description =
+          "Commits a consumer's current positions, or explicit offsets for its assigned"
+              + " partitions.")
   static final class OffsetCommit extends AdminCommand {
-    @Option(
-        names = "--consumer",
-        paramLabel = "ID",
-        required = true,
-        description = "The consumer's number.")
-    private long consumer;
+    @Option(names = "--consumer", paramLabel = "ID", required = true, description = "Consumer id.")
+    private long consumerId;
 
     @Option(
         names = {"-t", "--topic"},
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topic of --offset.")
+        completionCandidates = Completions.Topics.class,
+        description = "Topic to which --offset applies.")
     private @Nullable String topic;
 
     @Option(
         names = "--offset",
         paramLabel = "PARTITION:OFFSET",
         converter = PartitionOffset.OffsetConverter.class,
-        description = "The next offset to read of a partition; may be repeated.")
+        description = "Offset of the next event to read in a partition; may be repeated.")
     private List<PartitionOffset> offsets = List.of();
 
     OffsetCommit(Console console) {
@@ -130,94 +128,101 @@ public final class OffsetCommands {
     @Override
     protected int run(OttlaAdmin admin) {
       if ((topic == null) != offsets.isEmpty()) {
-        throw CommandFailure.usage("--topic and --offset belong together");
+        throw CommandFailure.usage("--topic and --offset must be used together");
       }
       CommittedOffsets committed =
           topic == null
-              ? admin.commitOffsets(consumer)
-              : admin.commitOffsets(consumer, exact(topic));
+              ? admin.commitOffsets(consumerId)
+              : admin.commitOffsets(consumerId, explicitOffsets(topic));
       if (json()) {
-        console().line(committed.json());
+        console().printLine(committed.json());
         return ExitCode.OK;
       }
       Table table = new Table("TOPIC", "PARTITION", "COMMITTED");
       committed
           .offsets()
           .forEach(
-              (partition, offset) -> table.row(partition.topic(), partition.partition(), offset));
+              (partition, offset) ->
+                  table.addRow(partition.topic(), partition.partition(), offset));
       table.print(console());
       return ExitCode.OK;
     }
 
-    private Map<TopicPartition, Long> exact(String ofTopic) {
-      Map<TopicPartition, Long> exact = new LinkedHashMap<>();
-      offsets.forEach(one -> exact.put(new TopicPartition(ofTopic, one.partition()), one.offset()));
-      return exact;
+    private Map<TopicPartition, Long> explicitOffsets(String topicName) {
+      Map<TopicPartition, Long> result = new LinkedHashMap<>();
+      offsets.forEach(
+          entry -> result.put(new TopicPartition(topicName, entry.partition()), entry.offset()));
+      return result;
     }
   }
 
-  /** {@code ./ottla offset reset}: changes nothing without {@code --execute}. */
+  /**
+   * The {@code ./ottla offset reset} command. It is a dry run unless {@code --execute} is given.
+   */
   @Command(
       name = "reset",
       description = {
-        "Sets the commits of a group that nobody uses.",
-        "Without --execute it only shows what would change."
+        "Resets the committed offsets of an inactive group.",
+        "Without --execute, only shows what would change."
       })
   static final class OffsetReset extends AdminCommand {
     @Option(
         names = {"-g", "--group"},
         paramLabel = "GROUP",
-        completionCandidates = Names.Groups.class,
+        completionCandidates = Completions.Groups.class,
         required = true,
-        description = "The group's name.")
+        description = "Group name.")
     private String group;
 
     @Option(
         names = {"-t", "--topic"},
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
+        completionCandidates = Completions.Topics.class,
         required = true,
-        description = "The topic's name.")
+        description = "Topic name.")
     private String topic;
 
     @ArgGroup(multiplicity = "1")
     private Target target;
 
-    @Option(names = "--execute", description = "Do it.")
+    @Option(names = "--execute", description = "Apply the reset.")
     private boolean execute;
 
     @Mixin private ClusterOption cluster;
 
-    /** Converts a place to the form that the server takes, in which a time is in milliseconds. */
-    static final class ToConverter implements ITypeConverter<String>, Iterable<String> {
-      private static final List<String> PLACES = List.of("earliest", "latest");
+    /** Converts {@code --to} to the server's format: a named position or epoch milliseconds. */
+    static final class PositionConverter implements ITypeConverter<String>, Iterable<String> {
+      private static final List<String> NAMED_POSITIONS = List.of("earliest", "latest");
 
       @Override
       public String convert(String text) {
-        return PLACES.contains(text) ? text : Long.toString(Time.millis(text));
+        return NAMED_POSITIONS.contains(text)
+            ? text
+            : Long.toString(TimestampConverter.parseMillis(text));
       }
 
       @Override
       public Iterator<String> iterator() {
-        return PLACES.iterator();
+        return NAMED_POSITIONS.iterator();
       }
     }
 
-    /** The target of the reset: either a place or exact offsets. */
+    /** The target of the reset: either a position or explicit offsets. */
     static final class Target {
       @Option(
           names = "--to",
           paramLabel = "PLACE",
-          converter = ToConverter.class,
-          completionCandidates = ToConverter.class,
-          description = "earliest, latest, or a time such as 2026-01-31 or 2026-01-31T12:00Z.")
-      private @Nullable String place;
+          converter = PositionConverter.class,
+          completionCandidates = PositionConverter.class,
+          description =
+              "Reset to earliest, latest, or a time such as 2026-01-31 or 2026-01-31T12:00Z.")
+      private @Nullable String position;
 
       @Option(
           names = "--to-offset",
           paramLabel = "PARTITION:OFFSET",
           converter = PartitionOffset.OffsetConverter.class,
-          description = "The next offset to read of a partition; may be repeated.")
+          description = "Offset of the next event to read in a partition; may be repeated.")
       private List<PartitionOffset> offsets = List.of();
     }
 
@@ -227,58 +232,64 @@ public final class OffsetCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      TopicDescription described = admin.describeTopic(cluster.name(), topic);
-      Map<Integer, Long> from =
-          ResetPlan.commits(() -> admin.groupOffsets(cluster.name(), group, topic));
-      ResetPlan plan = ResetPlan.of(described, group, from, wanted(described));
+      TopicDescription description = admin.describeTopic(cluster.name(), topic);
+      Map<Integer, Long> oldOffsets =
+          ResetPlan.committedOffsets(() -> admin.groupOffsets(cluster.name(), group, topic));
+      ResetPlan plan =
+          ResetPlan.of(description, group, oldOffsets, resolveTargetOffsets(description));
       if (!execute) {
         if (json()) {
-          console().line(plan.json());
+          console().printLine(plan.json());
         } else {
           plan.print(console());
         }
         console().flush(); // so that the message comes after the table
-        console().say("nothing was changed: --execute does it");
+        console().printMessage("dry run: add --execute to apply the reset");
         return ExitCode.OK;
       }
-      Map<Integer, Long> exact = new TreeMap<>();
-      plan.moves().forEach(move -> exact.put(move.partition(), move.to()));
+      Map<Integer, Long> targetOffsets = new TreeMap<>();
+      plan.changes().forEach(change -> targetOffsets.put(change.partition(), change.to()));
       CommittedOffsets committed =
-          target.place == null
-              ? admin.resetOffsets(cluster.name(), group, topic, exact)
-              : admin.resetOffsets(cluster.name(), group, topic, target.place);
+          target.position == null
+              ? admin.resetOffsets(cluster.name(), group, topic, targetOffsets)
+              : admin.resetOffsets(cluster.name(), group, topic, target.position);
       if (json()) {
-        console().line(committed.json());
+        console().printLine(committed.json());
       } else {
-        Map<Integer, Long> now = new TreeMap<>();
-        committed.offsets().forEach((partition, offset) -> now.put(partition.partition(), offset));
-        ResetPlan.of(described, group, from, now).print(console());
+        Map<Integer, Long> newOffsets = new TreeMap<>();
+        committed
+            .offsets()
+            .forEach((partition, offset) -> newOffsets.put(partition.partition(), offset));
+        ResetPlan.of(description, group, oldOffsets, newOffsets).print(console());
       }
       return ExitCode.OK;
     }
 
-    private Map<Integer, Long> wanted(TopicDescription described) {
-      Map<Integer, Long> wanted = new TreeMap<>();
-      if (target.place == null) {
-        target.offsets.forEach(one -> wanted.put(one.partition(), one.offset()));
-        return wanted;
+    private Map<Integer, Long> resolveTargetOffsets(TopicDescription description) {
+      Map<Integer, Long> targetOffsets = new TreeMap<>();
+      if (target.position == null) {
+        target.offsets.forEach(entry -> targetOffsets.put(entry.partition(), entry.offset()));
+        return targetOffsets;
       }
-      switch (target.place) {
+      switch (target.position) {
         case "earliest" ->
-            described.partitions().forEach(p -> wanted.put(p.partition(), p.startOffset()));
+            description
+                .partitions()
+                .forEach(p -> targetOffsets.put(p.partition(), p.startOffset()));
         case "latest" ->
-            described.partitions().forEach(p -> wanted.put(p.partition(), p.endOffset()));
+            description.partitions().forEach(p -> targetOffsets.put(p.partition(), p.endOffset()));
         default -> {
-          long timestampMs = Long.parseLong(target.place);
+          long timestampMs = Long.parseLong(target.position);
           try (OttlaReader reader = new OttlaReader(server())) {
-            TimeLookup times = new TimeLookup(reader, described);
-            for (PartitionDescription one : described.partitions()) {
-              wanted.put(one.partition(), times.offsetAt(one.partition(), timestampMs));
+            TimeLookup timeLookup = new TimeLookup(reader, description);
+            for (PartitionDescription partition : description.partitions()) {
+              targetOffsets.put(
+                  partition.partition(), timeLookup.offsetAt(partition.partition(), timestampMs));
             }
           }
         }
       }
-      return wanted;
+      return targetOffsets;
     }
   }
 }

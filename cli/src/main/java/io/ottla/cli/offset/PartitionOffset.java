@@ -4,13 +4,13 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * An offset of a partition, written {@code 2:17}. Immutable.
+ * A {@code PARTITION:OFFSET} argument, such as {@code 2:17}. Immutable.
  *
- * @param partition the partition's number
+ * @param partition the partition number
  * @param offset the offset of the next event to read
  */
 record PartitionOffset(int partition, long offset) {
-  /** Reads a partition and an offset from text such as {@code 2:17}. */
+  /** Parses {@code PARTITION:OFFSET}. Neither number may be negative. */
   static final class OffsetConverter implements ITypeConverter<PartitionOffset> {
     @Override
     public PartitionOffset convert(String text) {
@@ -24,7 +24,8 @@ record PartitionOffset(int partition, long offset) {
       } catch (NumberFormatException e) {
         // reported below
       }
-      throw new TypeConversionException("'" + text + "' is not PARTITION:OFFSET, as in 2:17");
+      throw new TypeConversionException(
+          "expected PARTITION:OFFSET, such as 2:17, but got '" + text + "'");
     }
   }
 }

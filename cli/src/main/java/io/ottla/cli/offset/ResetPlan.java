@@ -16,37 +16,39 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that a reset would make. Immutable.
+ * The changes that an offset reset would make. Immutable.
  *
- * @param moves the changes by partition; partitions that are not named stay as they are
+ * @param changes one entry per affected partition; other partitions are unchanged
  */
-record ResetPlan(String group, String topic, List<Move> moves) {
+record ResetPlan(String group, String topic, List<Change> changes) {
   /**
-   * The change of one partition's commit.
+   * A change to one partition's committed offset.
    *
-   * @param from the present commit; null if there is none
+   * @param from the current committed offset; null if there is none
    */
-  record Move(int partition, @Nullable Long from, long to) {}
+  record Change(int partition, @Nullable Long from, long to) {}
 
-  /** Returns the plan that moves the commits to the given offsets. */
+  /** Builds a plan from the current and the target offsets, both keyed by partition. */
   static ResetPlan of(
       TopicDescription topic, String group, Map<Integer, Long> from, Map<Integer, Long> to) {
-    List<Move> moves = new ArrayList<>();
+    List<Change> changes = new ArrayList<>();
     to.forEach(
         (partition, offset) -> {
           if (partition >= topic.partitions().size()) {
             throw CommandFailure.usage(topic.name() + " has no partition " + partition);
           }
-          moves.add(new Move(partition, from.get(partition), offset));
+          changes.add(new Change(partition, from.get(partition), offset));
         });
-    return new ResetPlan(group, topic.name(), moves);
+    return new ResetPlan(group, topic.name(), changes);
   }
 
-  /** Returns the present commits of a group by partition; empty if there is no such group. */
-  static Map<Integer, Long> commits(Supplier<GroupOffsets> asked) {
+  /**
+   * Returns a group's committed offsets by partition, or an empty map if the group does not exist.
+   */
+  static Map<Integer, Long> committedOffsets(Supplier<GroupOffsets> fetchOffsets) {
     try {
-      return asked.get().partitions().stream()
-          .filter(one -> one.committed() != null)
+      return fetchOffsets.get().partitions().stream()
+          .filter(progress -> progress.committed() != null)
           .collect(Collectors.toMap(PartitionProgress::partition, PartitionProgress::committed));
     } catch (OttlaException e) {
       if (e.code().equals("group_not_found")) {
@@ -58,26 +60,30 @@ record ResetPlan(String group, String topic, List<Move> moves) {
 
   void print(Console console) {
     Table table = new Table("TOPIC", "PARTITION", "FROM", "TO");
-    moves.forEach(move -> table.row(topic, move.partition(), move.from(), move.to()));
+    changes.forEach(change -> table.addRow(topic, change.partition(), change.from(), change.to()));
     table.print(console);
   }
 
-  /** Returns the plan as JSON, with the names that the server uses. */
+  /** Returns the plan as JSON, using the field names of the HTTP API. */
   String json() {
     String offsets =
-        moves.stream()
+        changes.stream()
             .map(
-                move ->
+                change ->
                     "{\"topic\":"
-                        + Text.quoted(topic)
+                        + Text.quoteJson(topic)
                         + ",\"partition\":"
-                        + move.partition()
+                        + change.partition()
                         + ",\"committed\":"
-                        + move.from()
+                        + change.from()
                         + ",\"offset\":"
-                        + move.to()
+                        + change.to()
                         + "}")
             .collect(Collectors.joining(","));
-    return "{\"group\":" + Text.quoted(group) + ",\"dry_run\":true,\"offsets\":[" + offsets + "]}";
+    return "{\"group\":"
+        + Text.quoteJson(group)
+        + ",\"dry_run\":true,\"offsets\":["
+        + offsets
+        + "]}";
   }
 }

@@ -1,4 +1,7 @@
-/** {@code ./ottla offset}. Commands run on the main thread. */
+/**
+ * The {@code ./ottla offset} commands, which show, commit and reset consumer group offsets. They
+ * run on the main thread.
+ */
 @NullMarked
 package io.ottla.cli.offset;
 

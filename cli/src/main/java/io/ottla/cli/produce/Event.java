@@ -5,12 +5,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An event as a piece of the input describes it. Nobody changes the arrays.
+ * An event parsed from an input line. The arrays must not be modified.
  *
- * @param key the key; null if there is none
- * @param value the value; null for a tombstone
- * @param partition the partition; null if the piece names none; the topic may have fewer partitions
- * @param timestamp the time in milliseconds since 1970; null if the piece names none
+ * @param key null if the event has no key
+ * @param value null for a tombstone
+ * @param partition null if unspecified; may exceed the topic's partition count
+ * @param timestamp epoch milliseconds; null if unspecified
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 record Event(

@@ -1,17 +1,17 @@
 package io.ottla.cli.produce;
 
 import io.ottla.cli.consume.LineEnd;
-import io.ottla.cli.produce.EventRule.BadPieceException;
+import io.ottla.cli.produce.InputParser.InvalidLineException;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.Escapes;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.LowerCase;
-import io.ottla.cli.terminal.Names;
+import io.ottla.cli.terminal.LowerCaseEnumConverter;
 import io.ottla.cli.terminal.ServerCommand;
 import io.ottla.cli.terminal.Text;
-import io.ottla.cli.terminal.Time;
+import io.ottla.cli.terminal.TimestampConverter;
 import io.ottla.client.Header;
 import io.ottla.client.OttlaException;
 import io.ottla.client.admin.OttlaAdmin;
@@ -34,123 +34,133 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla produce}: publishes each line as an event. */
+/** The {@code ./ottla produce} command: publishes each input line as an event. */
 @Command(
     name = "produce",
     description = {
       "Publishes each line of a file, or of standard input, as an event.",
-      "The line, without its line feed, is the value, byte for byte."
+      "The event's value is the exact bytes of the line, without the line terminator."
     })
 public final class ProduceCommand extends ServerCommand {
-  private static final int LINES_BETWEEN_LOOKS = 256;
-  private static final Duration QUIET = Duration.ofSeconds(3);
+  private static final int LINES_PER_PROGRESS_UPDATE = 256;
+  private static final Duration STALL_TIMEOUT = Duration.ofSeconds(3);
 
   @Parameters(
       index = "0",
       paramLabel = "TOPIC",
-      completionCandidates = Names.Topics.class,
-      description = "The topic's name.")
+      completionCandidates = Completions.Topics.class,
+      description = "Topic name.")
   private String topic;
 
   @Parameters(
       index = "1",
       arity = "0..1",
       paramLabel = "FILE",
-      description = "Where the lines are. Default, or -: standard input.")
+      description = "Input file, or - for standard input. Default: standard input.")
   private @Nullable String file;
 
   @Option(
       names = {"-k", "--key-delimiter"},
       paramLabel = "TEXT",
-      description = "What stands before the first TEXT of a line is the key, the rest the value.")
+      description = "Split each line into key and value at the first TEXT.")
   private @Nullable String keyDelimiter;
 
   @Option(
       names = "--key-pointer",
       paramLabel = "POINTER",
       description =
-          "Where the key is in a line of JSON: /id, /user/name. A text, or a number's JSON.")
+          "JSON pointer to the key in each line, such as /id or /user/name. The key must be a"
+              + " string or a number.")
   private @Nullable String keyPointer;
 
   @Option(
       names = {"-d", "--delimiter"},
       paramLabel = "TEXT",
-      description = "What ends each value instead of a line feed, such as \\0 or \\x1e.")
+      description = "Delimiter that terminates each value, such as \\0 or \\x1e. Default: LF.")
   private @Nullable String delimiter;
 
-  @Option(names = "--whole", description = "All that is read is one value.")
-  private boolean whole;
+  @Option(names = "--whole", description = "Send the entire input as one value.")
+  private boolean singleValue;
 
   @Option(
       names = "--from-json",
-      description = "Each line is an event as `consume --json` prints it, with key and headers.")
+      description =
+          "Parse each line as an event in the format of `consume --json`, including key and"
+              + " headers.")
   private boolean fromJson;
 
   @Option(
       names = "--null",
       paramLabel = "TEXT",
       description =
-          "A value that is TEXT is none: the event is a tombstone, which deletes its key.")
-  private @Nullable String none;
+          "Send values equal to TEXT as tombstones, which delete their key from a compacted"
+              + " topic.")
+  private @Nullable String nullText;
 
   @Option(
       names = {"-H", "--header"},
       paramLabel = "NAME=VALUE",
-      description = "A header of every event; may be repeated.")
+      description = "Header to add to every event; may be repeated.")
   private List<String> headers = List.of();
 
   @Option(
       names = {"-p", "--partition"},
       paramLabel = "N",
-      description = "The partition of every event. Default: by the key, or in turns.")
+      description = "Partition for all events. Default: by key, or round-robin without a key.")
   private @Nullable Integer partition;
 
   @Option(
       names = "--timestamp",
       paramLabel = "TIME",
-      converter = Time.class,
+      converter = TimestampConverter.class,
       description =
-          "The time of every event: 2026-01-31T12:00Z, or milliseconds since 1970. Default: when"
-              + " it is sent.")
+          "Timestamp for all events: 2026-01-31T12:00Z, or epoch milliseconds. Default: the send"
+              + " time.")
   private @Nullable Long timestamp;
 
   @Option(
       names = "--compression",
       paramLabel = "CODEC",
       defaultValue = "gzip",
-      converter = Codec.class,
-      completionCandidates = Codec.class,
-      description = "Of what is sent: none or gzip. Default: gzip.")
+      converter = CompressionConverter.class,
+      completionCandidates = CompressionConverter.class,
+      description = "Request compression: none or gzip. Default: gzip.")
   private ProducerConfig.Compression compression;
 
   @Option(
       names = "--no-idempotence",
-      description = "Do not number requests: what is sent again may be appended twice.")
+      description =
+          "Disable sequence numbers. An event whose response is lost then fails instead of"
+              + " being retried.")
   private boolean noIdempotence;
 
-  @Option(names = "--progress", description = "Show a bar even if no terminal would see it.")
+  @Option(
+      names = "--progress",
+      description = "Show a progress bar even if standard error is not a terminal.")
   private boolean progress;
 
   @Mixin private ClusterOption cluster;
 
-  /** {@code none} or {@code gzip}. */
-  static final class Codec extends LowerCase<ProducerConfig.Compression> {
-    Codec() {
+  /** Parses {@code none} or {@code gzip}. */
+  static final class CompressionConverter
+      extends LowerCaseEnumConverter<ProducerConfig.Compression> {
+    CompressionConverter() {
       super(ProducerConfig.Compression.class);
     }
   }
 
-  /** A command that reads from and writes to that console. */
+  /** Creates the command, bound to the given console. */
   public ProduceCommand(Console console) {
     super(console);
   }
 
   @Override
   public Integer call() throws IOException {
-    EventRule rule = rule();
-    byte[] end = whole ? new byte[0] : Escapes.bytes(delimiter == null ? "\\n" : delimiter);
-    ProducerRecord form =
-        new ProducerRecord(topic, partition, timestamp, null, null, parsedHeaders(), null);
+    InputParser parser = createParser();
+    byte[] delimiterBytes =
+        singleValue ? new byte[0] : Escapes.unescape(delimiter == null ? "\\n" : delimiter);
+    ProducerRecord template =
+        new ProducerRecord(topic, partition, timestamp, null, null, parseHeaders(), null);
     ProducerConfig config =
         ProducerConfig.builder(server())
             .cluster(cluster.name())
@@ -158,150 +168,165 @@ public final class ProduceCommand extends ServerCommand {
             .enableIdempotence(!noIdempotence)
             .clientId("ottla produce")
             .build();
-    boolean ofFile = file != null && !file.equals("-");
+    boolean fromFile = file != null && !file.equals("-");
     long startedNanos = System.nanoTime();
-    Deliveries deliveries = new Deliveries();
+    DeliveryTracker tracker = new DeliveryTracker();
     try (OttlaAdmin admin = new OttlaAdmin(server())) {
-      int partitions = checkedPartitions(admin);
-      Turns turns = new Turns(partitions, System::currentTimeMillis);
-      try (InputStream in = ofFile ? open(Path.of(file)) : console().in();
+      int partitionCount = fetchPartitionCount(admin);
+      RoundRobinPartitioner partitioner =
+          new RoundRobinPartitioner(partitionCount, System::currentTimeMillis);
+      try (InputStream in = fromFile ? open(Path.of(file)) : console().in();
           OttlaProducer producer = new OttlaProducer(config);
-          WaitNotice _ = new WaitNotice(console(), admin, deliveries, QUIET)) {
-        Pieces pieces = new Pieces(in, end);
-        Sending sending = new Sending(producer, deliveries, form, turns, partitions);
-        String badPiece = send(pieces, rule, sending, bar(ofFile));
-        return conclude(pieces, deliveries, badPiece, System.nanoTime() - startedNanos);
+          StallReporter _ = new StallReporter(console(), admin, tracker, STALL_TIMEOUT)) {
+        InputSplitter lines = new InputSplitter(in, delimiterBytes);
+        EventSender sender =
+            new EventSender(producer, tracker, template, partitioner, partitionCount);
+        String parseError = send(lines, parser, sender, createProgressBar(fromFile));
+        return reportResult(lines, tracker, parseError, System.nanoTime() - startedNanos);
       }
     }
   }
 
   /**
-   * Returns the number of the topic's partitions. Fails at once if the topic or the partition does
-   * not exist; the producer would report that only after a minute of attempts.
+   * Returns the topic's partition count. Fails fast if the topic or the requested partition does
+   * not exist, instead of leaving it to the producer to report that later.
    */
-  private int checkedPartitions(OttlaAdmin admin) {
-    int partitions = admin.describeTopic(cluster.name(), topic).partitions().size();
-    if (partition != null && (partition < 0 || partition >= partitions)) {
-      throw CommandFailure.usage(topic + " has the partitions 0 to " + (partitions - 1) + " only");
+  private int fetchPartitionCount(OttlaAdmin admin) {
+    int partitionCount = admin.describeTopic(cluster.name(), topic).partitions().size();
+    if (partition != null && (partition < 0 || partition >= partitionCount)) {
+      throw CommandFailure.usage(
+          "topic " + topic + " has only partitions 0 to " + (partitionCount - 1));
     }
-    return partitions;
+    return partitionCount;
   }
 
   /**
-   * Returns a progress bar for a file if messages go to a terminal, or for any input if {@code
-   * --progress} is given. Otherwise returns null.
+   * Returns a progress bar if {@code --progress} is set, or if the input is a file and standard
+   * error is a terminal. Otherwise returns null.
    */
-  private @Nullable Progress bar(boolean ofFile) throws IOException {
-    return progress || (ofFile && console().errIsTerminal())
-        ? new Progress(console(), ofFile ? Files.size(Path.of(file)) : -1)
+  private @Nullable ProgressBar createProgressBar(boolean fromFile) throws IOException {
+    return progress || (fromFile && console().errIsTerminal())
+        ? new ProgressBar(console(), fromFile ? Files.size(Path.of(file)) : -1)
         : null;
   }
 
   /**
-   * Sends the events up to the end or to the first failure. Returns what was wrong with a line, or
-   * null.
+   * Sends events until the end of the input or the first failure, and flushes the producer.
+   *
+   * @return the error message for an invalid line; null if there was none
    */
   private @Nullable String send(
-      Pieces pieces, EventRule rule, Sending sending, @Nullable Progress bar) throws IOException {
-    Deliveries deliveries = sending.deliveries();
-    String badPiece = null;
+      InputSplitter lines, InputParser parser, EventSender sender, @Nullable ProgressBar bar)
+      throws IOException {
+    DeliveryTracker tracker = sender.tracker();
+    String parseError = null;
     try {
-      byte[] piece = pieces.next();
-      while (piece != null && deliveries.failed() == 0) {
-        sending.send(rule.event(piece), fromJson ? LineEnd.USUAL : pieces.end());
-        if (bar != null && pieces.count() % LINES_BETWEEN_LOOKS == 0) {
-          bar.update(pieces.bytes(), deliveries.committed());
+      byte[] line = lines.next();
+      while (line != null && tracker.failed() == 0) {
+        sender.send(parser.parse(line), fromJson ? LineEnd.DEFAULT : lines.lineEnd());
+        if (bar != null && lines.lineCount() % LINES_PER_PROGRESS_UPDATE == 0) {
+          bar.update(lines.bytesConsumed(), tracker.committed());
         }
-        piece = pieces.next();
+        line = lines.next();
       }
-    } catch (BadPieceException e) {
-      badPiece = "line " + pieces.count() + " " + e.getMessage();
+    } catch (InvalidLineException e) {
+      parseError = "line " + lines.lineCount() + " " + e.getMessage();
     }
-    sending.producer().flush();
+    sender.producer().flush();
     if (bar != null) {
-      bar.end(pieces.bytes(), deliveries.committed());
+      bar.finish(lines.bytesConsumed(), tracker.committed());
     }
-    return badPiece;
+    return parseError;
   }
 
-  private int conclude(
-      Pieces pieces, Deliveries deliveries, @Nullable String badPiece, long nanos) {
-    double seconds = nanos / 1e9;
+  private int reportResult(
+      InputSplitter lines,
+      DeliveryTracker tracker,
+      @Nullable String parseError,
+      long elapsedNanos) {
+    double seconds = elapsedNanos / 1e9;
     console()
-        .say(
+        .printMessage(
             String.format(
                 Locale.ROOT,
                 "%d events committed in %.2f s (%d bytes read, %.0f events/s)",
-                deliveries.committed(),
+                tracker.committed(),
                 seconds,
-                pieces.bytes(),
-                deliveries.committed() / seconds));
+                lines.bytesConsumed(),
+                tracker.committed() / seconds));
     if (json()) {
       console()
-          .line(
+          .printLine(
               "{\"topic\":"
-                  + Text.quoted(topic)
+                  + Text.quoteJson(topic)
                   + ",\"committed\":"
-                  + (deliveries.failed() == 0)
+                  + (tracker.failed() == 0)
                   + ",\"count\":"
-                  + deliveries.committed()
+                  + tracker.committed()
                   + ",\"partitions\":"
-                  + deliveries.partitionsJson()
+                  + tracker.partitionsJson()
                   + "}");
     }
     console().flush();
-    OttlaException firstFailure = deliveries.failure();
+    OttlaException firstFailure = tracker.firstFailure();
     if (firstFailure != null) {
-      throw notCommitted(deliveries, firstFailure);
+      throw deliveryFailure(tracker, firstFailure);
     }
-    if (badPiece != null) {
-      throw CommandFailure.failed(badPiece);
+    if (parseError != null) {
+      throw CommandFailure.failed(parseError);
     }
     return ExitCode.OK;
   }
 
-  private static CommandFailure notCommitted(Deliveries deliveries, OttlaException first) {
-    boolean nothing = deliveries.committed() == 0 && !deliveries.isUnsure();
-    String what =
-        deliveries.failed()
+  private static CommandFailure deliveryFailure(
+      DeliveryTracker tracker, OttlaException firstFailure) {
+    boolean nothingAppended = tracker.committed() == 0 && !tracker.isInDoubt();
+    String message =
+        tracker.failed()
             + " events were not committed"
-            + (deliveries.isUnsure() ? ", though some may be in the log" : "");
-    return CommandFailure.of(nothing ? ExitCode.of(first) : ExitCode.NOT_COMMITTED, what, first);
+            + (tracker.isInDoubt() ? ", though some may be in the log" : "");
+    return CommandFailure.of(
+        nothingAppended ? ExitCode.of(firstFailure) : ExitCode.NOT_COMMITTED,
+        message,
+        firstFailure);
   }
 
-  private EventRule rule() {
-    long keysAndJson =
+  private InputParser createParser() {
+    long exclusiveOptions =
         Stream.of(keyDelimiter != null, keyPointer != null, fromJson)
-            .filter(given -> given)
+            .filter(isSet -> isSet)
             .count();
-    if (keysAndJson > 1) {
+    if (exclusiveOptions > 1) {
       throw CommandFailure.usage(
-          "--key-delimiter, --key-pointer and --from-json exclude each other");
+          "--key-delimiter, --key-pointer and --from-json are mutually exclusive");
     }
-    if (whole && (delimiter != null || fromJson)) {
-      throw CommandFailure.usage("--whole excludes --delimiter and --from-json");
+    if (singleValue && (delimiter != null || fromJson)) {
+      throw CommandFailure.usage("--whole cannot be used with --delimiter or --from-json");
     }
     if (delimiter != null && delimiter.isEmpty()) {
-      throw CommandFailure.usage("an empty delimiter separates nothing; see --whole");
+      throw CommandFailure.usage(
+          "--delimiter must not be empty; use --whole to send the input as one value");
     }
     if (fromJson) {
-      return new JsonEventRule();
+      return new JsonInputParser();
     }
-    EventRule rule =
+    InputParser parser =
         keyPointer != null
-            ? KeyRules.pointer(keyPointer)
-            : keyDelimiter != null ? KeyRules.delimiter(keyDelimiter) : KeyRules.none();
-    return none == null ? rule : KeyRules.withTombstones(rule, none);
+            ? InputParsers.withKeyPointer(keyPointer)
+            : keyDelimiter != null
+                ? InputParsers.withKeyDelimiter(keyDelimiter)
+                : InputParsers.withoutKey();
+    return nullText == null ? parser : InputParsers.withTombstones(parser, nullText);
   }
 
-  private List<Header> parsedHeaders() {
+  private List<Header> parseHeaders() {
     List<Header> parsed = new ArrayList<>();
     for (String header : headers) {
-      int equals = header.indexOf('=');
-      if (equals <= 0) {
-        throw CommandFailure.usage("not a header, such as name=value: " + header);
+      int separator = header.indexOf('=');
+      if (separator <= 0) {
+        throw CommandFailure.usage("invalid header: " + header + "; expected name=value");
       }
-      parsed.add(Header.of(header.substring(0, equals), header.substring(equals + 1)));
+      parsed.add(Header.of(header.substring(0, separator), header.substring(separator + 1)));
     }
     return parsed;
   }
@@ -313,7 +338,7 @@ public final class ProduceCommand extends ServerCommand {
       }
       return Files.newInputStream(path);
     } catch (NoSuchFileException e) {
-      throw CommandFailure.failed("there is no file " + path);
+      throw CommandFailure.failed("file not found: " + path);
     }
   }
 }

@@ -1,6 +1,7 @@
 /**
- * {@code ./ottla produce}, which publishes lines as events. The main thread reads and sends; the
- * producer's own threads report the results.
+ * The {@code ./ottla produce} command, which publishes input lines as events. A line is the input
+ * up to the next delimiter, by default a line feed. The main thread reads and sends; completion
+ * callbacks run on the producer's threads.
  */
 @NullMarked
 package io.ottla.cli.produce;

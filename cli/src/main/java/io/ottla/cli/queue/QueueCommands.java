@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.client.admin.QueueDescription;
@@ -22,20 +22,20 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla queue}, one class for each verb. */
+/** The subcommands of {@code ./ottla queue}. */
 public final class QueueCommands {
   private QueueCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console c) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(
-        new QueueCreate(c),
-        new QueueList(c),
-        new QueueDescribe(c),
-        new QueueAlter(c),
-        new QueueDelete(c),
-        new QueueDead(c),
-        new QueueRedrive(c));
+        new QueueCreate(console),
+        new QueueList(console),
+        new QueueDescribe(console),
+        new QueueAlter(console),
+        new QueueDelete(console),
+        new QueueDeadLetters(console),
+        new QueueRedrive(console));
   }
 
   private static Table table(List<QueueDescription> queues) {
@@ -51,36 +51,36 @@ public final class QueueCommands {
             "LEASE MS",
             "DELIVERIES",
             "TOPICS");
-    for (QueueDescription one : queues) {
-      table.row(
-          one.name(),
-          one.cluster(),
-          one.state(),
-          one.fresh(),
-          one.inFlight(),
-          one.waiting(),
-          one.dead(),
-          one.leaseMs(),
-          one.maxDeliveries(),
-          String.join(" ", one.topics()));
+    for (QueueDescription queue : queues) {
+      table.addRow(
+          queue.name(),
+          queue.cluster(),
+          queue.state(),
+          queue.fresh(),
+          queue.inFlight(),
+          queue.waiting(),
+          queue.dead(),
+          queue.leaseMs(),
+          queue.maxDeliveries(),
+          String.join(" ", queue.topics()));
     }
     return table;
   }
 
-  /** A command about one queue. */
-  abstract static class QueueVerb extends AdminCommand {
-    @Parameters(index = "0", paramLabel = "QUEUE", description = "The queue's name.")
+  /** Base class of the subcommands that operate on one queue. */
+  abstract static class QueueSubcommand extends AdminCommand {
+    @Parameters(index = "0", paramLabel = "QUEUE", description = "Queue name.")
     String name;
 
     @Mixin ClusterOption cluster;
 
-    QueueVerb(Console console) {
+    QueueSubcommand(Console console) {
       super(console);
     }
 
-    int show(QueueDescription queue) {
+    int printQueue(QueueDescription queue) {
       if (json()) {
-        console().line(queue.json());
+        console().printLine(queue.json());
       } else {
         table(List.of(queue)).print(console());
       }
@@ -92,19 +92,22 @@ public final class QueueCommands {
     @Option(
         names = "--lease-ms",
         paramLabel = "MS",
-        description = "How long a worker has an event before others may get it. At first: 30000.")
+        description =
+            "How long an event is leased to a worker before it can be redelivered. Default:"
+                + " 30000.")
     private @Nullable Integer leaseMs;
 
     @Option(
         names = "--max-deliveries",
         paramLabel = "N",
-        description = "After so many failures, an event is a dead letter. At first: 5.")
+        description =
+            "Number of failed deliveries after which an event is dead-lettered. Default: 5.")
     private @Nullable Integer maxDeliveries;
 
     @Option(
         names = "--ordered",
         negatable = true,
-        description = "One worker at a time has events of a partition, in their order.")
+        description = "Deliver each partition's events in order, to one worker at a time.")
     private @Nullable Boolean ordered;
 
     Settings settings() {
@@ -115,20 +118,22 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "create", description = "Makes a queue that works off topics.")
-  static final class QueueCreate extends QueueVerb {
+  @Command(
+      name = "create",
+      description = "Creates a queue that delivers the events of topics to workers.")
+  static final class QueueCreate extends QueueSubcommand {
     @Parameters(
         index = "1..*",
         arity = "1..*",
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topics.")
+        completionCandidates = Completions.Topics.class,
+        description = "Source topics.")
     private List<String> topics;
 
     @Option(
         names = "--from",
         paramLabel = "START",
-        description = "earliest (the default), latest, or a time.")
+        description = "Start position: earliest, latest, or a time. Default: earliest.")
     private @Nullable String from;
 
     @Mixin private QueueOptions options;
@@ -139,12 +144,12 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return show(
+      return printQueue(
           admin.createQueue(cluster.name(), name, topics, options.settings().with("from", from)));
     }
   }
 
-  @Command(name = "list", description = "Lists the queues and webhooks of a cluster, or of all.")
+  @Command(name = "list", description = "Lists the queues and webhooks of one or all clusters.")
   static final class QueueList extends AdminCommand {
     @Mixin private ClusterOption cluster;
 
@@ -156,7 +161,7 @@ public final class QueueCommands {
     protected int run(OttlaAdmin admin) {
       List<QueueDescription> queues = admin.listQueues(cluster.name());
       if (json()) {
-        console().line(document("queues", queues, QueueDescription::json));
+        console().printLine(jsonList("queues", queues, QueueDescription::json));
       } else {
         table(queues).print(console());
       }
@@ -164,23 +169,23 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "describe", description = "Shows a queue's settings and counts its events.")
-  static final class QueueDescribe extends QueueVerb {
+  @Command(name = "describe", description = "Shows a queue's settings and event counts.")
+  static final class QueueDescribe extends QueueSubcommand {
     QueueDescribe(Console console) {
       super(console);
     }
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return show(admin.describeQueue(cluster.name(), name));
+      return printQueue(admin.describeQueue(cluster.name(), name));
     }
   }
 
   @Command(name = "alter", description = "Changes, pauses or resumes a queue.")
-  static final class QueueAlter extends QueueVerb {
+  static final class QueueAlter extends QueueSubcommand {
     @Mixin private QueueOptions options;
 
-    @Option(names = "--paused", negatable = true, description = "Workers get no events.")
+    @Option(names = "--paused", negatable = true, description = "Pause delivery to workers.")
     private @Nullable Boolean paused;
 
     QueueAlter(Console console) {
@@ -189,14 +194,14 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return show(
+      return printQueue(
           admin.alterQueue(cluster.name(), name, options.settings().with("paused", paused)));
     }
   }
 
-  @Command(name = "delete", description = "Deletes a queue. Its topics stay.")
-  static final class QueueDelete extends QueueVerb {
-    @Mixin private Confirmation yes;
+  @Command(name = "delete", description = "Deletes a queue, but not its topics.")
+  static final class QueueDelete extends QueueSubcommand {
+    @Mixin private Confirmation confirmation;
 
     QueueDelete(Console console) {
       super(console);
@@ -204,15 +209,15 @@ public final class QueueCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      confirm(yes, () -> "delete the queue " + name + ", and forget which events are done?");
+      confirm(confirmation, () -> "delete queue " + name + " and its record of processed events?");
       admin.deleteQueue(cluster.name(), name);
-      return done("deleted the queue " + name);
+      return reportSuccess("deleted queue " + name);
     }
   }
 
-  @Command(name = "dead", description = "Prints the dead letters as lines of JSON.")
-  static final class QueueDead extends QueueVerb {
-    QueueDead(Console console) {
+  @Command(name = "dead", description = "Prints the dead letters as JSON, one per line.")
+  static final class QueueDeadLetters extends QueueSubcommand {
+    QueueDeadLetters(Console console) {
       super(console);
     }
 
@@ -223,7 +228,7 @@ public final class QueueCommands {
         do {
           Page page = reader.readDead(cluster.name(), name, cursor);
           for (JsonEvent event : page.events()) {
-            console().line(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
+            console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
           }
           cursor = page.cursor();
         } while (cursor != null);
@@ -232,15 +237,15 @@ public final class QueueCommands {
     }
   }
 
-  @Command(name = "redrive", description = "Gives all dead letters to the workers again.")
-  static final class QueueRedrive extends QueueVerb {
+  @Command(name = "redrive", description = "Requeues all dead letters for delivery.")
+  static final class QueueRedrive extends QueueSubcommand {
     QueueRedrive(Console console) {
       super(console);
     }
 
     @Override
     protected int run(OttlaAdmin admin) {
-      return done("dead letters that come again: " + admin.redrive(cluster.name(), name));
+      return reportSuccess("dead letters requeued: " + admin.redrive(cluster.name(), name));
     }
   }
 }

@@ -18,12 +18,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code ./ottla webhook listen}: a target to try webhooks with. */
+/** The {@code ./ottla webhook listen} command: a local endpoint for testing webhooks. */
 @Command(
     name = "listen",
     mixinStandardHelpOptions = true,
     description =
-        "Prints the bodies that a webhook sends to this machine, and checks their signatures.")
+        "Runs a local webhook endpoint that verifies signatures and prints request bodies.")
 public final class WebhookListen implements Callable<Integer> {
   private static final int MAX_BODY_BYTES = 16 << 20;
 
@@ -32,16 +32,16 @@ public final class WebhookListen implements Callable<Integer> {
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "The port on loopback. Default: 9000.")
+      description = "Loopback port to listen on. Default: 9000.")
   private int port = 9000;
 
   @Option(
       names = "--secret",
       paramLabel = "SECRET",
-      description = "The webhook's secret. Without it, nothing is checked.")
+      description = "Signing secret of the webhook. Without it, signatures are not verified.")
   private @Nullable String secret;
 
-  /** A command that writes to that console. */
+  /** Creates the command, bound to the given console. */
   public WebhookListen(Console console) {
     this.console = console;
   }
@@ -49,13 +49,14 @@ public final class WebhookListen implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try {
-      Webhook check = secret == null ? null : new Webhook(secret);
+      Webhook verifier = secret == null ? null : new Webhook(secret);
       var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
-      HttpServer server = HttpServer.create(address, 0, "/", request -> receive(request, check));
+      HttpServer server = HttpServer.create(address, 0, "/", request -> receive(request, verifier));
       server.start();
-      console.say("listening at http://127.0.0.1:" + server.getAddress().getPort());
+      console.printMessage("listening at http://127.0.0.1:" + server.getAddress().getPort());
     } catch (EmptyWebhookSecretException | IllegalArgumentException e) {
-      throw CommandFailure.usage("--secret is whsec_ and base64, and --port is up to 65535");
+      throw CommandFailure.usage(
+          "--secret must be whsec_ followed by base64, and --port must be from 0 to 65535");
     } catch (IOException e) {
       throw CommandFailure.failed("cannot listen on port " + port + ": " + e.getMessage());
     }
@@ -63,18 +64,18 @@ public final class WebhookListen implements Callable<Integer> {
     return ExitCode.OK;
   }
 
-  private void receive(HttpExchange request, @Nullable Webhook check) throws IOException {
+  private void receive(HttpExchange request, @Nullable Webhook verifier) throws IOException {
     try (request) {
       String body = new String(request.getRequestBody().readNBytes(MAX_BODY_BYTES), UTF_8);
       try {
-        if (check != null) {
-          check.verify(body, request.getRequestHeaders());
+        if (verifier != null) {
+          verifier.verify(body, request.getRequestHeaders());
         }
-        console.line(body);
+        console.printLine(body);
         console.flush();
         request.sendResponseHeaders(204, -1);
       } catch (WebhookVerificationException e) {
-        console.say("refused a request: " + e.getMessage());
+        console.printMessage("rejected a request: " + e.getMessage());
         request.sendResponseHeaders(401, -1);
       }
     }

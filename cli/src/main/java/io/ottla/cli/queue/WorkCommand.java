@@ -17,21 +17,24 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla work}: a worker whose handler is a program. */
+/**
+ * The {@code ./ottla work} command: a queue worker that runs an external program for each event.
+ */
 @Command(
     name = "work",
     customSynopsis = "./ottla work [OPTIONS] QUEUE -- COMMAND...",
     description = {
       "Runs a command for each event of a queue, with the value on standard input.",
-      "Its exit code 0 accepts the event, 65 makes it a dead letter, and any other has it come"
-          + " again.",
-      "OTTLA_TOPIC, OTTLA_PARTITION and OTTLA_OFFSET name the event."
+      "Exit code 0 acknowledges the event, 65 dead-letters it, and any other code causes"
+          + " redelivery.",
+      "The environment variables OTTLA_TOPIC, OTTLA_PARTITION and OTTLA_OFFSET identify the"
+          + " event."
     })
 public final class WorkCommand extends ServerCommand {
-  /** {@code EX_DATAERR} of {@code sysexits.h}. */
-  private static final int BAD_DATA = 65;
+  /** The exit code that dead-letters an event, taken from {@code sysexits.h}. */
+  private static final int EX_DATAERR = 65;
 
-  @Parameters(index = "0", paramLabel = "QUEUE", description = "The queue's name.")
+  @Parameters(index = "0", paramLabel = "QUEUE", description = "Queue name.")
   private String queue;
 
   @Parameters(
@@ -44,14 +47,14 @@ public final class WorkCommand extends ServerCommand {
   @Option(
       names = "--parallel",
       paramLabel = "N",
-      description = "How many commands run at a time. Default: 1.")
+      description = "Number of commands to run concurrently. Default: 1.")
   private int parallel = 1;
 
   @Mixin private ClusterOption cluster;
 
-  private volatile @Nullable IOException notStarted;
+  private volatile @Nullable IOException launchFailure;
 
-  /** A command that writes to that console. */
+  /** Creates the command, bound to the given console. */
   public WorkCommand(Console console) {
     super(console);
   }
@@ -62,20 +65,20 @@ public final class WorkCommand extends ServerCommand {
       throw CommandFailure.usage("--parallel must be from 1 to 1000");
     }
     OttlaWorker worker = OttlaWorker.of(server(), queue).cluster(cluster.name()).parallel(parallel);
-    CompletableFuture<Boolean> ended = new CompletableFuture<>();
-    Runnable finishWork =
+    CompletableFuture<Boolean> finished = new CompletableFuture<>();
+    Runnable shutdownHook =
         () -> {
           worker.close();
-          ended.join();
+          finished.join();
         };
-    Runtime.getRuntime().addShutdownHook(new Thread(finishWork));
+    Runtime.getRuntime().addShutdownHook(new Thread(shutdownHook));
     try {
       worker.run(event -> handle(worker, event));
     } finally {
-      ended.complete(true);
+      finished.complete(true);
     }
-    if (notStarted != null) {
-      throw CommandFailure.failed(notStarted.getMessage());
+    if (launchFailure != null) {
+      throw CommandFailure.failed(launchFailure.getMessage());
     }
     return ExitCode.OK;
   }
@@ -90,20 +93,23 @@ public final class WorkCommand extends ServerCommand {
     try {
       process = builder.start();
     } catch (IOException e) {
-      notStarted = e;
-      worker.close(); // a misspelled command must not use up the deliveries of all events
+      launchFailure = e;
+      // Stop, so that a misspelled command does not exhaust every event's delivery attempts.
+      worker.close();
       throw e;
     }
-    try (OutputStream in = process.getOutputStream()) {
-      in.write(event.value() == null ? new byte[0] : event.value());
+    try (OutputStream stdin = process.getOutputStream()) {
+      stdin.write(event.value() == null ? new byte[0] : event.value());
     } catch (IOException e) {
-      // A command need not read its input.
+      // The program may exit without reading its input.
     }
-    int code = process.waitFor();
-    if (code != 0) {
-      String reason = "exit code " + code;
-      console().say(event.topicPartition() + " offset " + event.offset() + ": " + reason);
-      throw code == BAD_DATA ? new OttlaWorker.RejectedEvent(reason) : new IOException(reason);
+    int exitCode = process.waitFor();
+    if (exitCode != 0) {
+      String reason = "exit code " + exitCode;
+      console().printMessage(event.topicPartition() + " offset " + event.offset() + ": " + reason);
+      throw exitCode == EX_DATAERR
+          ? new OttlaWorker.RejectedEvent(reason)
+          : new IOException(reason);
     }
   }
 }

@@ -6,9 +6,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A command that asks a server something and shows the answer. */
+/** Base class of commands that call the admin API and print the result. */
 public abstract class AdminCommand extends ServerCommand {
-  /** A command that reads from and writes to that console. */
+  /** Creates the command, bound to the given console. */
   protected AdminCommand(Console console) {
     super(console);
   }
@@ -22,34 +22,40 @@ public abstract class AdminCommand extends ServerCommand {
     }
   }
 
-  /** Runs the command and returns one of the codes of {@link ExitCode}. */
+  /** Runs the command and returns an {@link ExitCode} constant. */
   protected abstract int run(OttlaAdmin admin);
 
   /**
-   * Asks a person to confirm the command, and fails if the answer is no. Does not ask if the
-   * command was confirmed before, or if nobody can answer, as in a script.
+   * Prompts the user for confirmation, unless {@code --yes} is set or the console is not
+   * interactive.
    *
-   * @param question makes the question, only if somebody will read it; gives null if there is
-   *     nothing to ask
+   * @param promptSupplier called only if the user can be prompted; may return null to skip the
+   *     prompt
+   * @throws CommandFailure if the user declines
    */
-  protected final void confirm(Confirmation given, Supplier<@Nullable String> question) {
-    String asked = given.isGiven() || !console().isInteractive() ? null : question.get();
-    if (asked != null && !console().confirms(asked)) {
+  protected final void confirm(
+      Confirmation confirmation, Supplier<@Nullable String> promptSupplier) {
+    String prompt =
+        confirmation.isConfirmed() || !console().isInteractive() ? null : promptSupplier.get();
+    if (prompt != null && !console().confirm(prompt)) {
       throw CommandFailure.failed("nothing was changed");
     }
   }
 
-  /** Says what was done. With {@code --json}, also prints an empty object. */
-  protected final int done(String message) {
-    console().say(message);
+  /**
+   * Prints a success message, plus an empty object with {@code --json}, and returns {@link
+   * ExitCode#OK}.
+   */
+  protected final int reportSuccess(String message) {
+    console().printMessage(message);
     if (json()) {
-      console().line("{}");
+      console().printLine("{}");
     }
     return ExitCode.OK;
   }
 
-  /** Returns one JSON document: an object whose only member is an array of the given documents. */
-  public static <T> String document(String name, List<T> of, Function<T, String> json) {
-    return "{\"" + name + "\":[" + String.join(",", of.stream().map(json).toList()) + "]}";
+  /** Returns a JSON object with a single field, whose value is the array of the given items. */
+  public static <T> String jsonList(String name, List<T> items, Function<T, String> toJson) {
+    return "{\"" + name + "\":[" + String.join(",", items.stream().map(toJson).toList()) + "]}";
   }
 }

@@ -3,19 +3,19 @@ package io.ottla.cli.terminal;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
-/** The option that names the cluster of a topic or a group. */
+/** The {@code --cluster} option, which selects the cluster of a topic, group or queue. */
 public final class ClusterOption {
   @Option(
       names = "--cluster",
       paramLabel = "CLUSTER",
-      completionCandidates = Names.Clusters.class,
-      description = "The cluster; it may be left out if only one can be meant.")
+      completionCandidates = Completions.Clusters.class,
+      description = "Cluster name. Optional if unambiguous.")
   private @Nullable String cluster;
 
-  /** The constructor that picocli calls. */
+  /** Called by picocli. */
   public ClusterOption() {}
 
-  /** Returns the cluster's name; null if it was left out. */
+  /** Returns the cluster name, or null if the option was omitted. */
   public @Nullable String name() {
     return cluster;
   }

@@ -3,7 +3,7 @@ package io.ottla.cli.terminal;
 import io.ottla.client.OttlaException;
 import org.jspecify.annotations.Nullable;
 
-/** The failure of a command that did not do what was asked. Immutable. */
+/** Terminates a command with an error message and an exit code. Immutable. */
 public final class CommandFailure extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
@@ -14,31 +14,31 @@ public final class CommandFailure extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** Returns the failure of a command that makes no sense as it was given. */
+  /** Returns a failure for invalid arguments or options. */
   public static CommandFailure usage(String message) {
     return new CommandFailure(ExitCode.USAGE, message, null);
   }
 
-  /** Returns the failure of a command that failed here, not at the server. */
+  /** Returns a failure detected by the CLI itself rather than reported by the server. */
   public static CommandFailure failed(String message) {
     return new CommandFailure(ExitCode.FAILED, message, null);
   }
 
-  /** Returns the failure of a command that named something which does not exist. */
+  /** Returns a failure for a resource that does not exist. */
   public static CommandFailure notFound(String message) {
     return new CommandFailure(ExitCode.NOT_FOUND, message, null);
   }
 
   /**
-   * Returns the failure of a command that may have done a part of its work before the client
-   * library reported the cause.
+   * Wraps a client exception, for a command that may have partly succeeded. The cause's message and
+   * code are appended to the message.
    */
-  public static CommandFailure of(int exitCode, String what, OttlaException cause) {
+  public static CommandFailure of(int exitCode, String message, OttlaException cause) {
     return new CommandFailure(
-        exitCode, what + ": " + cause.getMessage() + " (" + cause.code() + ")", cause);
+        exitCode, message + ": " + cause.getMessage() + " (" + cause.code() + ")", cause);
   }
 
-  /** Returns one of the codes of {@link ExitCode}. */
+  /** Returns the {@link ExitCode} constant with which the process should exit. */
   public int exitCode() {
     return exitCode;
   }

@@ -2,17 +2,17 @@ package io.ottla.cli.terminal;
 
 import picocli.CommandLine.Option;
 
-/** The option that answers a command's question before it is asked. */
+/** The {@code --yes} option, which skips the confirmation prompt. */
 public final class Confirmation {
   @Option(
       names = {"-y", "--yes"},
-      description = "Do not ask. Without a terminal nothing is asked anyway.")
-  private boolean given;
+      description = "Skip the confirmation prompt. Implied without a terminal.")
+  private boolean confirmed;
 
-  /** The constructor that picocli calls. */
+  /** Called by picocli. */
   public Confirmation() {}
 
-  boolean isGiven() {
-    return given;
+  boolean isConfirmed() {
+    return confirmed;
   }
 }

@@ -18,8 +18,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The streams of a command: data comes from standard input and goes to standard output, and
- * messages go to standard error. One owner at a time, but any thread may print messages.
+ * A command's standard streams and environment. Data goes to standard output, which is buffered,
+ * and messages go to standard error. Not thread-safe, except that any thread may print messages.
  */
 public final class Console {
   private static final int OUT_BUFFER_BYTES = 64 * 1024;
@@ -31,15 +31,14 @@ public final class Console {
   private final boolean inIsTerminal;
   private final boolean outIsTerminal;
   private final boolean errIsTerminal;
-  private final boolean outIsOfProcess;
+  private final boolean outIsStdout;
   private boolean outHasFailed;
 
   /**
-   * A console on the given streams.
+   * Creates a console on the given streams.
    *
-   * @param err the stream for messages
-   * @param terminals the numbers of the streams that are terminals: 0 is standard input, 1 standard
-   *     output, 2 standard error
+   * @param terminals the file descriptors that are terminals, one digit each: 0 for standard input,
+   *     1 for standard output, 2 for standard error
    */
   public Console(
       InputStream in,
@@ -49,7 +48,7 @@ public final class Console {
       String terminals) {
     this.in = in;
     this.out = new BufferedOutputStream(out, OUT_BUFFER_BYTES);
-    this.outIsOfProcess = isOfProcess(out);
+    this.outIsStdout = isStdout(out);
     this.err = new PrintStream(err, true, StandardCharsets.UTF_8);
     this.environment = environment;
     this.inIsTerminal = terminals.contains("0");
@@ -57,7 +56,7 @@ public final class Console {
     this.errIsTerminal = terminals.contains("2");
   }
 
-  private static boolean isOfProcess(OutputStream out) {
+  private static boolean isStdout(OutputStream out) {
     try {
       return out instanceof FileOutputStream file && file.getFD() == FileDescriptor.out;
     } catch (IOException e) {
@@ -65,44 +64,47 @@ public final class Console {
     }
   }
 
-  /** Ends the process once nobody reads its output, even if there is nothing to write. */
-  public void endWithReader() {
-    if (outIsOfProcess) {
-      ReaderWatch.start();
+  /**
+   * Arranges for the process to exit when the reader of standard output closes the pipe, even if
+   * nothing is being written.
+   */
+  public void exitOnBrokenPipe() {
+    if (outIsStdout) {
+      BrokenPipeMonitor.start();
     }
   }
 
-  /** The standard input. */
+  /** Returns standard input. */
   public InputStream in() {
     return in;
   }
 
-  /** Returns a variable of the environment; null if it is not set, or empty. */
-  public @Nullable String variable(String name) {
+  /** Returns the value of an environment variable, or null if it is unset or empty. */
+  public @Nullable String env(String name) {
     String value = environment.get(name);
     return value == null || value.isEmpty() ? null : value;
   }
 
-  /** Returns whether data goes to a terminal. */
+  /** Returns whether standard output is a terminal. */
   public boolean outIsTerminal() {
     return outIsTerminal;
   }
 
-  /** Returns whether messages go to a terminal. */
+  /** Returns whether standard error is a terminal. */
   public boolean errIsTerminal() {
     return errIsTerminal;
   }
 
-  /** Returns whether a person can be asked, since questions can be seen and answers typed. */
+  /** Returns whether the user can see a prompt and type a reply. */
   boolean isInteractive() {
     return inIsTerminal && errIsTerminal;
   }
 
-  /** Asks a person a question and returns whether the answer is yes. */
-  boolean confirms(String question) {
-    sayInPlace(question + " [y/N] ");
-    String answer = readLine().strip().toLowerCase(Locale.ROOT);
-    return answer.equals("y") || answer.equals("yes");
+  /** Prints a yes/no prompt, and returns whether the user replied yes. */
+  boolean confirm(String prompt) {
+    printPartialMessage(prompt + " [y/N] ");
+    String reply = readLine().strip().toLowerCase(Locale.ROOT);
+    return reply.equals("y") || reply.equals("yes");
   }
 
   private String readLine() {
@@ -118,34 +120,41 @@ public final class Console {
   }
 
   /** Writes a line, in bold if the output is a terminal and {@code NO_COLOR} is not set. */
-  void heading(String text) {
-    boolean isBold = outIsTerminal && variable("NO_COLOR") == null;
+  void printHeading(String text) {
+    boolean isBold = outIsTerminal && env("NO_COLOR") == null;
     write(
         ((isBold ? "\u001B[1m" + text + "\u001B[0m" : text) + '\n')
             .getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Writes a line of data, as {@link #show} does. */
-  public void line(String text) {
-    show((text + '\n').getBytes(StandardCharsets.UTF_8));
+  /** Writes a line to standard output, escaped as by {@link #writeEscaped}. */
+  public void printLine(String text) {
+    writeEscaped((text + '\n').getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Writes data that others have made. A terminal gets its control characters as escapes. */
-  public void show(byte[] bytes) {
-    write(outIsTerminal ? Escapes.harmless(bytes) : bytes);
+  /**
+   * Writes untrusted data to standard output. Escapes control characters if the output is a
+   * terminal.
+   */
+  public void writeEscaped(byte[] bytes) {
+    write(outIsTerminal ? Escapes.sanitize(bytes) : bytes);
   }
 
-  /** Writes data as it is. */
+  /**
+   * Writes bytes to standard output without escaping.
+   *
+   * @throws OutputException if the write fails
+   */
   public void write(byte[] bytes) {
     try {
       out.write(bytes);
     } catch (IOException e) {
-      throw failed(e);
+      throw recordFailure(e);
     }
   }
 
-  /** Returns a stream of data, for bytes that come in pieces. */
-  public OutputStream stream() {
+  /** Returns a stream that writes to standard output without escaping. */
+  public OutputStream outputStream() {
     return new OutputStream() {
       @Override
       public void write(int oneByte) {
@@ -153,40 +162,43 @@ public final class Console {
       }
 
       @Override
-      public void write(byte[] bytes, int from, int count) {
-        Console.this.write(Arrays.copyOfRange(bytes, from, from + count));
+      public void write(byte[] bytes, int offset, int count) {
+        Console.this.write(Arrays.copyOfRange(bytes, offset, offset + count));
       }
     };
   }
 
-  /** Writes out all data so far. Does nothing once the output has failed. */
+  /** Flushes standard output. Does nothing after a write has failed. */
   public void flush() {
     if (!outHasFailed) {
       try {
         out.flush();
       } catch (IOException e) {
-        throw failed(e);
+        throw recordFailure(e);
       }
     }
   }
 
-  private OutputException failed(IOException e) {
+  private OutputException recordFailure(IOException e) {
     outHasFailed = true;
     return new OutputException(e);
   }
 
-  /** Returns a writer of data, which must be written out with {@link #flush}. */
+  /**
+   * Returns a writer for standard output. Flushing the writer has no effect; call {@link #flush}
+   * instead.
+   */
   public PrintWriter writer() {
     return new PrintWriter(
         new Writer() {
           @Override
-          public void write(char[] text, int from, int length) {
-            Console.this.write(new String(text, from, length).getBytes(StandardCharsets.UTF_8));
+          public void write(char[] text, int offset, int length) {
+            Console.this.write(new String(text, offset, length).getBytes(StandardCharsets.UTF_8));
           }
 
           @Override
           public void flush() {
-            // The console is flushed at the command's end, where a failure is noticed.
+            // The console is flushed when the command ends, where a failure can be reported.
           }
 
           @Override
@@ -194,23 +206,23 @@ public final class Console {
         });
   }
 
-  /** Prints a message, which is not data. */
-  public void say(String message) {
-    err.println(errIsTerminal ? Escapes.harmless(message) : message);
+  /** Prints a line to standard error. Escapes control characters on a terminal. */
+  public void printMessage(String message) {
+    err.println(errIsTerminal ? Escapes.sanitize(message) : message);
   }
 
-  /** Prints a message without a line end, so that the next message may overwrite it. */
-  public void sayInPlace(String message) {
+  /** Prints to standard error without a line terminator, for prompts and progress bars. */
+  public void printPartialMessage(String message) {
     err.print(message);
     err.flush();
   }
 
-  /** Returns a writer of messages. */
-  public PrintWriter messages() {
+  /** Returns a writer for standard error. */
+  public PrintWriter messageWriter() {
     return new PrintWriter(new OutputStreamWriter(err, StandardCharsets.UTF_8), true);
   }
 
-  /** The failure of an output that takes no more data. */
+  /** Thrown if writing to standard output fails. */
   public static final class OutputException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
@@ -219,10 +231,10 @@ public final class Console {
     }
 
     /**
-     * Returns whether the reader of the output has closed it, as {@code head} does. Java does not
-     * tell the error number; {@code ./ottla} makes sure that the message is in English.
+     * Returns whether the reader closed the pipe, as {@code head} does. Java does not expose errno,
+     * so this matches the message, which the {@code ./ottla} launcher forces to English.
      */
-    boolean isOfReader() {
+    boolean isBrokenPipe() {
       return "Broken pipe".equals(getMessage());
     }
   }

@@ -4,43 +4,43 @@ import io.ottla.client.OttlaException;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** The exit codes of commands. */
+/** The exit codes of the CLI. */
 public final class ExitCode {
-  /** Everything that was asked for is done. */
+  /** The command succeeded. */
   public static final int OK = 0;
 
-  /** The server refused, failed or is not ready, or a file could not be read. */
+  /** The server returned an error or is not ready, or a file could not be read. */
   public static final int FAILED = 1;
 
-  /** The command was not understood; nothing was sent. */
+  /** The command line is invalid; nothing was sent. */
   public static final int USAGE = 2;
 
-  /** The named thing does not exist. */
+  /** The requested resource does not exist. */
   public static final int NOT_FOUND = 3;
 
-  /** The server gave no answer. */
+  /** The server did not respond. */
   public static final int UNREACHABLE = 4;
 
-  /** Some events, or some of the positions that were read, are not committed. */
+  /** Some produced events or consumed offsets were not committed. */
   public static final int NOT_COMMITTED = 5;
 
   private static final int HTTP_NOT_FOUND = 404;
 
   private ExitCode() {}
 
-  /** Returns the meaning of each code, in order. */
+  /** Returns the help text for each exit code, in ascending order. */
   public static Map<String, String> descriptions() {
     Map<String, String> descriptions = new LinkedHashMap<>();
-    descriptions.put(" 0", "all that was asked for is done");
-    descriptions.put(" 1", "the server refused or failed; status: it is not ready");
-    descriptions.put(" 2", "the command was not understood; nothing was sent");
-    descriptions.put(" 3", "what was named is not there");
-    descriptions.put(" 4", "the server gave no answer");
-    descriptions.put(" 5", "some events, or some of what was read, are not committed");
+    descriptions.put(" 0", "success");
+    descriptions.put(" 1", "the request failed; for status, the server is not ready");
+    descriptions.put(" 2", "usage error; nothing was sent");
+    descriptions.put(" 3", "not found");
+    descriptions.put(" 4", "no response from the server");
+    descriptions.put(" 5", "some events or consumed offsets were not committed");
     return descriptions;
   }
 
-  /** Returns the exit code of a command that ended with this failure. */
+  /** Maps a client exception to an exit code. */
   public static int of(OttlaException failure) {
     if (failure.status() == HTTP_NOT_FOUND) {
       return NOT_FOUND;

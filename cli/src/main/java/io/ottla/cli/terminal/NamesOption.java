@@ -2,16 +2,19 @@ package io.ottla.cli.terminal;
 
 import picocli.CommandLine.Option;
 
-/** The option with which a list prints only names, for scripts and for completion. */
+/**
+ * The {@code --names} option, which makes list commands print only names, for scripts and shell
+ * completion.
+ */
 public final class NamesOption {
-  @Option(names = "--names", description = "Print the names only, one per line.")
-  private boolean wanted;
+  @Option(names = "--names", description = "Print only the names, one per line.")
+  private boolean namesOnly;
 
-  /** The constructor that picocli calls. */
+  /** Called by picocli. */
   public NamesOption() {}
 
   /** Returns whether the option was given. */
-  public boolean areWanted() {
-    return wanted;
+  public boolean isSet() {
+    return namesOnly;
   }
 }

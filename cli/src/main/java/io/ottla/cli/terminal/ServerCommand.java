@@ -7,7 +7,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** A command that talks to a server, with the options for the server's address and for JSON. */
+/**
+ * Base class of commands that connect to a server. Provides the connection options and {@code
+ * --json}.
+ */
 @Command(
     sortOptions = false,
     mixinStandardHelpOptions = true,
@@ -23,8 +26,8 @@ public abstract class ServerCommand implements Callable<Integer> {
       names = "--url",
       paramLabel = "URL",
       description = {
-        "Where the server is; https://NAME:PASSWORD@HOST logs in.",
-        "With several nodes: their URLs, with commas between.",
+        "Server URL. Use https://NAME:PASSWORD@HOST for Basic authentication.",
+        "Separate the URLs of multiple nodes with commas.",
         "Default: OTTLA_URL, or " + DEFAULT_URL + "."
       })
   private @Nullable String url;
@@ -33,16 +36,16 @@ public abstract class ServerCommand implements Callable<Integer> {
       names = "--cacert",
       paramLabel = "FILE",
       description = {
-        "Certificates (PEM) that may vouch for an https server, beside the usual ones.",
+        "CA certificates (PEM) to trust in addition to the default ones.",
         "Default: OTTLA_CACERT."
       })
-  private @Nullable Path certificates;
+  private @Nullable Path caCertificates;
 
   @Option(
       names = "--token",
       paramLabel = "TOKEN",
       description = {
-        "The token for a server that asks for one; others on this machine may see it here.",
+        "Access token. Other users of this machine may see it in the process list.",
         "Default: OTTLA_TOKEN."
       })
   private @Nullable String token;
@@ -51,7 +54,7 @@ public abstract class ServerCommand implements Callable<Integer> {
       names = "--cert",
       paramLabel = "FILE",
       description = {
-        "A certificate (PEM) by which you show who you are, instead of a token.",
+        "Client certificate (PEM) to authenticate with instead of a token.",
         "Default: OTTLA_CERT."
       })
   private @Nullable Path clientCertificate;
@@ -60,15 +63,15 @@ public abstract class ServerCommand implements Callable<Integer> {
       names = "--cert-key",
       paramLabel = "FILE",
       description = {
-        "The private key of that certificate (PEM), unless it is in the same file.",
+        "Private key (PEM) of the client certificate, if it is in a separate file.",
         "Default: OTTLA_CERT_KEY."
       })
   private @Nullable Path clientKey;
 
-  @Option(names = "--json", description = "Print JSON with the server's own fields.")
+  @Option(names = "--json", description = "Print JSON, with the fields of the HTTP API.")
   private boolean json;
 
-  /** A command that reads from and writes to that console. */
+  /** Creates the command, bound to the given console. */
   protected ServerCommand(Console console) {
     this.console = console;
   }
@@ -78,36 +81,38 @@ public abstract class ServerCommand implements Callable<Integer> {
     return console;
   }
 
-  /** Returns the server's address, with the credentials for it. */
+  /** Returns the server address and credentials. Options override environment variables. */
   protected final ServerAddress server() {
-    String wanted = url != null ? url : console.variable("OTTLA_URL");
-    String shown = token != null ? token : console.variable("OTTLA_TOKEN");
-    return address(wanted == null ? DEFAULT_URL : wanted)
-        .withToken(shown)
-        .withCertificates(file(certificates, "OTTLA_CACERT"))
+    String effectiveUrl = url != null ? url : console.env("OTTLA_URL");
+    String effectiveToken = token != null ? token : console.env("OTTLA_TOKEN");
+    return parseAddress(effectiveUrl == null ? DEFAULT_URL : effectiveUrl)
+        .withToken(effectiveToken)
+        .withCertificates(resolvePath(caCertificates, "OTTLA_CACERT"))
         .withClientCertificate(
-            file(clientCertificate, "OTTLA_CERT"), file(clientKey, "OTTLA_CERT_KEY"));
+            resolvePath(clientCertificate, "OTTLA_CERT"), resolvePath(clientKey, "OTTLA_CERT_KEY"));
   }
 
-  /** Returns the file of an option, or else the one that a variable names. */
-  private @Nullable Path file(@Nullable Path option, String variable) {
-    String named = console.variable(variable);
-    return option != null || named == null ? option : Path.of(named);
+  /**
+   * Returns the option's path, falling back to the environment variable; null if neither is set.
+   */
+  private @Nullable Path resolvePath(@Nullable Path option, String variable) {
+    String envValue = console.env(variable);
+    return option != null || envValue == null ? option : Path.of(envValue);
   }
 
-  private static ServerAddress address(String url) {
+  private static ServerAddress parseAddress(String url) {
     try {
       return ServerAddress.of(url);
     } catch (IllegalArgumentException e) {
       throw CommandFailure.usage(
-          "not the URL of a server, such as "
-              + DEFAULT_URL
-              + ": "
-              + url.replaceAll("//[^/@]*@", "//"));
+          "invalid server URL: "
+              + url.replaceAll("//[^/@]*@", "//")
+              + "; expected a URL such as "
+              + DEFAULT_URL);
     }
   }
 
-  /** Returns whether JSON is wanted. */
+  /** Returns whether {@code --json} is set. */
   protected final boolean json() {
     return json;
   }

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of texts in aligned columns: numbers to the right, everything else to the left. One owner at
- * a time.
+ * A text table with aligned columns. Numeric columns are right-aligned, all others left-aligned.
+ * Not thread-safe.
  */
 public final class Table {
   private static final String GAP = "  ";
@@ -14,13 +14,13 @@ public final class Table {
   private final String[] header;
   private final List<String[]> rows = new ArrayList<>();
 
-  /** A table with those columns and no rows. */
+  /** Creates an empty table with the given column headers. */
   public Table(String... header) {
     this.header = header;
   }
 
-  /** Adds a row with as many cells as there are columns; null is shown as a dash. */
-  public Table row(@Nullable Object... cells) {
+  /** Adds a row, which must have one cell per column. A null cell is printed as a dash. */
+  public Table addRow(@Nullable Object... cells) {
     String[] row = new String[header.length];
     for (int i = 0; i < row.length; i++) {
       row[i] = cells[i] == null ? "-" : cells[i].toString();
@@ -29,28 +29,28 @@ public final class Table {
     return this;
   }
 
-  /** Writes the header and the rows, without spaces after the last column. */
+  /** Prints the header and the rows, without trailing spaces. */
   public void print(Console console) {
     int[] widths = new int[header.length];
-    boolean[] numbers = new boolean[header.length];
+    boolean[] numeric = new boolean[header.length];
     for (int i = 0; i < header.length; i++) {
       widths[i] = header[i].length();
-      numbers[i] = !rows.isEmpty();
+      numeric[i] = !rows.isEmpty();
       for (String[] row : rows) {
         widths[i] = Math.max(widths[i], row[i].length());
-        numbers[i] &= isNumber(row[i]);
+        numeric[i] &= isNumber(row[i]);
       }
     }
-    console.heading(line(header, widths, numbers));
-    rows.forEach(row -> console.line(line(row, widths, numbers)));
+    console.printHeading(formatRow(header, widths, numeric));
+    rows.forEach(row -> console.printLine(formatRow(row, widths, numeric)));
   }
 
-  private static String line(String[] cells, int[] widths, boolean[] numbers) {
+  private static String formatRow(String[] cells, int[] widths, boolean[] numeric) {
     StringBuilder line = new StringBuilder();
     for (int i = 0; i < cells.length; i++) {
       String padding = " ".repeat(widths[i] - cells[i].length());
       line.append(i == 0 ? "" : GAP);
-      line.append(numbers[i] ? padding + cells[i] : cells[i] + padding);
+      line.append(numeric[i] ? padding + cells[i] : cells[i] + padding);
     }
     return line.toString().stripTrailing();
   }

@@ -2,35 +2,38 @@ package io.ottla.cli.terminal;
 
 import tools.jackson.core.io.JsonStringEncoder;
 
-/** Quantities as people read them, and texts as JSON strings. */
+/** Formats retention settings and JSON strings for output. */
 public final class Text {
   private Text() {}
 
-  /** Returns the time for which events stay: {@code 168 h}, {@code 30 min}, {@code for ever}. */
-  public static String retention(double hours) {
+  /**
+   * Formats a retention time, such as {@code 168 h} or {@code 30 min}. A negative time is {@code
+   * forever}.
+   */
+  public static String formatRetention(double hours) {
     if (hours < 0) {
-      return "for ever";
+      return "forever";
     }
     double minutes = hours * 60;
-    return hours >= 1 ? number(hours) + " h" : number(minutes) + " min";
+    return hours >= 1 ? formatNumber(hours) + " h" : formatNumber(minutes) + " min";
   }
 
   /**
-   * Returns the time for which events stay, followed by the size that bounds a partition.
+   * Formats a retention time, followed by the retention size if there is one.
    *
-   * @param bytes the size in bytes; negative if it is not bounded
+   * @param bytes the size limit per partition; negative for unlimited
    */
-  public static String retention(double hours, long bytes) {
-    return bytes < 0 ? retention(hours) : retention(hours) + ", " + bytes + " bytes";
+  public static String formatRetention(double hours, long bytes) {
+    return bytes < 0 ? formatRetention(hours) : formatRetention(hours) + ", " + bytes + " bytes";
   }
 
-  /** Returns a number as text, without a fraction that is zero. */
-  private static String number(double value) {
+  /** Formats a number, omitting a zero fraction. */
+  private static String formatNumber(double value) {
     return value == Math.rint(value) ? Long.toString((long) value) : Double.toString(value);
   }
 
-  /** Returns a text as a JSON string. */
-  public static String quoted(String text) {
+  /** Returns the text as a quoted and escaped JSON string. */
+  public static String quoteJson(String text) {
     return '"' + new String(JsonStringEncoder.getInstance().quoteAsCharArray(text)) + '"';
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The common parts of all commands: the three streams of a shell, tables, exit codes, and the
- * connection to the server. Commands run on the main thread.
+ * Infrastructure common to all commands: standard streams, tables, exit codes and connection
+ * options. Commands run on the main thread.
  */
 @NullMarked
 package io.ottla.cli.terminal;

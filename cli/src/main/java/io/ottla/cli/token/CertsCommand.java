@@ -16,7 +16,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code ./ottla certs}. */
+/** The {@code ./ottla certs} command: issues TLS certificates from a private CA. */
 @Command(
     name = "certs",
     sortOptions = false,
@@ -24,9 +24,9 @@ import picocli.CommandLine.Parameters;
     version = "ottla ${sys:ottla.version}",
     usageHelpAutoWidth = true,
     description = {
-      "Makes a certificate and its key, from an authority of your own that is made with the first.",
-      "For trying out TLS, and for your own machines: clients trust ca.pem (--cacert).",
-      "A server with --tls-client-ca ca.pem knows clients by theirs."
+      "Issues a certificate and key from a private CA, which is created on first use.",
+      "Intended for testing TLS and for your own machines. Clients must trust ca.pem (--cacert).",
+      "A server started with --tls-client-ca ca.pem authenticates clients by certificate."
     })
 public final class CertsCommand implements Callable<Integer> {
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,59}");
@@ -38,20 +38,20 @@ public final class CertsCommand implements Callable<Integer> {
       paramLabel = "NAME",
       arity = "0..1",
       defaultValue = SERVER,
-      description = "The name of the files, and of who shows the certificate. Default: server.")
+      description = "Certificate subject, also used for the file names. Default: server.")
   private String name;
 
   @Option(
       names = "--client",
-      description = "Makes it for a client, who is called NAME; no server can use it.")
+      description = "Issue a client certificate for NAME. It cannot be used by a server.")
   private boolean isForClient;
 
   @Option(
       names = "--host",
       paramLabel = "HOST",
       description = {
-        "A name or address under which the server is reached; may be repeated.",
-        "Kafka's clients are sent to the first one.",
+        "Host name or IP address of the server; may be repeated.",
+        "The first one is advertised to Kafka clients.",
         "Default: this machine's name and addresses, and localhost."
       })
   private @Nullable List<String> hosts;
@@ -60,10 +60,10 @@ public final class CertsCommand implements Callable<Integer> {
       names = "--dir",
       paramLabel = "DIR",
       defaultValue = "ottla-certs",
-      description = "Where the files lie. Default: ./ottla-certs.")
+      description = "Output directory. Default: ./ottla-certs.")
   private Path directory;
 
-  /** A command that writes to that console. */
+  /** Creates the command, bound to the given console. */
   public CertsCommand(Console console) {
     this.console = console;
   }
@@ -71,20 +71,21 @@ public final class CertsCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     if (!NAME.matcher(name).matches() || name.equals("ca") || name.endsWith("-key")) {
-      throw CommandFailure.usage("not a name for a certificate: " + name);
+      throw CommandFailure.usage("invalid certificate name: " + name);
     }
     if (isForClient && (name.equals(SERVER) || hosts != null)) {
       throw CommandFailure.usage(
-          "--client needs a NAME other than server, and no --host: ./ottla certs --client shop");
+          "--client requires a NAME other than server and cannot be used with --host; example:"
+              + " ./ottla certs --client shop");
     }
     CertificateAuthority authority = CertificateAuthority.open(new SystemDisk(), directory);
     Path certificate =
         isForClient
             ? authority.issueForClient(name)
             : authority.issue(name, hosts == null ? HostNames.ofLocalHost().all() : hosts);
-    console.line("certificate  " + certificate);
-    console.line("key          " + directory.resolve(name + "-key.pem"));
-    console.line("authority    " + authority.certificate());
+    console.printLine("certificate  " + certificate);
+    console.printLine("key          " + directory.resolve(name + "-key.pem"));
+    console.printLine("authority    " + authority.certificate());
     console.flush();
     return ExitCode.OK;
   }

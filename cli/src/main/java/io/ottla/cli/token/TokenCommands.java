@@ -18,35 +18,37 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla token}, one class for each verb. */
+/** The subcommands of {@code ./ottla token}. */
 public final class TokenCommands {
   private TokenCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(new TokenCreate(console), new TokenList(console), new TokenRevoke(console));
   }
 
   @Command(
       name = "create",
-      description = "Makes a token and prints it. It is shown this one time: keep it.")
-  static final class TokenCreate extends TokenVerb {
+      description = "Creates a token and prints it. Save it: it cannot be shown again.")
+  static final class TokenCreate extends TokenSubcommand {
     private static final Pattern LIFETIME = Pattern.compile("([0-9]{1,9})([smhd])");
 
-    @Parameters(paramLabel = "NAME", description = "Who or what uses the token.")
+    @Parameters(
+        paramLabel = "NAME",
+        description = "Name of the user or application that will use the token.")
     private String name;
 
     @Option(
         names = "--role",
         paramLabel = "ROLE",
-        description = "admin: everything; operator: everything but tokens.")
+        description = "Role: admin (full access) or operator (everything except token management).")
     private @Nullable String role;
 
     @Option(
         names = "--grant",
         paramLabel = "GRANT",
         description = {
-          "What the token may do, as ACTION:[CLUSTER/]TOPIC[@GROUP]; may be repeated.",
+          "Permission, as ACTION:[CLUSTER/]TOPIC[@GROUP]; may be repeated.",
           "Actions: produce, consume, describe. A name may end with *, such as consume:orders-*."
         })
     private List<String> grants = List.of();
@@ -54,32 +56,34 @@ public final class TokenCommands {
     @Option(
         names = "--requests-per-second",
         paramLabel = "N",
-        description = "How many requests its users may make together. Default: any number.")
+        description = "Request rate limit across all users of the token. Default: unlimited.")
     private @Nullable Long requests;
 
     @Option(
         names = "--received-bytes-per-second",
         paramLabel = "N",
-        description = "How much they may send, at least 1024. Default: any amount.")
+        description =
+            "Limit on the bytes that the server receives, at least 1024. Default: unlimited.")
     private @Nullable Long receivedBytes;
 
     @Option(
         names = "--sent-bytes-per-second",
         paramLabel = "N",
-        description = "How much they may read, at least 1024. Default: any amount.")
+        description =
+            "Limit on the bytes that the server sends, at least 1024. Default: unlimited.")
     private @Nullable Long sentBytes;
 
     @Option(
         names = "--requests-at-once",
         paramLabel = "N",
         description =
-            "How many requests they may have open, streams included. Default: any number.")
+            "Maximum number of concurrent requests, including streams. Default: unlimited.")
     private @Nullable Long requestsAtOnce;
 
     @Option(
         names = "--lifetime",
         paramLabel = "TIME",
-        description = "When it expires, such as 12h or 90d. Default: never.")
+        description = "Time until the token expires, such as 12h or 90d. Default: no expiry.")
     private @Nullable String lifetime;
 
     TokenCreate(Console console) {
@@ -87,33 +91,33 @@ public final class TokenCommands {
     }
 
     @Override
-    int run(KnownTokens tokens) throws IOException {
+    int run(TokenAdmin tokenAdmin) throws IOException {
       if (role == null && grants.isEmpty()) {
-        throw CommandFailure.usage("a token needs --role or --grant: it could do nothing");
+        throw CommandFailure.usage("a token requires --role or --grant");
       }
-      TokenDescription made =
-          tokens.create(
+      TokenDescription created =
+          tokenAdmin.create(
               new NewToken(
                   name,
                   role,
                   grants,
                   new TokenLimits(requests, receivedBytes, sentBytes, requestsAtOnce),
-                  duration()));
-      console().line(json() ? made.json() : String.valueOf(made.token()));
+                  parseLifetime()));
+      console().printLine(json() ? created.json() : String.valueOf(created.token()));
       return ExitCode.OK;
     }
 
-    private @Nullable Duration duration() {
+    private @Nullable Duration parseLifetime() {
       if (lifetime == null) {
         return null;
       }
-      Matcher parts = LIFETIME.matcher(lifetime);
-      if (!parts.matches()) {
+      Matcher matcher = LIFETIME.matcher(lifetime);
+      if (!matcher.matches()) {
         throw CommandFailure.usage(
-            "--lifetime is a number with s, m, h or d, such as 90d, not " + lifetime);
+            "--lifetime must be a number followed by s, m, h or d, such as 90d, not " + lifetime);
       }
-      long count = Long.parseLong(parts.group(1));
-      return switch (parts.group(2)) {
+      long count = Long.parseLong(matcher.group(1));
+      return switch (matcher.group(2)) {
         case "s" -> Duration.ofSeconds(count);
         case "m" -> Duration.ofMinutes(count);
         case "h" -> Duration.ofHours(count);
@@ -122,23 +126,23 @@ public final class TokenCommands {
     }
   }
 
-  @Command(name = "list", description = "Lists the tokens and what they may do, without secrets.")
-  static final class TokenList extends TokenVerb {
+  @Command(name = "list", description = "Lists the tokens and their permissions, without secrets.")
+  static final class TokenList extends TokenSubcommand {
     TokenList(Console console) {
       super(console);
     }
 
     @Override
-    int run(KnownTokens tokens) throws IOException {
-      List<TokenDescription> all = tokens.list();
+    int run(TokenAdmin tokenAdmin) throws IOException {
+      List<TokenDescription> descriptions = tokenAdmin.list();
       if (json()) {
-        console().line(AdminCommand.document("tokens", all, TokenDescription::json));
+        console().printLine(AdminCommand.jsonList("tokens", descriptions, TokenDescription::json));
         return ExitCode.OK;
       }
       Table table = new Table("NAME", "ID", "ROLE", "GRANTS", "CREATED", "EXPIRES");
-      for (TokenDescription token : all) {
+      for (TokenDescription token : descriptions) {
         String grants = token.grants().isEmpty() ? null : String.join(" ", token.grants());
-        table.row(
+        table.addRow(
             token.name(), token.id(), token.role(), grants, token.createdAt(), token.expiresAt());
       }
       table.print(console());
@@ -148,9 +152,9 @@ public final class TokenCommands {
 
   @Command(
       name = "revoke",
-      description = "Revokes a token. Its connections end within a second, streams included.")
-  static final class TokenRevoke extends TokenVerb {
-    @Parameters(paramLabel = "NAME", description = "The token's name or id.")
+      description = "Revokes a token. Its connections and streams are closed within a second.")
+  static final class TokenRevoke extends TokenSubcommand {
+    @Parameters(paramLabel = "NAME", description = "Token name or id.")
     private String name;
 
     TokenRevoke(Console console) {
@@ -158,11 +162,11 @@ public final class TokenCommands {
     }
 
     @Override
-    int run(KnownTokens tokens) throws IOException {
-      tokens.revoke(name);
-      console().say("revoked the token " + name);
+    int run(TokenAdmin tokenAdmin) throws IOException {
+      tokenAdmin.revoke(name);
+      console().printMessage("revoked token " + name);
       if (json()) {
-        console().line("{}");
+        console().printLine("{}");
       }
       return ExitCode.OK;
     }

@@ -1,4 +1,7 @@
-/** The commands on tokens: at a running server, or in a file of tokens. */
+/**
+ * The commands that issue certificates and manage access tokens, either on a running server or
+ * directly in a token file.
+ */
 @NullMarked
 package io.ottla.cli.token;
 

@@ -3,10 +3,10 @@ package io.ottla.cli.topic;
 import io.ottla.cli.terminal.AdminCommand;
 import io.ottla.cli.terminal.ClusterOption;
 import io.ottla.cli.terminal.CommandFailure;
+import io.ottla.cli.terminal.Completions;
 import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
-import io.ottla.cli.terminal.Names;
 import io.ottla.cli.terminal.NamesOption;
 import io.ottla.cli.terminal.Table;
 import io.ottla.client.admin.OttlaAdmin;
@@ -20,12 +20,12 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** The commands of {@code ./ottla topic}, one class for each verb. */
+/** The subcommands of {@code ./ottla topic}. */
 public final class TopicCommands {
   private TopicCommands() {}
 
-  /** Returns the commands, which read from and write to that console. */
-  public static List<Object> on(Console console) {
+  /** Creates the subcommands, bound to the given console. */
+  public static List<Object> subcommands(Console console) {
     return List.of(
         new TopicCreate(console),
         new TopicList(console),
@@ -35,64 +35,64 @@ public final class TopicCommands {
         new TopicDeleteEvents(console));
   }
 
-  @Command(name = "create", description = "Makes a topic and waits until it can be written.")
+  @Command(name = "create", description = "Creates a topic and waits until it is writable.")
   static final class TopicCreate extends AdminCommand {
-    @Parameters(paramLabel = "TOPIC", description = "The topic's name.")
+    @Parameters(paramLabel = "TOPIC", description = "Topic name.")
     private String name;
 
     @Option(
         names = "--partitions",
         paramLabel = "N",
-        description = "1 to 1000. Default: the cluster's.")
+        description = "Number of partitions, 1 to 1000. Default: the cluster's setting.")
     private @Nullable Integer partitions;
 
     @Option(
         names = "--retention-hours",
         paramLabel = "HOURS",
-        description = "How long events stay; -1: for ever. Default: the cluster's.")
+        description = "Retention time; -1 for unlimited. Default: the cluster's setting.")
     private @Nullable Double retentionHours;
 
     @Option(
         names = "--retention-bytes",
         paramLabel = "BYTES",
-        description = "How much of a partition stays; -1: all. Default: -1.")
+        description = "Retention size per partition; -1 for unlimited. Default: -1.")
     private @Nullable Long retentionBytes;
 
     @Option(
         names = "--segment-bytes",
         paramLabel = "BYTES",
-        description = "How large a partition's files get. Default: 128 MiB.")
+        description = "Size at which a log segment is rolled. Default: 128 MiB.")
     private @Nullable Long segmentBytes;
 
     @Option(
         names = "--compression",
         paramLabel = "CODEC",
-        completionCandidates = Names.Codecs.class,
-        description = "none, gzip, snappy, lz4 or zstd. Default: gzip.")
+        completionCandidates = Completions.Codecs.class,
+        description = "Compression codec: none, gzip, snappy, lz4 or zstd. Default: gzip.")
     private @Nullable String compression;
 
     @Option(
         names = "--cleanup-policy",
         paramLabel = "POLICY",
-        completionCandidates = Names.CleanupPolicies.class,
+        completionCandidates = Completions.CleanupPolicies.class,
         description =
-            "delete; compact: the last value of each key stays; or compact,delete. Default:"
-                + " delete.")
+            "Cleanup policy: delete, compact (keep the latest value of each key) or"
+                + " compact,delete. Default: delete.")
     private @Nullable String cleanupPolicy;
 
     @Option(
         names = "--max-record-bytes",
         paramLabel = "BYTES",
-        description = "At most 3 MiB. Default: 1 MiB.")
+        description = "Maximum event size, up to 3 MiB. Default: 1 MiB.")
     private @Nullable Integer maxRecordBytes;
 
     @Option(
         names = "--timestamp-type",
         paramLabel = "TYPE",
-        completionCandidates = Names.TimestampTypes.class,
+        completionCandidates = Completions.TimestampTypes.class,
         description =
-            "create_time: events keep their own time; log_append_time: they get the server's."
-                + " Default: create_time.")
+            "Timestamp type: create_time (set by the producer) or log_append_time (set by the"
+                + " server). Default: create_time.")
     private @Nullable String timestampType;
 
     @Mixin private ClusterOption cluster;
@@ -117,17 +117,17 @@ public final class TopicCommands {
                   .with("max_record_bytes", maxRecordBytes)
                   .with("timestamp_type", timestampType));
       if (json()) {
-        console().line(topic.json());
+        console().printLine(topic.json());
       } else {
-        TopicTables.list(console(), List.of(topic));
+        TopicTables.printList(console(), List.of(topic));
       }
       return ExitCode.OK;
     }
   }
 
-  @Command(name = "list", description = "Lists the topics of a cluster, or of all.")
+  @Command(name = "list", description = "Lists the topics of one or all clusters.")
   static final class TopicList extends AdminCommand {
-    @Option(names = "--internal", description = "List the server's own topics too.")
+    @Option(names = "--internal", description = "Include internal topics.")
     private boolean internal;
 
     @Mixin private NamesOption names;
@@ -145,11 +145,11 @@ public final class TopicCommands {
               .filter(topic -> internal || !topic.internal())
               .toList();
       if (json()) {
-        console().line(document("topics", topics, TopicDescription::json));
-      } else if (names.areWanted()) {
-        topics.forEach(topic -> console().line(topic.name()));
+        console().printLine(jsonList("topics", topics, TopicDescription::json));
+      } else if (names.isSet()) {
+        topics.forEach(topic -> console().printLine(topic.name()));
       } else {
-        TopicTables.list(console(), topics);
+        TopicTables.printList(console(), topics);
       }
       return ExitCode.OK;
     }
@@ -159,8 +159,8 @@ public final class TopicCommands {
   static final class TopicDescribe extends AdminCommand {
     @Parameters(
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topic's name.")
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
     private String name;
 
     @Mixin private ClusterOption cluster;
@@ -173,68 +173,73 @@ public final class TopicCommands {
     protected int run(OttlaAdmin admin) {
       TopicDescription topic = admin.describeTopic(cluster.name(), name);
       if (json()) {
-        console().line(topic.json());
+        console().printLine(topic.json());
       } else {
-        TopicTables.describe(console(), topic);
+        TopicTables.printDetails(console(), topic);
       }
       return ExitCode.OK;
     }
   }
 
-  @Command(name = "alter", description = "Changes a topic; what is not named stays as it is.")
+  @Command(
+      name = "alter",
+      description = "Changes a topic's settings. Omitted settings keep their values.")
   static final class TopicAlter extends AdminCommand {
     @Parameters(
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topic's name.")
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
     private String name;
 
-    @Option(names = "--partitions", paramLabel = "N", description = "More than there are.")
+    @Option(
+        names = "--partitions",
+        paramLabel = "N",
+        description = "New number of partitions. It can only be increased.")
     private @Nullable Integer partitions;
 
     @Option(
         names = "--retention-hours",
         paramLabel = "HOURS",
-        description = "How long events stay; -1: for ever.")
+        description = "Retention time; -1 for unlimited.")
     private @Nullable Double retentionHours;
 
     @Option(
         names = "--retention-bytes",
         paramLabel = "BYTES",
-        description = "How much of a partition stays; -1: all.")
+        description = "Retention size per partition; -1 for unlimited.")
     private @Nullable Long retentionBytes;
 
     @Option(
         names = "--segment-bytes",
         paramLabel = "BYTES",
-        description = "How large a segment file grows before the next one.")
+        description = "Size at which a log segment is rolled.")
     private @Nullable Long segmentBytes;
 
     @Option(
         names = "--compression",
         paramLabel = "CODEC",
-        completionCandidates = Names.Codecs.class,
-        description = "none, gzip, snappy, lz4 or zstd, of what comes from now on.")
+        completionCandidates = Completions.Codecs.class,
+        description = "Compression codec for new events: none, gzip, snappy, lz4 or zstd.")
     private @Nullable String compression;
 
     @Option(
         names = "--cleanup-policy",
         paramLabel = "POLICY",
-        completionCandidates = Names.CleanupPolicies.class,
-        description = "delete, compact or compact,delete.")
+        completionCandidates = Completions.CleanupPolicies.class,
+        description = "Cleanup policy: delete, compact or compact,delete.")
     private @Nullable String cleanupPolicy;
 
     @Option(
         names = "--max-record-bytes",
         paramLabel = "BYTES",
-        description = "The largest event from now on.")
+        description = "Maximum size of new events.")
     private @Nullable Integer maxRecordBytes;
 
     @Option(
         names = "--timestamp-type",
         paramLabel = "TYPE",
-        completionCandidates = Names.TimestampTypes.class,
-        description = "create_time or log_append_time, of what comes from now on.")
+        completionCandidates = Completions.TimestampTypes.class,
+        description = "Timestamp type for new events: create_time or log_append_time.")
     private @Nullable String timestampType;
 
     @Mixin private ClusterOption cluster;
@@ -256,13 +261,13 @@ public final class TopicCommands {
               .with("max_record_bytes", maxRecordBytes)
               .with("timestamp_type", timestampType);
       if (changes.isEmpty()) {
-        throw CommandFailure.usage("say what is to change about " + name);
+        throw CommandFailure.usage("specify at least one setting to change for topic " + name);
       }
       TopicDescription topic = admin.alterTopic(cluster.name(), name, changes);
       if (json()) {
-        console().line(topic.json());
+        console().printLine(topic.json());
       } else {
-        TopicTables.list(console(), List.of(topic));
+        TopicTables.printList(console(), List.of(topic));
       }
       return ExitCode.OK;
     }
@@ -272,13 +277,13 @@ public final class TopicCommands {
   static final class TopicDelete extends AdminCommand {
     @Parameters(
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topic's name.")
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
     private String name;
 
     @Mixin private ClusterOption cluster;
 
-    @Mixin private Confirmation yes;
+    @Mixin private Confirmation confirmation;
 
     TopicDelete(Console console) {
       super(console);
@@ -286,34 +291,37 @@ public final class TopicCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      confirm(yes, () -> "delete the topic " + name + " and all its events?");
+      confirm(confirmation, () -> "delete topic " + name + " and all its events?");
       admin.deleteTopic(cluster.name(), name);
-      return done("deleted the topic " + name);
+      return reportSuccess("deleted topic " + name);
     }
   }
 
   @Command(
       name = "delete-events",
-      description = "Deletes the present events of a topic, or the oldest ones of a partition.")
+      description = "Deletes all existing events of a topic, or the oldest events of a partition.")
   static final class TopicDeleteEvents extends AdminCommand {
     @Parameters(
         paramLabel = "TOPIC",
-        completionCandidates = Names.Topics.class,
-        description = "The topic's name.")
+        completionCandidates = Completions.Topics.class,
+        description = "Topic name.")
     private String name;
 
-    @Option(names = "--partition", paramLabel = "N", description = "Only this partition's events.")
+    @Option(
+        names = "--partition",
+        paramLabel = "N",
+        description = "Delete from this partition only.")
     private @Nullable Integer partition;
 
     @Option(
         names = "--before",
         paramLabel = "OFFSET",
-        description = "The first offset of the partition that stays.")
-    private @Nullable Long before;
+        description = "Delete only events before this offset. Requires --partition.")
+    private @Nullable Long beforeOffset;
 
     @Mixin private ClusterOption cluster;
 
-    @Mixin private Confirmation yes;
+    @Mixin private Confirmation confirmation;
 
     TopicDeleteEvents(Console console) {
       super(console);
@@ -321,26 +329,29 @@ public final class TopicCommands {
 
     @Override
     protected int run(OttlaAdmin admin) {
-      if (before != null && partition == null) {
-        throw CommandFailure.usage("--before needs --partition: each has its own offsets");
+      if (beforeOffset != null && partition == null) {
+        throw CommandFailure.usage(
+            "--before requires --partition, because offsets are per partition");
       }
-      confirm(yes, () -> "delete " + whatGoes() + " for ever?");
-      RemainingEvents left = admin.deleteEvents(cluster.name(), name, partition, before);
+      confirm(confirmation, () -> "permanently delete " + describeDeletion() + "?");
+      RemainingEvents remaining = admin.deleteEvents(cluster.name(), name, partition, beforeOffset);
       if (json()) {
-        console().line(left.json());
+        console().printLine(remaining.json());
       } else {
         Table table = new Table("PARTITION", "START", "END");
-        left.partitions().forEach(p -> table.row(p.partition(), p.startOffset(), p.endOffset()));
+        remaining
+            .partitions()
+            .forEach(p -> table.addRow(p.partition(), p.startOffset(), p.endOffset()));
         table.print(console());
       }
       return ExitCode.OK;
     }
 
-    private String whatGoes() {
-      String where = partition == null ? name : "partition " + partition + " of " + name;
-      return (before == null ? "all events" : "the events before offset " + before)
+    private String describeDeletion() {
+      String scope = partition == null ? name : "partition " + partition + " of " + name;
+      return (beforeOffset == null ? "all events" : "the events before offset " + beforeOffset)
           + " of "
-          + where;
+          + scope;
     }
   }
 }

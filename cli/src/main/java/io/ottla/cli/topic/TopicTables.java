@@ -9,37 +9,38 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Topics as tables. */
+/** Prints topics as tables. */
 final class TopicTables {
   private TopicTables() {}
 
-  static void list(Console console, List<TopicDescription> topics) {
+  static void printList(Console console, List<TopicDescription> topics) {
     Table table =
         new Table(
             "TOPIC", "CLUSTER", "PARTITIONS", "EVENTS", "RETENTION", "CLEANUP", "COMPRESSION");
     for (TopicDescription topic : topics) {
-      table.row(
+      table.addRow(
           topic.name(),
           topic.cluster(),
           topic.partitions().size(),
           topic.partitions().stream().mapToLong(p -> p.endOffset() - p.startOffset()).sum(),
-          Text.retention(topic.retentionHours(), topic.retentionBytes()),
+          Text.formatRetention(topic.retentionHours(), topic.retentionBytes()),
           topic.cleanupPolicy(),
           topic.compression());
     }
     table.print(console);
   }
 
-  static void describe(Console console, TopicDescription topic) {
-    list(console, List.of(topic));
-    console.line("");
+  static void printDetails(Console console, TopicDescription topic) {
+    printList(console, List.of(topic));
+    console.printLine("");
     new Table("SEGMENT BYTES", "MAX RECORD BYTES", "TIMESTAMPS", "CREATED")
-        .row(topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
+        .addRow(
+            topic.segmentBytes(), topic.maxRecordBytes(), topic.timestampType(), topic.createdAt())
         .print(console);
-    console.line("");
+    console.printLine("");
     Table table = new Table("PARTITION", "LEADER", "REPLICAS", "START", "END", "BYTES");
     for (PartitionDescription partition : topic.partitions()) {
-      table.row(
+      table.addRow(
           partition.partition(),
           partition.leader(),
           partition.replicas().stream().map(String::valueOf).collect(Collectors.joining(",")),
@@ -50,7 +51,9 @@ final class TopicTables {
     table.print(console);
   }
 
-  /** Returns the size of the largest replica in bytes; null if there are no details. */
+  /**
+   * Returns the size of the largest replica in bytes, or null if replica details are unavailable.
+   */
   private static @Nullable Long sizeBytes(PartitionDescription partition) {
     return partition.replicaDetails().stream()
         .map(PartitionDescription.Replica::sizeBytes)

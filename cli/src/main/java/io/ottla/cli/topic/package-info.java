@@ -1,4 +1,4 @@
-/** {@code ./ottla topic}. Commands run on the main thread. */
+/** The {@code ./ottla topic} commands, which manage topics. They run on the main thread. */
 @NullMarked
 package io.ottla.cli.topic;
 

@@ -15,8 +15,8 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
 /**
- * Runs the usual commands against a server that always gives the same answers. Java notes the
- * classes that these commands need and keeps them ready. The output is discarded.
+ * Runs common commands against a stub server, so that the JVM can record the classes they load in
+ * its startup cache. The output is discarded.
  */
 public final class StartUpTraining {
   private static final String PARTITION =
@@ -77,16 +77,17 @@ public final class StartUpTraining {
   public static void main(String[] arguments) throws IOException {
     HttpServer server =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/", StartUpTraining::answer);
-    try (ExecutorService threads = Executors.newCachedThreadPool()) {
-      server.setExecutor(threads);
+    server.createContext("/", StartUpTraining::respond);
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
+      server.setExecutor(executor);
       server.start();
       String url = "http://127.0.0.1:" + server.getAddress().getPort();
       for (String[] command : COMMANDS) {
         Main.run(console(url), command);
       }
     } finally {
-      // Its thread would keep a failed training alive, and the launcher waits for it.
+      // Otherwise the server thread would keep the JVM alive after a failure, and block the
+      // launcher.
       server.stop(0);
     }
   }
@@ -100,7 +101,7 @@ public final class StartUpTraining {
         "");
   }
 
-  private static void answer(HttpExchange exchange) throws IOException {
+  private static void respond(HttpExchange exchange) throws IOException {
     try (exchange) {
       String path = exchange.getRequestURI().getPath();
       String body =

@@ -1,4 +1,7 @@
-/** A run of the commands for Java's start-up cache, which only {@code ./ottla} starts. */
+/**
+ * The training run that builds the CLI's JVM startup cache. Only the {@code ./ottla} launcher
+ * starts it.
+ */
 @NullMarked
 package io.ottla.cli.training;
 

@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Runs the commands of the README and then of each guide, in the order of the manual's index, in
- * one shell against one server. {@link ShownCommand} defines which blocks are run. Requires {@code
- * curl}, {@code jq} and {@code sqlite3}.
+ * one shell against one server. {@link DocumentedCommand} defines which blocks are run. Requires
+ * {@code curl}, {@code jq} and {@code sqlite3}.
  *
  * <p>The shell uses the C locale, the server an Arabic locale, and both a non-UTC time zone, to
  * detect output that depends on these settings.
@@ -24,11 +24,11 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("slow")
 class DocumentsIT {
   private static final Path ROOT = Manual.ROOT;
-  private static final String USUAL_PORT = "8080";
-  private static final List<String> ELSEWHERE =
+  private static final String DEFAULT_PORT = "8080";
+  private static final List<String> LOCALE_JVM_OPTIONS =
       List.of("-Duser.language=ar", "-Duser.country=EG", "-Duser.timezone=Asia/Kolkata");
 
-  /** What the commands use of the checkout, in which a person would type them. */
+  /** Repository paths that the documented commands use, symlinked into the working directory. */
   private static final List<String> LINKS = List.of("ottla", "examples");
 
   @TempDir private Path directory;
@@ -39,20 +39,20 @@ class DocumentsIT {
     documents.add("cli/src/test/resources/requests.md");
     documents.add("cli/src/test/resources/session.md");
 
-    follow(documents);
+    verifyDocuments(documents);
   }
 
-  private void follow(List<String> documents) throws IOException, InterruptedException {
-    List<ShownCommand> commands = new ArrayList<>();
+  private void verifyDocuments(List<String> documents) throws IOException, InterruptedException {
+    List<DocumentedCommand> commands = new ArrayList<>();
     for (String document : documents) {
-      commands.addAll(ShownCommand.in(ROOT.resolve(document)));
+      commands.addAll(DocumentedCommand.parse(ROOT.resolve(document)));
     }
     for (String name : LINKS) {
       Files.createSymbolicLink(directory.resolve(name), ROOT.resolve(name).normalize());
     }
-    // As on a terminal: there curl shows no progress.
+    // Suppress curl's progress meter, which is also hidden on a terminal.
     Files.writeString(directory.resolve(".curlrc"), "silent\nshow-error\n");
-    ServerProcess server = start();
+    ServerProcess server = startServer();
     Map<String, String> environment =
         Map.of(
             "LC_ALL",
@@ -65,8 +65,8 @@ class DocumentsIT {
             server.url().toString());
     try (ShellSession shell = new ShellSession(directory, environment)) {
       String port = Integer.toString(server.url().getPort());
-      for (ShownCommand command : commands) {
-        shell.follow(command, command.command().replace(USUAL_PORT, port));
+      for (DocumentedCommand command : commands) {
+        shell.runAndVerify(command, command.command().replace(DEFAULT_PORT, port));
       }
     } finally {
       server.kill();
@@ -76,10 +76,10 @@ class DocumentsIT {
     }
   }
 
-  private ServerProcess start() throws IOException, InterruptedException {
+  private ServerProcess startServer() throws IOException, InterruptedException {
     PackagedServer packaged = PackagedServer.find(ROOT);
     List<String> options = new ArrayList<>(packaged.jvmOptions());
-    options.addAll(ELSEWHERE);
+    options.addAll(LOCALE_JVM_OPTIONS);
     ServerProcess server =
         ServerProcess.start(
             new ServerProcess.Command(

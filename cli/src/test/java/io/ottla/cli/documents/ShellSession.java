@@ -10,57 +10,66 @@ import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
-/** One shell in which commands are typed one after the other. One owner at a time. */
+/**
+ * A bash process that runs commands sequentially and keeps its state between them. Not thread-safe.
+ */
 public final class ShellSession implements AutoCloseable {
-  private static final String MARK = "=== ended with ";
+  private static final String EXIT_CODE_MARKER = "=== ended with ";
 
   private final Path directory;
   private final Map<String, String> environment;
   private final Process shell;
-  private final BufferedReader out;
-  private final Writer in;
+  private final BufferedReader stdout;
+  private final Writer stdin;
 
   public ShellSession(Path directory, Map<String, String> environment) throws IOException {
     this.directory = directory;
     this.environment = environment;
     this.shell = start("bash", "--norc");
-    this.out = shell.inputReader(StandardCharsets.UTF_8);
-    this.in = shell.outputWriter(StandardCharsets.UTF_8);
+    this.stdout = shell.inputReader(StandardCharsets.UTF_8);
+    this.stdin = shell.outputWriter(StandardCharsets.UTF_8);
   }
 
-  /** How a command ended, and what it wrote to both outputs. */
-  public record Ended(int exitCode, String printed) {}
+  /** The exit code of a command and its combined stdout and stderr. */
+  public record Result(int exitCode, String output) {}
 
   private Process start(String... command) throws IOException {
     ProcessBuilder builder =
         new ProcessBuilder(command).directory(directory.toFile()).redirectErrorStream(true);
     builder.environment().putAll(environment);
-    // A link to the program in this directory stands for an installed ottla.
-    builder.environment().merge("PATH", directory.toString(), (path, own) -> own + ":" + path);
+    // The symlink to the launcher in this directory simulates an installed ottla.
+    builder
+        .environment()
+        .merge("PATH", directory.toString(), (path, linkDirectory) -> linkDirectory + ":" + path);
     return builder.start();
   }
 
-  /** Runs a command to its end; nothing is on its standard input. */
-  public Ended run(String command) throws IOException {
-    in.write("{ " + command + "\n} </dev/null\nprintf '\\n" + MARK + "%s\\n' $?\n");
-    in.flush();
-    StringBuilder printed = new StringBuilder();
-    for (String line = out.readLine(); line != null; line = out.readLine()) {
-      if (line.startsWith(MARK)) {
-        return new Ended(Integer.parseInt(line.substring(MARK.length())), printed.toString());
+  /** Runs a command to completion with an empty stdin. */
+  public Result run(String command) throws IOException {
+    stdin.write("{ " + command + "\n} </dev/null\nprintf '\\n" + EXIT_CODE_MARKER + "%s\\n' $?\n");
+    stdin.flush();
+    StringBuilder output = new StringBuilder();
+    for (String line = stdout.readLine(); line != null; line = stdout.readLine()) {
+      if (line.startsWith(EXIT_CODE_MARKER)) {
+        return new Result(
+            Integer.parseInt(line.substring(EXIT_CODE_MARKER.length())), output.toString());
       }
-      printed.append(line).append('\n');
+      output.append(line).append('\n');
     }
-    throw new IOException("the shell has ended at: " + command + "\n" + printed);
+    throw new IOException("shell exited while running: " + command + "\n" + output);
   }
 
-  /** Runs a command that does not end by itself until it has printed so many lines. */
-  public String watch(String command, int lines) throws IOException, InterruptedException {
+  /**
+   * Runs a non-terminating command in a separate shell, reads the given number of lines, and then
+   * stops it.
+   */
+  public String readFirstLines(String command, int lineCount)
+      throws IOException, InterruptedException {
     Process process = start("bash", "-c", "exec " + command);
-    StringBuilder printed = new StringBuilder();
+    StringBuilder output = new StringBuilder();
     try (BufferedReader reader = process.inputReader(StandardCharsets.UTF_8)) {
-      for (int i = 0; i < lines; i++) {
-        printed.append(reader.readLine()).append('\n');
+      for (int i = 0; i < lineCount; i++) {
+        output.append(reader.readLine()).append('\n');
       }
     } finally {
       process.destroy();
@@ -68,35 +77,38 @@ public final class ShellSession implements AutoCloseable {
         process.destroyForcibly();
       }
     }
-    return printed.toString();
+    return output.toString();
   }
 
   /**
-   * Runs a command that a document shows, and checks that it works and prints what is shown.
+   * Runs a documented command and asserts that it prints the documented output or, if there is
+   * none, that it succeeds.
    *
-   * @param command the command as it is typed here, for example with the port of this server
+   * @param command the command line adapted to the test, for example with the port of the test
+   *     server
    */
-  public void follow(ShownCommand shown, String command) throws IOException, InterruptedException {
-    String what = shown.where() + ": " + shown.command();
-    if (shown.isEndless()) {
-      String printed = watch(command, Math.max(1, shown.printed().size()));
-      if (!shown.printed().isEmpty()) {
-        assertThat(printed).as(what).matches(shown.pattern());
+  public void runAndVerify(DocumentedCommand documented, String command)
+      throws IOException, InterruptedException {
+    String description = documented.location() + ": " + documented.command();
+    if (documented.isStreaming()) {
+      String output = readFirstLines(command, Math.max(1, documented.expectedOutput().size()));
+      if (!documented.expectedOutput().isEmpty()) {
+        assertThat(output).as(description).matches(documented.outputPattern());
       }
       return;
     }
-    Ended ended = run(command);
-    if (shown.printed().isEmpty()) {
-      assertThat(ended.exitCode()).as(what + "\n" + ended.printed()).isZero();
-      assertThat(ended.printed()).as(what).doesNotContain("\"code\":\"");
+    Result result = run(command);
+    if (documented.expectedOutput().isEmpty()) {
+      assertThat(result.exitCode()).as(description + "\n" + result.output()).isZero();
+      assertThat(result.output()).as(description).doesNotContain("\"code\":\"");
     } else {
-      assertThat(ended.printed()).as(what).matches(shown.pattern());
+      assertThat(result.output()).as(description).matches(documented.outputPattern());
     }
   }
 
   @Override
   public void close() throws IOException {
-    in.close();
+    stdin.close();
     shell.destroy();
   }
 }

@@ -25,60 +25,62 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Pages of other sites, in a browser on another machine than the server's. The browser's user has
- * imported the certificate of the authority.
+ * Tests cross-origin requests from a browser to a remote server whose CA certificate the browser
+ * trusts.
  */
 class BrowserIT {
-  private static final String ALLOWED = "app.example.org";
-  private static final String FOREIGN = "elsewhere.example.org";
+  private static final String ALLOWED_HOST = "app.example.org";
+  private static final String DISALLOWED_HOST = "elsewhere.example.org";
   private static final byte[] PAGE =
       "<!doctype html><title>App</title>".getBytes(StandardCharsets.US_ASCII);
 
   @TempDir private Path directory;
 
   @Test
-  void onlyAPageOfAnAllowedOriginMayPublishAndRead() throws Exception {
+  void onlyAllowedOriginCanPublishAndConsume() throws Exception {
     Path browser = Chromium.find().orElse(null);
     assumeThat(browser).as("no Chromium or Chrome on the PATH").isNotNull();
-    assumeThat(OtherMachine.find("certutil")).as("no certutil on the PATH").isPresent();
-    HttpsServer pages =
+    assumeThat(RemoteMachine.findExecutable("certutil")).as("no certutil on the PATH").isPresent();
+    HttpsServer pageServer =
         HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    int port = pages.getAddress().getPort();
+    int port = pageServer.getAddress().getPort();
     try (SecuredServer server =
-            SecuredServer.start(directory, "--allowed-origins", origin(ALLOWED, port));
-        ShellSession shell = server.shell()) {
+            SecuredServer.start(directory, "--allowed-origins", origin(ALLOWED_HOST, port));
+        ShellSession shell = server.openShell()) {
       SecuredServer.run(shell, "./ottla cluster create c1 --brokers 1");
       SecuredServer.run(shell, "./ottla topic create liked --partitions 1");
-      importAuthority(shell, server);
-      serve(pages, shell, server);
+      importCaCertificate(shell, server);
+      startPageServer(pageServer, shell, server);
       try (Chromium chromium =
           Chromium.start(
               browser,
               directory.resolve("profile"),
-              URI.create(origin(ALLOWED, port) + "/"),
+              URI.create(origin(ALLOWED_HOST, port) + "/"),
               "--host-resolver-rules=MAP %s %s, MAP *.example.org 127.0.0.1"
-                  .formatted(SecuredServer.NAME, server.machine().address()))) {
-        String events = "https://" + SecuredServer.NAME + ":" + SecuredServer.PORT;
+                  .formatted(SecuredServer.HOST_NAME, server.machine().address()))) {
+        String serverUrl = "https://" + SecuredServer.HOST_NAME + ":" + SecuredServer.PORT;
 
-        assertThat(chromium.text(publish(events, server.token()))).contains("\"committed\":true");
-        assertThat(chromium.text(publish(events, "ottla_wrong")))
+        assertThat(chromium.text(publishScript(serverUrl, server.adminToken())))
+            .contains("\"committed\":true");
+        assertThat(chromium.text(publishScript(serverUrl, "ottla_wrong")))
             .contains("\"code\":\"unauthenticated\"");
 
-        // An EventSource sends no token of its own, but the login that the browser keeps.
+        // EventSource cannot set an Authorization header, but sends the browser's cached
+        // credentials.
         chromium.open(
-            URI.create(events.replace("//", "//me:" + server.token() + "@") + "/cluster"));
-        chromium.open(URI.create(origin(ALLOWED, port) + "/"));
-        assertThat(chromium.text(firstEvent(events))).contains("\"value\":\"Ada\"");
+            URI.create(serverUrl.replace("//", "//me:" + server.adminToken() + "@") + "/cluster"));
+        chromium.open(URI.create(origin(ALLOWED_HOST, port) + "/"));
+        assertThat(chromium.text(firstEventScript(serverUrl))).contains("\"value\":\"Ada\"");
 
-        chromium.open(URI.create(origin(FOREIGN, port) + "/"));
-        assertThatThrownBy(() -> chromium.text(publish(events, server.token())))
+        chromium.open(URI.create(origin(DISALLOWED_HOST, port) + "/"));
+        assertThatThrownBy(() -> chromium.text(publishScript(serverUrl, server.adminToken())))
             .hasMessageContaining("Failed to fetch");
-        assertThat(chromium.text(firstEvent(events))).isEqualTo("refused");
+        assertThat(chromium.text(firstEventScript(serverUrl))).isEqualTo("refused");
       }
       assertThat(SecuredServer.run(shell, "./ottla topic list --json"))
           .contains("\"end_offset\":1");
     } finally {
-      pages.stop(0);
+      pageServer.stop(0);
     }
   }
 
@@ -86,7 +88,7 @@ class BrowserIT {
     return "https://" + host + ":" + port;
   }
 
-  private static String publish(String server, String token) {
+  private static String publishScript(String serverUrl, String token) {
     return """
     fetch('%s/events', {
       method: 'POST',
@@ -94,10 +96,10 @@ class BrowserIT {
       body: '{"topic":"liked","value":"Ada"}'
     }).then(answer => answer.text())
     """
-        .formatted(server, token);
+        .formatted(serverUrl, token);
   }
 
-  private static String firstEvent(String server) {
+  private static String firstEventScript(String serverUrl) {
     return """
     new Promise(resolve => {
       const source = new EventSource('%s/events?topic=liked', {withCredentials: true});
@@ -105,37 +107,40 @@ class BrowserIT {
       source.onerror = () => { source.close(); resolve('refused'); };
     })
     """
-        .formatted(server);
+        .formatted(serverUrl);
   }
 
-  /** Does what a user does in the browser's settings. */
-  private void importAuthority(ShellSession shell, SecuredServer server) throws IOException {
+  /** Adds the CA certificate to the browser's trust store. */
+  private void importCaCertificate(ShellSession shell, SecuredServer server) throws IOException {
     Path store = Files.createDirectories(directory.resolve(".pki/nssdb"));
     String certutil = "certutil -d sql:" + store;
     SecuredServer.run(shell, certutil + " -N --empty-password");
-    SecuredServer.run(shell, certutil + " -A -t C,, -n ottla -i " + server.authority());
+    SecuredServer.run(shell, certutil + " -A -t C,, -n ottla -i " + server.caCertificate());
   }
 
-  /** Serves a page to which both names lead, with a certificate of the same authority. */
-  private static void serve(HttpsServer pages, ShellSession shell, SecuredServer server)
+  /** Serves a page under both host names, with a certificate issued by the server's CA. */
+  private static void startPageServer(
+      HttpsServer pageServer, ShellSession shell, SecuredServer server)
       throws IOException, GeneralSecurityException {
     SecuredServer.run(
         shell,
         "./ottla certs app --dir %s --host %s --host %s"
-            .formatted(server.certificates(), ALLOWED, FOREIGN));
+            .formatted(server.certificateDir(), ALLOWED_HOST, DISALLOWED_HOST));
     KeyStore store = KeyStore.getInstance("PKCS12");
     store.load(null, null);
     store.setKeyEntry(
         "app",
-        Pem.readPrivateKey(server.certificates().resolve("app-key.pem")),
+        Pem.readPrivateKey(server.certificateDir().resolve("app-key.pem")),
         new char[0],
-        Pem.readCertificates(server.certificates().resolve("app.pem")).toArray(new Certificate[0]));
-    KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(store, new char[0]);
+        Pem.readCertificates(server.certificateDir().resolve("app.pem"))
+            .toArray(new Certificate[0]));
+    KeyManagerFactory keyManagers =
+        KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keyManagers.init(store, new char[0]);
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), null, null);
-    pages.setHttpsConfigurator(new HttpsConfigurator(context));
-    pages.createContext(
+    context.init(keyManagers.getKeyManagers(), null, null);
+    pageServer.setHttpsConfigurator(new HttpsConfigurator(context));
+    pageServer.createContext(
         "/",
         exchange -> {
           try (exchange) {
@@ -144,8 +149,9 @@ class BrowserIT {
             exchange.getResponseBody().write(PAGE);
           }
         });
-    // A browser opens spare connections and sends no request. Each of them blocks a thread.
-    pages.setExecutor(Thread::startVirtualThread);
-    pages.start();
+    // Browsers open speculative connections without sending a request, and each one blocks a
+    // thread.
+    pageServer.setExecutor(Thread::startVirtualThread);
+    pageServer.start();
   }
 }

@@ -3,8 +3,8 @@ package io.ottla.cli.network;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
 
+import io.ottla.cli.documents.DocumentedCommand;
 import io.ottla.cli.documents.ShellSession;
-import io.ottla.cli.documents.ShownCommand;
 import io.ottla.client.admin.NodeDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import io.ottla.testkit.MachineNetwork;
@@ -24,14 +24,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * {@code docs/machines.md} is followed as it is printed. The three machines have nothing yet, and
- * networks of their own.
+ * Runs the instructions in {@code docs/machines.md} on three fresh machines, each simulated by a
+ * network namespace.
  */
 class MachinesIT {
   private static final int MACHINES = 3;
-  private static final Duration LONG = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
-  /** What the commands use of the checkout, in which a person would type them. */
+  /** Repository paths that the documented commands use, symlinked into the working directory. */
   private static final List<String> LINKS = List.of("ottla", "examples");
 
   private final List<Process> servers = new ArrayList<>();
@@ -39,7 +39,7 @@ class MachinesIT {
   @TempDir private Path directory;
 
   @AfterEach
-  void endServers() throws IOException, InterruptedException {
+  void stopServers() throws IOException, InterruptedException {
     for (Process server : servers) {
       server.destroyForcibly().waitFor();
     }
@@ -48,12 +48,15 @@ class MachinesIT {
     }
   }
 
-  /** Returns the blocks of code on the page, in its order. */
-  private static List<String> blocks(MachineNetwork network) throws IOException {
-    String first = network.address(1);
+  /**
+   * Returns the code blocks of the guide in order, with the example addresses replaced by those of
+   * the test network.
+   */
+  private static List<String> readCodeBlocks(MachineNetwork network) throws IOException {
+    String firstAddress = network.address(1);
     String page =
         Files.readString(SecuredServer.ROOT.resolve("docs/machines.md"))
-            .replace("10.0.0.", first.substring(0, first.length() - 1));
+            .replace("10.0.0.", firstAddress.substring(0, firstAddress.length() - 1));
     String[] parts = page.split("```[a-z]*\n", -1);
     List<String> blocks = new ArrayList<>();
     for (int i = 1; i < parts.length; i += 2) {
@@ -62,11 +65,11 @@ class MachinesIT {
     return blocks;
   }
 
-  private static String block(List<String> blocks, String text) {
+  private static String findBlock(List<String> blocks, String text) {
     return assertThat(blocks).filteredOn(block -> block.contains(text)).singleElement().actual();
   }
 
-  private Path home(int machine) {
+  private Path workDir(int machine) {
     return directory.resolve("machine-" + machine);
   }
 
@@ -78,24 +81,24 @@ class MachinesIT {
                 packaged.classPath(),
                 packaged.jvmOptions(),
                 List.of("--config", "ottla.yaml"),
-                home(machine),
-                home(machine).resolve("server.log"))
+                workDir(machine),
+                workDir(machine).resolve("server.log"))
             .launch();
     servers.add(server);
     return server;
   }
 
-  /** The README and the HTTP guide, typed at a node that passes everything on. */
+  /** Runs the README and HTTP guide examples against a node that has to forward requests. */
   @Test
-  void theTourIsTrueOnANodeThatDoesNotLead() throws Exception {
-    OtherMachine.assumePossible();
+  void tutorialWorksOnNonControllerNode() throws Exception {
+    RemoteMachine.assumeSupported();
     assumeThat(MachineNetwork.isPossible()).as("ip, nft or tc is missing").isTrue();
     for (String name : LINKS) {
       Files.createSymbolicLink(
           directory.resolve(name), SecuredServer.ROOT.resolve(name).normalize());
     }
     Files.writeString(directory.resolve(".curlrc"), "silent\nshow-error\n");
-    Path brokers = Files.createDirectories(directory.resolve("ottla-data/main"));
+    Path clusterDir = Files.createDirectories(directory.resolve("ottla-data/main"));
     try (MachineNetwork network = MachineNetwork.create(MACHINES)) {
       List<String> peers = new ArrayList<>();
       for (int machine = 1; machine <= MACHINES; machine++) {
@@ -103,42 +106,47 @@ class MachinesIT {
       }
       for (int machine = 1; machine <= MACHINES; machine++) {
         Files.writeString(
-            Files.createDirectory(home(machine)).resolve("ottla.yaml"),
+            Files.createDirectory(workDir(machine)).resolve("ottla.yaml"),
             "host: %s\ninsecure: true\npeer: %s\njoin: %s\n"
                 .formatted(network.address(machine), peers.get(machine - 1), peers));
-        // Some commands look into the files of the server.
+        // Some commands inspect the server's data files.
         Files.createSymbolicLink(
-            brokers.resolve("broker-" + machine),
-            home(machine).resolve("ottla-data/main/broker-" + machine));
+            clusterDir.resolve("broker-" + machine),
+            workDir(machine).resolve("ottla-data/main/broker-" + machine));
         launch(network, machine);
       }
-      String asked = follower("http://" + network.address(1) + ":8080");
+      String followerUrl = awaitFollowerUrl("http://" + network.address(1) + ":8080");
       Map<String, String> environment =
-          Map.of("LC_ALL", "C", "CURL_HOME", directory.toString(), "OTTLA_URL", asked);
+          Map.of("LC_ALL", "C", "CURL_HOME", directory.toString(), "OTTLA_URL", followerUrl);
       try (ShellSession shell = new ShellSession(directory, environment)) {
         awaitSuccess(shell, "./ottla status");
-        for (String document : ShownCommand.TOUR) {
-          for (ShownCommand shown : ShownCommand.in(SecuredServer.ROOT.resolve(document))) {
-            shell.follow(shown, shown.command().replace("localhost:8080", asked));
+        for (String document : DocumentedCommand.TUTORIAL) {
+          for (DocumentedCommand documented :
+              DocumentedCommand.parse(SecuredServer.ROOT.resolve(document))) {
+            shell.runAndVerify(
+                documented, documented.command().replace("localhost:8080", followerUrl));
           }
         }
       }
     }
   }
 
-  /** Returns the URL of a node that does not lead. */
-  private static String follower(String any) {
-    try (OttlaAdmin admin = new OttlaAdmin(any)) {
+  /** Waits for a controller election and returns the URL of a node that is not the controller. */
+  private static String awaitFollowerUrl(String bootstrapUrl) {
+    try (OttlaAdmin admin = new OttlaAdmin(bootstrapUrl)) {
       return Awaitility.await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
-          .until(() -> follower(admin.listNodes()), Optional::isPresent)
+          .until(() -> findFollowerUrl(admin.listNodes()), Optional::isPresent)
           .orElseThrow();
     }
   }
 
-  /** Returns none before the first election, which any node may win. */
-  private static Optional<String> follower(List<NodeDescription> nodes) {
+  /**
+   * Returns the URL of a live non-controller node, or empty before the first election, which any
+   * node may win.
+   */
+  private static Optional<String> findFollowerUrl(List<NodeDescription> nodes) {
     return nodes.stream()
         .filter(node -> !node.leading() && node.state().equals("up"))
         .map(NodeDescription::url)
@@ -148,13 +156,13 @@ class MachinesIT {
 
   private static void awaitSuccess(ShellSession shell, String command) {
     Awaitility.await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(shell.run(command).exitCode()).isZero());
   }
 
   @Test
-  void threeBareMachinesBecomeASecuredDeploymentAndALostOneIsReplaced() throws Exception {
-    OtherMachine.assumePossible();
+  void setsUpSecureThreeNodeDeploymentAndReplacesLostNode() throws Exception {
+    RemoteMachine.assumeSupported();
     assumeThat(MachineNetwork.isPossible()).as("ip, nft or tc is missing").isTrue();
     for (String name : LINKS) {
       Files.createSymbolicLink(
@@ -162,24 +170,27 @@ class MachinesIT {
     }
     try (MachineNetwork network = MachineNetwork.create(MACHINES);
         ShellSession shell = new ShellSession(directory, Map.of("LC_ALL", "C"))) {
-      List<String> blocks = blocks(network);
-      String token = SecuredServer.run(shell, block(blocks, "ottla certs"));
-      SecuredServer.run(shell, block(blocks, "mkdir"));
+      List<String> blocks = readCodeBlocks(network);
+      String token = SecuredServer.run(shell, findBlock(blocks, "ottla certs"));
+      SecuredServer.run(shell, findBlock(blocks, "mkdir"));
       for (int machine = 1; machine <= MACHINES; machine++) {
-        String own = "peer: " + network.address(machine) + ":";
+        String peerSetting = "peer: " + network.address(machine) + ":";
         Files.writeString(
-            home(machine).resolve("ottla.yaml"),
-            block(blocks, "peer_tls:").replace("peer: " + network.address(1) + ":", own));
+            workDir(machine).resolve("ottla.yaml"),
+            findBlock(blocks, "peer_tls:")
+                .replace("peer: " + network.address(1) + ":", peerSetting));
         launch(network, machine);
       }
       String[] commands =
-          block(blocks, "OTTLA_URL=").replace("ottla_…", token).split("(?=ottla node list)", -1);
+          findBlock(blocks, "OTTLA_URL=")
+              .replace("ottla_…", token)
+              .split("(?=ottla node list)", -1);
       SecuredServer.run(shell, commands[0]);
       awaitSuccess(shell, "./ottla status");
 
       SecuredServer.run(shell, commands[1]);
 
-      assertThat(shell.run("./ottla node list").printed().strip().lines())
+      assertThat(shell.run("./ottla node list").output().strip().lines())
           .hasSize(1 + MACHINES)
           .filteredOn(line -> line.contains(" yes "))
           .hasSize(1);
@@ -189,7 +200,7 @@ class MachinesIT {
       servers.get(1).destroyForcibly().waitFor();
       SecuredServer.run(shell, "rm -rf machine-2/ottla-data");
       launch(network, 2);
-      awaitSuccess(shell, block(blocks, "node replace").strip());
+      awaitSuccess(shell, findBlock(blocks, "node replace").strip());
       awaitSuccess(shell, "! ./ottla node list | grep unreachable");
       awaitSuccess(shell, "cmp machine-1/ottla-tokens.json machine-2/ottla-tokens.json");
       awaitSuccess(

@@ -21,12 +21,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The proxies of {@code docs/integrations.md}, configured as the page prints it. They run on the
- * server's machine, but reach the server like one on another machine; their clients are here.
+ * Tests the reverse proxy configurations in {@code docs/integrations.md}. The proxies run on the
+ * server's machine but connect to its external address. The clients run on the host.
  */
 class ProxiesIT {
   private static final String URL = "https://events.example.org";
-  private static final int UPLOADED = 200_000;
+  private static final int UPLOAD_EVENT_COUNT = 200_000;
 
   @TempDir private static Path directory;
 
@@ -37,16 +37,17 @@ class ProxiesIT {
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     server = SecuredServer.start(directory);
-    shell = server.shell();
+    shell = server.openShell();
     Files.writeString(
         directory.resolve("client/.curlrc"),
         "resolve = \"events.example.org:443:" + server.machine().address() + "\"\n",
         StandardOpenOption.APPEND);
     SecuredServer.run(shell, "./ottla cluster create c1 --brokers 1");
-    SecuredServer.run(shell, "seq " + UPLOADED + " > numbers"); // more than nginx takes by itself
+    // exceeds nginx's default body size limit
+    SecuredServer.run(shell, "seq " + UPLOAD_EVENT_COUNT + " > numbers");
     SecuredServer.run(
         shell,
-        "./ottla certs events --dir " + server.certificates() + " --host events.example.org");
+        "./ottla certs events --dir " + server.certificateDir() + " --host events.example.org");
   }
 
   @AfterAll
@@ -58,7 +59,7 @@ class ProxiesIT {
   }
 
   @AfterEach
-  void end() {
+  void stopProxy() {
     if (proxy != null) {
       proxy.descendants().forEach(ProcessHandle::destroy);
       proxy.onExit().join();
@@ -66,63 +67,65 @@ class ProxiesIT {
   }
 
   @Test
-  void nginx() throws IOException, InterruptedException {
-    Path home = configure("nginx", "nginx");
-    Path file = home.resolve("nginx.conf");
+  void documentedNginxConfigWorks() throws IOException, InterruptedException {
+    Path configDir = writeConfig("nginx", "nginx");
+    Path file = configDir.resolve("nginx.conf");
     Files.writeString(
         file,
         "daemon off; pid %s/pid; events {} http { access_log off; %s }"
-            .formatted(home, Files.readString(file)));
-    run("nginx", "-c", file.toString(), "-e", "stderr");
+            .formatted(configDir, Files.readString(file)));
+    startProxy("nginx", "-c", file.toString(), "-e", "stderr");
 
-    assertServes("nginx");
+    assertProxyWorks("nginx");
   }
 
   @Test
-  void haproxy() throws IOException, InterruptedException {
-    Path home = configure("haproxy", "haproxy");
-    Path certificate = home.resolve("events.pem");
+  void documentedHaproxyConfigWorks() throws IOException, InterruptedException {
+    Path configDir = writeConfig("haproxy", "haproxy");
+    Path certificate = configDir.resolve("events.pem");
     Files.writeString(
         certificate,
-        Files.readString(certificate) + Files.readString(home.resolve("events-key.pem")));
-    run("haproxy", "-db", "-f", home.resolve("haproxy.conf").toString());
+        Files.readString(certificate) + Files.readString(configDir.resolve("events-key.pem")));
+    startProxy("haproxy", "-db", "-f", configDir.resolve("haproxy.conf").toString());
 
-    assertServes("haproxy");
+    assertProxyWorks("haproxy");
   }
 
   @Test
-  void caddy() throws IOException, InterruptedException {
-    Path home = configure("caddy", "caddyfile");
-    String file = home.resolve("caddy.conf").toString();
-    run("caddy", "run", "--adapter", "caddyfile", "--config", file);
+  void documentedCaddyConfigWorks() throws IOException, InterruptedException {
+    Path configDir = writeConfig("caddy", "caddyfile");
+    String file = configDir.resolve("caddy.conf").toString();
+    startProxy("caddy", "run", "--adapter", "caddyfile", "--config", file);
 
-    assertServes("caddy");
+    assertProxyWorks("caddy");
   }
 
   /**
-   * Writes the configuration that the page shows, with the files that it names beside it. The
-   * server's name becomes its address, as no name server knows it.
+   * Writes the documented configuration and the files that it references, and returns their
+   * directory. Replaces the server's host name with its IP address, because the name is not in DNS.
    */
-  private static Path configure(String program, String language) throws IOException {
-    assumeThat(OtherMachine.find(program)).as(program + " is not on the PATH").isPresent();
+  private static Path writeConfig(String program, String language) throws IOException {
+    assumeThat(RemoteMachine.findExecutable(program))
+        .as(program + " is not on the PATH")
+        .isPresent();
     String page = Files.readString(SecuredServer.ROOT.resolve("docs/integrations.md"));
     Matcher block = Pattern.compile("```" + language + "\n(.*?)```", Pattern.DOTALL).matcher(page);
     assertThat(block.find()).isTrue();
-    Path home = Files.createDirectory(directory.resolve(program));
+    Path configDir = Files.createDirectory(directory.resolve(program));
     Files.writeString(
-        home.resolve(program + ".conf"),
+        configDir.resolve(program + ".conf"),
         block
             .group(1)
-            .replace("/etc/" + program + "/", home + "/")
-            .replace(SecuredServer.NAME + ":", server.machine().address() + ":"));
-    Path certificates = server.certificates();
-    Files.copy(certificates.resolve("events.pem"), home.resolve("events.pem"));
-    Files.copy(certificates.resolve("events-key.pem"), home.resolve("events-key.pem"));
-    Files.copy(server.authority(), home.resolve("ottla-ca.pem"));
-    return home;
+            .replace("/etc/" + program + "/", configDir + "/")
+            .replace(SecuredServer.HOST_NAME + ":", server.machine().address() + ":"));
+    Path certificates = server.certificateDir();
+    Files.copy(certificates.resolve("events.pem"), configDir.resolve("events.pem"));
+    Files.copy(certificates.resolve("events-key.pem"), configDir.resolve("events-key.pem"));
+    Files.copy(server.caCertificate(), configDir.resolve("ottla-ca.pem"));
+    return configDir;
   }
 
-  private void run(String program, String... arguments) throws IOException {
+  private void startProxy(String program, String... arguments) throws IOException {
     List<String> command = new ArrayList<>(server.machine().launcher());
     command.add(program);
     command.addAll(List.of(arguments));
@@ -134,40 +137,43 @@ class ProxiesIT {
     proxy = builder.start();
   }
 
-  private void assertServes(String topic) throws IOException, InterruptedException {
+  private void assertProxyWorks(String topic) throws IOException, InterruptedException {
     Awaitility.await()
         .atMost(Duration.ofSeconds(20))
         .untilAsserted(
             () -> {
               assertThat(proxy.isAlive()).isTrue();
-              assertSays("", "/health/ready", "\"status\":\"ready\"");
+              assertResponseContains("", "/health/ready", "\"status\":\"ready\"");
             });
-    assertSays("-d '{\"name\":\"%s\",\"partitions\":1}'".formatted(topic), "/topic", topic);
-    assertSays(
+    assertResponseContains(
+        "-d '{\"name\":\"%s\",\"partitions\":1}'".formatted(topic), "/topic", topic);
+    assertResponseContains(
         "-X POST -T numbers -H 'Content-Type: application/x-ndjson'",
         "/events?lines=value&topic=" + topic,
-        "\"count\":" + UPLOADED);
+        "\"count\":" + UPLOAD_EVENT_COUNT);
 
     String event = "-d '{\"topic\":\"%s\",\"value\":1}' ".formatted(topic);
-    assertSays(event + "-H 'Origin: " + URL + "'", "/events", "\"committed\":true");
-    assertSays(event + "-H 'Origin: https://a.example.org'", "/events", "forbidden_origin");
-    assertSays(
+    assertResponseContains(event + "-H 'Origin: " + URL + "'", "/events", "\"committed\":true");
+    assertResponseContains(
+        event + "-H 'Origin: https://a.example.org'", "/events", "forbidden_origin");
+    assertResponseContains(
         "-q --cacert %s --resolve events.example.org:443:%s"
-            .formatted(server.authority(), server.machine().address()),
+            .formatted(server.caCertificate(), server.machine().address()),
         "/topic",
         "unauthenticated");
 
-    // The event is there although the answer goes on: no proxy waits until it is complete.
+    // Data must arrive while the response is still open, so the proxy must not buffer it.
     String streamed =
-        shell.watch(
+        shell.readFirstLines(
             "curl -N --max-time 20 -H 'Accept: text/event-stream' '%s/events?from=latest&topic=%s'"
                 .formatted(URL, topic),
             2);
     assertThat(streamed).contains("retry: ", "id: ");
   }
 
-  private static void assertSays(String options, String path, String words) throws IOException {
+  private static void assertResponseContains(String options, String path, String expected)
+      throws IOException {
     String command = "curl " + options + " '" + URL + path + "'";
-    assertThat(shell.run(command).printed()).as(command).contains(words);
+    assertThat(shell.run(command).output()).as(command).contains(expected);
   }
 }

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The Java client, and clients whose token is revoked, on another machine than the server's. */
+/** Tests the Java client and token revocation against a remote server. */
 class RemoteClientsIT {
   private static final int RECORDS = 1_000;
 
@@ -37,7 +37,7 @@ class RemoteClientsIT {
   @BeforeAll
   static void start() throws IOException, InterruptedException {
     server = SecuredServer.start(directory);
-    shell = server.shell();
+    shell = server.openShell();
     SecuredServer.run(shell, "./ottla cluster create c1");
   }
 
@@ -50,7 +50,7 @@ class RemoteClientsIT {
   }
 
   @Test
-  void theJavaClientPublishesAndReadsAsAGroup() throws IOException {
+  void javaClientProducesAndConsumesInGroup() throws IOException {
     SecuredServer.run(shell, "./ottla topic create orders --partitions 3");
     String token =
         SecuredServer.run(
@@ -65,7 +65,7 @@ class RemoteClientsIT {
     ConsumerConfig config = ConsumerConfig.builder(address).group("shop").autoCommit(false).build();
     try (OttlaConsumer consumer = new OttlaConsumer(config)) {
       consumer.subscribe("orders");
-      List<Integer> read =
+      List<Integer> consumed =
           Stream.generate(() -> consumer.poll(Duration.ofSeconds(20)))
               .flatMap(List::stream)
               .limit(RECORDS)
@@ -75,7 +75,7 @@ class RemoteClientsIT {
               .toList();
       consumer.commitSync();
 
-      assertThat(read).isEqualTo(IntStream.range(0, RECORDS).boxed().toList());
+      assertThat(consumed).isEqualTo(IntStream.range(0, RECORDS).boxed().toList());
     }
     try (OttlaAdmin admin = new OttlaAdmin(address)) {
       assertThat(admin.groupOffsets("c1", "shop", "orders").partitions())
@@ -84,10 +84,10 @@ class RemoteClientsIT {
   }
 
   @Test
-  void aRevokedTokenIsOutWithinASecondAlsoOfItsOpenConnections() throws Exception {
+  void tokenRevocationAppliesToOpenConnectionsWithinOneSecond() throws Exception {
     SecuredServer.run(shell, "./ottla topic create news --partitions 1");
     SecuredServer.run(shell, "echo 1 | ./ottla produce news");
-    String guest = SecuredServer.run(shell, "./ottla token create guest --grant consume:news");
+    String guestToken = SecuredServer.run(shell, "./ottla token create guest --grant consume:news");
     Process stream =
         new ProcessBuilder(
                 "curl",
@@ -96,9 +96,9 @@ class RemoteClientsIT {
                 "--max-time",
                 "60",
                 "--cacert",
-                server.authority().toString(),
+                server.caCertificate().toString(),
                 "-u",
-                "me:" + guest,
+                "me:" + guestToken,
                 "-H",
                 "Accept: application/x-ndjson",
                 server.url() + "/events?topic=news&partition=0&offset=0&follow=true")
@@ -106,12 +106,12 @@ class RemoteClientsIT {
             .start();
     try (BufferedReader lines = stream.inputReader();
         OttlaConsumer consumer =
-            new OttlaConsumer(ConsumerConfig.builder(server.address(guest)).build())) {
+            new OttlaConsumer(ConsumerConfig.builder(server.address(guestToken)).build())) {
       assertThat(lines.readLine()).contains("\"value\":1");
       consumer.subscribe("news");
       assertThat(consumer.poll(Duration.ofSeconds(20))).hasSize(1);
 
-      try (OttlaAdmin admin = new OttlaAdmin(server.address(server.token()))) {
+      try (OttlaAdmin admin = new OttlaAdmin(server.address(server.adminToken()))) {
         admin.revokeToken("guest");
       }
 

@@ -17,72 +17,75 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * A server on another machine, with certificate and tokens as {@code docs/security.md} shows it.
- * Its clients are on this machine. One owner at a time.
+ * A server on a simulated remote machine, with TLS and tokens configured as in {@code
+ * docs/security.md}. Its clients run on the host. Not thread-safe.
  *
  * <pre>{@code
- * <directory>/server     the working directory of the server: its certificates, tokens, log and data
- * <directory>/client     the working directory of the shells
+ * <directory>/server     working directory of the server: certificates, tokens, log and data
+ * <directory>/client     working directory of the client shells
  * }</pre>
  */
 final class SecuredServer implements AutoCloseable {
   static final Path ROOT = Path.of(System.getProperty("ottla.root", "..")).toAbsolutePath();
 
-  /** A name of the server, beside its first address. */
-  static final String NAME = "ottla.example.org";
+  /** The DNS name in the server's certificate, which also lists its primary IP address. */
+  static final String HOST_NAME = "ottla.example.org";
 
   static final int PORT = 8443;
 
-  /** What the documents' commands use of the checkout, in which a person would type them. */
+  /** Repository paths that the documented commands use, symlinked into the working directories. */
   private static final List<String> LINKS = List.of("ottla", "examples", "LICENSE");
 
   private final Path directory;
-  private final OtherMachine machine;
-  private final String token;
+  private final RemoteMachine machine;
+  private final String adminToken;
 
-  private SecuredServer(Path directory, OtherMachine machine, String token) {
+  private SecuredServer(Path directory, RemoteMachine machine, String adminToken) {
     this.directory = directory;
     this.machine = machine;
-    this.token = token;
+    this.adminToken = adminToken;
   }
 
   /**
-   * Starts a server on a machine of its own.
+   * Starts a server on a new simulated machine.
    *
-   * @param options more options for the server
+   * @param options additional server options
    */
   static SecuredServer start(Path directory, String... options)
       throws IOException, InterruptedException {
-    OtherMachine.assumePossible();
-    for (String place : List.of("server", "client")) {
-      Path made = Files.createDirectory(directory.resolve(place));
+    RemoteMachine.assumeSupported();
+    for (String side : List.of("server", "client")) {
+      Path sideDir = Files.createDirectory(directory.resolve(side));
       for (String name : LINKS) {
-        Files.createSymbolicLink(made.resolve(name), ROOT.resolve(name).normalize());
+        Files.createSymbolicLink(sideDir.resolve(name), ROOT.resolve(name).normalize());
       }
     }
-    OtherMachine machine = OtherMachine.start();
+    RemoteMachine machine = RemoteMachine.start();
     try {
-      Path home = directory.resolve("server");
-      String token;
-      try (ShellSession shell = new ShellSession(home, Map.of("LC_ALL", "C"))) {
-        run(shell, "./ottla certs --host " + NAME + " --host " + machine.address());
-        token = run(shell, "./ottla token create me --role admin --tokens ottla-tokens.json");
+      Path workDir = directory.resolve("server");
+      String adminToken;
+      try (ShellSession shell = new ShellSession(workDir, Map.of("LC_ALL", "C"))) {
+        run(shell, "./ottla certs --host " + HOST_NAME + " --host " + machine.address());
+        adminToken = run(shell, "./ottla token create me --role admin --tokens ottla-tokens.json");
       }
       List<String> arguments = new ArrayList<>(List.of("--host", "0.0.0.0"));
       arguments.addAll(List.of("--port", Integer.toString(PORT), "--tokens", "ottla-tokens.json"));
       arguments.addAll(List.of("--tls-cert", "ottla-certs/server.pem"));
       arguments.addAll(List.of("--tls-key", "ottla-certs/server-key.pem"));
       arguments.addAll(List.of(options));
-      launch(machine, home, arguments);
-      return new SecuredServer(directory, machine, token);
+      launch(machine, workDir, arguments);
+      return new SecuredServer(directory, machine, adminToken);
     } catch (IOException | InterruptedException | RuntimeException | Error e) {
       machine.close();
       throw e;
     }
   }
 
-  /** Starts a server on another machine, with which it ends. Returns when the server is ready. */
-  static void launch(OtherMachine machine, Path home, List<String> arguments)
+  /**
+   * Starts a server on the given machine and waits until it is ready. The server is killed when the
+   * machine is closed.
+   */
+  static void launch(RemoteMachine machine, Path workDir, List<String> arguments)
       throws IOException, InterruptedException {
     PackagedServer packaged = PackagedServer.find(ROOT);
     ServerProcess.start(
@@ -91,93 +94,90 @@ final class SecuredServer implements AutoCloseable {
             packaged.classPath(),
             packaged.jvmOptions(),
             arguments,
-            home,
-            home.resolve("server.log")),
+            workDir,
+            workDir.resolve("server.log")),
         Duration.ofSeconds(60));
   }
 
-  /** Returns the last line that a command prints. */
+  /** Runs a command, asserts that it succeeds, and returns the last line of its output. */
   static String run(ShellSession shell, String command) throws IOException {
-    ShellSession.Ended ended = shell.run(command);
-    assertThat(ended.exitCode()).as(command + "\n" + ended.printed()).isZero();
-    return ended.printed().strip().lines().reduce("", (_, last) -> last);
+    ShellSession.Result result = shell.run(command);
+    assertThat(result.exitCode()).as(command + "\n" + result.output()).isZero();
+    return result.output().strip().lines().reduce("", (_, last) -> last);
   }
 
-  /** The machine on which the server runs. */
-  OtherMachine machine() {
+  RemoteMachine machine() {
     return machine;
   }
 
-  /** The URL that fits the certificate. */
+  /** Returns a server URL whose host matches the certificate. */
   String url() {
     return "https://" + machine.address() + ":" + PORT;
   }
 
-  /** The token of an administrator. */
-  String token() {
-    return token;
+  String adminToken() {
+    return adminToken;
   }
 
-  /** The directory with the certificates of the server and of the authority. */
-  Path certificates() {
+  /** Returns the directory that holds the server and CA certificates. */
+  Path certificateDir() {
     return directory.resolve("server/ottla-certs");
   }
 
-  /** The certificate of the authority, which clients need. */
-  Path authority() {
-    return certificates().resolve("ca.pem");
+  /** Returns the CA certificate that clients must trust. */
+  Path caCertificate() {
+    return certificateDir().resolve("ca.pem");
   }
 
-  /** The address as the Java client takes it. */
-  ServerAddress address(String withToken) {
-    return ServerAddress.of(url()).withToken(withToken).withCertificates(authority());
+  /** Returns an address for the Java client that uses the given token and trusts the CA. */
+  ServerAddress address(String clientToken) {
+    return ServerAddress.of(url()).withToken(clientToken).withCertificates(caCertificate());
   }
 
-  /** The log of the server. */
-  Path log() {
+  Path logFile() {
     return directory.resolve("server/server.log");
   }
 
   /**
-   * Opens a shell on this machine. Its {@code curl} and {@code ./ottla} use the certificate and the
-   * administrator's token without being told.
+   * Opens a shell on the host in which {@code curl} and {@code ./ottla} use the CA certificate and
+   * the admin token by default.
    */
-  ShellSession shell() throws IOException {
-    Path home = directory.resolve("client");
+  ShellSession openShell() throws IOException {
+    Path workDir = directory.resolve("client");
     Files.writeString(
-        home.resolve(".curlrc"),
+        workDir.resolve(".curlrc"),
         """
         silent
         show-error
         cacert = "%s"
         header = "Authorization: Bearer %s"
         """
-            .formatted(authority(), token));
+            .formatted(caCertificate(), adminToken));
     return new ShellSession(
-        home,
+        workDir,
         Map.of(
             "LC_ALL", "C",
-            "CURL_HOME", home.toString(),
+            "CURL_HOME", workDir.toString(),
             "OTTLA_URL", url(),
-            "OTTLA_TOKEN", token,
-            "OTTLA_CACERT", authority().toString()));
+            "OTTLA_TOKEN", adminToken,
+            "OTTLA_CACERT", caCertificate().toString()));
   }
 
   /**
-   * Returns the server's files that contain one of these texts. The server must be closed: while it
-   * runs, it renames files, and a search would miss them.
+   * Returns the server's files that contain any of the given strings. Close the server first: a
+   * running server renames files, so the search could miss them.
    */
-  List<Path> filesWith(List<String> texts) throws IOException {
-    List<Path> found = new ArrayList<>();
+  List<Path> filesContaining(List<String> texts) throws IOException {
+    List<Path> matches = new ArrayList<>();
     try (Stream<Path> files = Files.walk(directory.resolve("server"))) {
       for (Path file : files.filter(Files::isRegularFile).toList()) {
-        String bytes = Files.readString(file, StandardCharsets.ISO_8859_1);
-        if (texts.stream().anyMatch(bytes::contains)) {
-          found.add(file);
+        String content = Files.readString(file, StandardCharsets.ISO_8859_1);
+        if (texts.stream().anyMatch(content::contains)) {
+          matches.add(file);
         }
       }
     }
-    return found;
+    return matches;
   }
 
   @Override

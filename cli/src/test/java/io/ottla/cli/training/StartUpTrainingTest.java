@@ -11,9 +11,12 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 class StartUpTrainingTest {
-  /** The launcher waits for the training, so a user's first command would never begin. */
+  /**
+   * The launcher waits for the training run, so a hang would block the user's first command
+   * forever.
+   */
   @Test
-  void aTrainingThatFailsEnds() throws Exception {
+  void failedTrainingRunExits() throws Exception {
     Process training =
         new ProcessBuilder(
                 ProcessHandle.current().info().command().orElseThrow(),

@@ -1,0 +1,66 @@
+package io.ottla.cli.consume;
+
+import io.ottla.cli.terminal.TimestampConverter;
+import io.ottla.client.admin.PartitionDescription;
+import java.util.regex.Pattern;
+import picocli.CommandLine.ITypeConverter;
+import picocli.CommandLine.TypeConversionException;
+
+/** A position in a topic's partitions at which consuming starts or stops. Immutable. */
+sealed interface ReadPosition {
+  /** The log start offset. */
+  record Beginning() implements ReadPosition {}
+
+  /** The end offset, which the next event will get. */
+  record End() implements ReadPosition {}
+
+  /** The last {@code count} events of each partition. */
+  record Last(long count) implements ReadPosition {}
+
+  /** The first event at or after a timestamp, in epoch milliseconds. */
+  record Timestamp(long timestampMs) implements ReadPosition {}
+
+  /** An exact offset. */
+  record Offset(long offset) implements ReadPosition {}
+
+  /**
+   * Resolves this position to an offset in the partition. Returns -1 for a timestamp, which only
+   * the server can resolve.
+   */
+  default long offsetIn(PartitionDescription partition) {
+    return switch (this) {
+      case Beginning() -> partition.startOffset();
+      case End() -> partition.endOffset();
+      case Last(long count) -> Math.max(partition.startOffset(), partition.endOffset() - count);
+      case Timestamp(_) -> -1;
+      case Offset(long offset) -> offset;
+    };
+  }
+
+  /** Parses {@code beginning}, {@code end}, {@code -10}, {@code @time} or an offset. */
+  final class Converter implements ITypeConverter<ReadPosition> {
+    private static final Pattern LAST = Pattern.compile("-[0-9]{1,18}");
+    private static final Pattern OFFSET = Pattern.compile("[0-9]{1,18}");
+
+    @Override
+    public ReadPosition convert(String text) {
+      if (text.equals("beginning")) {
+        return new Beginning();
+      }
+      if (text.equals("end")) {
+        return new End();
+      }
+      if (text.startsWith("@")) {
+        return new Timestamp(TimestampConverter.parseMillis(text.substring(1)));
+      }
+      if (LAST.matcher(text).matches()) {
+        return new Last(Long.parseLong(text.substring(1)));
+      }
+      if (OFFSET.matcher(text).matches()) {
+        return new Offset(Long.parseLong(text));
+      }
+      throw new TypeConversionException(
+          "invalid position '" + text + "'; use beginning, end, -COUNT, @TIME or an offset");
+    }
+  }
+}

@@ -1,0 +1,94 @@
+package io.ottla.cli.produce;
+
+import io.ottla.client.OttlaException;
+import io.ottla.client.producer.Callback;
+import io.ottla.client.producer.RecordMetadata;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Producer callback that aggregates the results of all sends. Thread-safe; the monitor guards all
+ * fields.
+ */
+final class DeliveryTracker implements Callback {
+  private final Map<Integer, Range> partitions = new TreeMap<>();
+  private long sent;
+  private long committed;
+  private long failed;
+  private boolean inDoubt;
+  private @Nullable OttlaException firstFailure;
+
+  /**
+   * The first and last offset (both inclusive) and the number of events committed to a partition.
+   */
+  private record Range(long first, long last, long count) {
+    private Range with(long offset) {
+      return new Range(Math.min(first, offset), Math.max(last, offset), count + 1);
+    }
+
+    private String json() {
+      return "{\"first\":" + first + ",\"last\":" + last + ",\"count\":" + count + "}";
+    }
+  }
+
+  /** Counts an event that is about to be sent. */
+  synchronized void onSend() {
+    sent++;
+  }
+
+  @Override
+  public synchronized void onCompletion(
+      @Nullable RecordMetadata metadata, @Nullable OttlaException e) {
+    if (metadata != null) {
+      committed++;
+      long offset = metadata.offset();
+      partitions.merge(
+          metadata.partition(), new Range(offset, offset, 1), (range, _) -> range.with(offset));
+    }
+    if (e != null) {
+      failed++;
+      inDoubt |= e.appended().filter(OttlaException.Appended.UNKNOWN::equals).isPresent();
+      firstFailure = firstFailure == null ? e : firstFailure;
+    }
+  }
+
+  synchronized long sent() {
+    return sent;
+  }
+
+  /** Returns the number of events that were committed or have failed. */
+  synchronized long completed() {
+    return committed + failed;
+  }
+
+  synchronized long committed() {
+    return committed;
+  }
+
+  /** Returns the number of events that have failed. */
+  synchronized long failed() {
+    return failed;
+  }
+
+  /** Returns whether any failed event may have been appended anyway. */
+  synchronized boolean isInDoubt() {
+    return inDoubt;
+  }
+
+  /** Returns the first failure, or null if no event has failed. */
+  synchronized @Nullable OttlaException firstFailure() {
+    return firstFailure;
+  }
+
+  /**
+   * Returns the committed offset ranges by partition, in the JSON format of the server's upload
+   * response.
+   */
+  synchronized String partitionsJson() {
+    return partitions.entrySet().stream()
+        .map(entry -> "\"" + entry.getKey() + "\":" + entry.getValue().json())
+        .collect(Collectors.joining(",", "{", "}"));
+  }
+}

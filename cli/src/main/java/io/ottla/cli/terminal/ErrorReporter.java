@@ -1,0 +1,126 @@
+package io.ottla.cli.terminal;
+
+import io.ottla.client.OttlaException;
+import java.io.IOException;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.UnmatchedArgumentException;
+
+/** Prints a command's failure as a one-line message and maps it to an exit code. Immutable. */
+public final class ErrorReporter
+    implements CommandLine.IExecutionExceptionHandler, CommandLine.IParameterExceptionHandler {
+  private final Console console;
+
+  /** Creates a reporter that writes to the console's standard error. */
+  public ErrorReporter(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public int handleExecutionException(
+      Exception failure, CommandLine commandLine, ParseResult parsed) {
+    return report(failure);
+  }
+
+  /** Reports a failure and returns its exit code. A broken output pipe counts as success. */
+  public int report(Exception failure) {
+    return switch (failure) {
+      case Console.OutputException e when e.isBrokenPipe() -> ExitCode.OK;
+      case Console.OutputException e -> {
+        printError("cannot write output: " + e.getMessage());
+        yield ExitCode.FAILED;
+      }
+      case OttlaException e -> {
+        printError(MessageTranslator.translate(e.getMessage()) + " (" + e.code() + ")");
+        yield ExitCode.of(e);
+      }
+      case CommandFailure e -> {
+        printError(e.getMessage());
+        yield e.exitCode();
+      }
+      case IOException e -> {
+        printError("I/O error: " + e.getMessage());
+        yield ExitCode.FAILED;
+      }
+      default -> {
+        printError(failure + " (internal_error)");
+        yield ExitCode.FAILED;
+      }
+    };
+  }
+
+  @Override
+  public int handleParseException(ParameterException e, String[] arguments) {
+    String command = e.getCommandLine().getCommandSpec().qualifiedName();
+    String message =
+        e instanceof UnmatchedArgumentException u ? describeUnmatched(u) : e.getMessage();
+    printError(message + " (see `" + command + " --help`)");
+    return ExitCode.USAGE;
+  }
+
+  /**
+   * Describes an unrecognized argument, and suggests a similar option or command if there is one.
+   */
+  private static String describeUnmatched(UnmatchedArgumentException e) {
+    String argument = e.getUnmatched().getFirst();
+    boolean expectsSubcommand = !e.getCommandLine().getSubcommands().isEmpty();
+    String message =
+        e.isUnknownOption()
+            ? "unknown option " + argument
+            : expectsSubcommand
+                ? "unknown command \"" + argument + "\""
+                : "unexpected argument \"" + argument + "\"";
+    var suggestions = e.isUnknownOption() || expectsSubcommand ? e.getSuggestions() : List.of();
+    return suggestions.isEmpty()
+        ? message
+        : message + "; did you mean " + suggestions.getFirst() + "?";
+  }
+
+  private void printError(String message) {
+    console.printMessage("ottla: " + message.strip().replaceAll("\\s*\\R\\s*", " "));
+  }
+
+  /** Rewrites error messages of the server and the client library in terms of the CLI. */
+  private static final class MessageTranslator {
+    private static final Map<String, String> REPLACEMENTS = new LinkedHashMap<>();
+
+    static {
+      REPLACEMENTS.put(
+          "send it as \"Authorization: Bearer TOKEN\"", "set OTTLA_TOKEN, or pass --token");
+      REPLACEMENTS.put("ServerAddress.withCertificates", "OTTLA_CACERT or --cacert");
+      REPLACEMENTS.put(
+          "topics are created with POST /topic", "create one with `./ottla topic create`");
+      REPLACEMENTS.put(
+          "POST /topic or POST /cluster creates one", "create one with `./ottla topic create`");
+      REPLACEMENTS.put("\"num_brokers\"", "--brokers");
+      REPLACEMENTS.put("\"partitions\"", "--partitions");
+      REPLACEMENTS.put("\"retention_policies\"", "--retention-hours");
+      REPLACEMENTS.put("\"retention_bytes\"", "--retention-bytes");
+      REPLACEMENTS.put("\"segment_bytes\"", "--segment-bytes");
+      REPLACEMENTS.put("\"compression\"", "--compression");
+      REPLACEMENTS.put("\"cleanup_policy\"", "--cleanup-policy");
+      REPLACEMENTS.put("\"max_record_bytes\"", "--max-record-bytes");
+      REPLACEMENTS.put("\"timestamp_type\"", "--timestamp-type");
+      REPLACEMENTS.put("\"log_directory\"", "--log-directory");
+      REPLACEMENTS.put("\"kafka_port\"", "--kafka-port");
+      REPLACEMENTS.put("\"cluster\"", "--cluster");
+    }
+
+    private MessageTranslator() {}
+
+    /**
+     * Replaces the HTTP fields and routes in a message with the equivalent options and commands.
+     */
+    static String translate(String message) {
+      String translated = message;
+      for (Map.Entry<String, String> replacement : REPLACEMENTS.entrySet()) {
+        translated = translated.replace(replacement.getKey(), replacement.getValue());
+      }
+      return translated;
+    }
+  }
+}

@@ -1,0 +1,36 @@
+package io.ottla.cli.token;
+
+import io.ottla.client.ServerAddress;
+import io.ottla.client.admin.NewToken;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.admin.TokenDescription;
+import java.util.List;
+
+/** Manages tokens through the HTTP API of a running server. Not thread-safe. */
+final class ServerTokenAdmin implements TokenAdmin {
+  private final OttlaAdmin admin;
+
+  ServerTokenAdmin(ServerAddress server) {
+    this.admin = new OttlaAdmin(server);
+  }
+
+  @Override
+  public TokenDescription create(NewToken newToken) {
+    return admin.createToken(newToken);
+  }
+
+  @Override
+  public List<TokenDescription> list() {
+    return admin.listTokens();
+  }
+
+  @Override
+  public void revoke(String name) {
+    admin.revokeToken(name);
+  }
+
+  @Override
+  public void close() {
+    admin.close();
+  }
+}

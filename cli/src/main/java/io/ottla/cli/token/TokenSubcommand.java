@@ -1,0 +1,40 @@
+package io.ottla.cli.token;
+
+import io.ottla.cli.terminal.Console;
+import io.ottla.cli.terminal.ServerCommand;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/**
+ * Base class of the token commands. They operate on a running server, or on the file given by
+ * {@code --tokens}.
+ */
+abstract class TokenSubcommand extends ServerCommand {
+  @Option(
+      names = "--tokens",
+      paramLabel = "FILE",
+      description = {
+        "Use this token file instead of a server, for example to create the first admin token.",
+        "A server that uses the file picks up changes within a second."
+      })
+  private @Nullable Path file;
+
+  TokenSubcommand(Console console) {
+    super(console);
+  }
+
+  @Override
+  public final Integer call() throws IOException {
+    try (TokenAdmin tokenAdmin =
+        file == null ? new ServerTokenAdmin(server()) : new FileTokenAdmin(file)) {
+      int exitCode = run(tokenAdmin);
+      console().flush();
+      return exitCode;
+    }
+  }
+
+  /** Runs the command and returns an {@code ExitCode} constant. */
+  abstract int run(TokenAdmin tokenAdmin) throws IOException;
+}

@@ -1,0 +1,87 @@
+package io.ottla.cli.produce;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.ottla.cli.terminal.Console;
+import io.ottla.client.admin.OttlaAdmin;
+import io.ottla.client.producer.RecordMetadata;
+import io.ottla.testkit.FakeServer;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class StallReporterTest {
+  private static final Duration CHECK_INTERVAL = Duration.ofMillis(20);
+
+  private final ByteArrayOutputStream err = new ByteArrayOutputStream();
+  private final DeliveryTracker deliveries = new DeliveryTracker();
+
+  private String stderr() {
+    return err.toString(StandardCharsets.UTF_8);
+  }
+
+  private Console console() {
+    return new Console(
+        InputStream.nullInputStream(), OutputStream.nullOutputStream(), err, Map.of(), "");
+  }
+
+  @Test
+  void reportsNotReadyReasonOnceWhileEventsArePending() throws IOException {
+    try (FakeServer server = FakeServer.start();
+        OttlaAdmin admin = new OttlaAdmin(server.url().toString())) {
+      server.answer(
+          "GET /health/ready",
+          503,
+          "{\"code\":\"not_ready\",\"reasons\":[\"group 1 has no leader\"]}");
+      deliveries.onSend();
+
+      try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
+        await().until(() -> server.requests().size() > 2);
+      }
+
+      assertThat(stderr())
+          .isEqualTo("ottla: 1 events wait to be committed: group 1 has no leader\n");
+    }
+  }
+
+  @Test
+  void reportsFullDiskEvenWhenServerIsReady() throws IOException {
+    try (FakeServer server = FakeServer.start();
+        OttlaAdmin admin = new OttlaAdmin(server.url().toString())) {
+      server.answer(
+          "GET /health/ready",
+          200,
+          "{\"status\":\"ready\",\"warnings\":[\"INSECURE: x\",\"publishing is refused: full\"]}");
+      deliveries.onSend();
+
+      try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
+        await()
+            .until(() -> stderr().endsWith(" wait to be committed: publishing is refused: full\n"));
+      }
+    }
+  }
+
+  @Test
+  void reportsUnreachableServerOnlyWhileEventsArePending() throws IOException {
+    String url;
+    try (FakeServer server = FakeServer.start()) {
+      url = server.url().toString();
+    }
+    try (OttlaAdmin admin = new OttlaAdmin(url)) {
+      deliveries.onSend();
+      deliveries.onCompletion(new RecordMetadata("t", 0, 0, 0, false), null);
+
+      try (StallReporter _ = new StallReporter(console(), admin, deliveries, CHECK_INTERVAL)) {
+        assertThat(stderr()).isEmpty();
+        deliveries.onSend();
+        await().until(() -> stderr().contains("1 events wait to be committed: No answer from"));
+      }
+    }
+  }
+}
