@@ -93,11 +93,11 @@ public final class RestoreCommand extends AdminCommand {
                   + " time redelivers completed jobs, a late one skips unfinished jobs): "
                   + String.join(", ", restored.missingQueues()));
     }
-    if (!restored.leftOut().isEmpty()) {
+    if (!restored.skippedTopics().isEmpty()) {
       console()
           .printMessage(
               "skipped topics that were deleted during the backup: "
-                  + String.join(", ", restored.leftOut()));
+                  + String.join(", ", restored.skippedTopics()));
     }
     if (json()) {
       console().printLine(restored.json());

@@ -240,7 +240,7 @@ public final class ConsumeCommand extends ServerCommand {
               List<PartitionDescription> current =
                   selectPartitions(context.admin().describeTopic(context.topic().cluster(), topic));
               if (!allHaveLeaders(current)) {
-                throw OttlaException.noAnswer(
+                throw OttlaException.noResponse(
                     "no_leader",
                     "A partition has no leader, so its newest events may be missing.",
                     null);

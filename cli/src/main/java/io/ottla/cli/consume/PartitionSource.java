@@ -116,7 +116,8 @@ final class PartitionSource {
     try {
       return startTimestampMs == null
           ? reader.read(request, partition, nextOffset)
-          : reader.read(request.waiting(Duration.ZERO), partition, Long.toString(startTimestampMs));
+          : reader.read(
+              request.withMaxWait(Duration.ZERO), partition, Long.toString(startTimestampMs));
     } catch (OttlaException e) {
       if (e.attributes().get("start_offset") instanceof Long startOffset
           && startOffset > nextOffset) {

@@ -100,7 +100,7 @@ final class TopicConsumeLoop {
   }
 
   private void runFetchLoop(Source source, BlockingQueue<FetchResult> results) {
-    ReadRequest longPoll = request.waiting(LONG_POLL_TIMEOUT);
+    ReadRequest longPoll = request.withMaxWait(LONG_POLL_TIMEOUT);
     try {
       results.put(new FetchResult(source.events().remaining(), null));
       while (true) {

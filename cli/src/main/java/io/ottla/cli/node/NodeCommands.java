@@ -5,7 +5,7 @@ import io.ottla.cli.terminal.Confirmation;
 import io.ottla.cli.terminal.Console;
 import io.ottla.cli.terminal.ExitCode;
 import io.ottla.cli.terminal.Table;
-import io.ottla.client.admin.BrokerMove;
+import io.ottla.client.admin.BrokerReassignment;
 import io.ottla.client.admin.NodeDescription;
 import io.ottla.client.admin.OttlaAdmin;
 import java.util.List;
@@ -36,7 +36,8 @@ public final class NodeCommands {
     @Override
     protected int run(OttlaAdmin admin) {
       int exitCode = printNodes(console(), json(), admin.listNodes());
-      for (BrokerMove reassignment : json() ? List.<BrokerMove>of() : admin.listMoves()) {
+      for (BrokerReassignment reassignment :
+          json() ? List.<BrokerReassignment>of() : admin.listReassignments()) {
         console()
             .printLine(
                 "reassigning broker "
@@ -69,7 +70,7 @@ public final class NodeCommands {
         table.addRow(
             node.id(),
             state(node),
-            node.leading() ? "yes" : null,
+            node.controller() ? "yes" : null,
             node.brokers(),
             node.url().isEmpty() ? null : node.url());
       }

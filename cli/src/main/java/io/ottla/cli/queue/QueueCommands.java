@@ -56,7 +56,7 @@ public final class QueueCommands {
           queue.name(),
           queue.cluster(),
           queue.state(),
-          queue.fresh(),
+          queue.newEvents(),
           queue.inFlight(),
           queue.waiting(),
           queue.dead(),
@@ -226,7 +226,7 @@ public final class QueueCommands {
       try (OttlaReader reader = new OttlaReader(server())) {
         String cursor = null;
         do {
-          Page page = reader.readDead(cluster.name(), name, cursor);
+          Page page = reader.readDeadLetters(cluster.name(), name, cursor);
           for (JsonEvent event : page.events()) {
             console().printLine(new String(event.json(), UTF_8).replaceAll("[\r\n]", " "));
           }

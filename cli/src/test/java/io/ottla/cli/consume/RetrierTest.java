@@ -69,7 +69,7 @@ class RetrierTest {
         .call(
             () -> {
               if (attempts.incrementAndGet() < 3) {
-                throw OttlaException.noAnswer("no_leader", "A partition has no leader.", null);
+                throw OttlaException.noResponse("no_leader", "A partition has no leader.", null);
               }
               return true;
             });

@@ -148,10 +148,10 @@ class MachinesIT {
    */
   private static Optional<String> findFollowerUrl(List<NodeDescription> nodes) {
     return nodes.stream()
-        .filter(node -> !node.leading() && node.state().equals("up"))
+        .filter(node -> !node.controller() && node.state().equals("up"))
         .map(NodeDescription::url)
         .findFirst()
-        .filter(_ -> nodes.stream().anyMatch(NodeDescription::leading));
+        .filter(_ -> nodes.stream().anyMatch(NodeDescription::controller));
   }
 
   private static void awaitSuccess(ShellSession shell, String command) {

@@ -6,19 +6,19 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A header of a record: a name and an optional value. Immutable, as long as nobody changes the
- * value's array.
+ * A record header: a name and an optional value. Immutable, provided that the value array is not
+ * modified.
  *
- * @param name the name, which may occur several times in a record
- * @param value the value's bytes; null for no value
+ * @param name the name, which need not be unique within a record
+ * @param value the value; may be null
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Header(String name, byte @Nullable [] value) {
   /**
-   * Checks that there is a name.
+   * Creates a header. The value is not copied.
    *
-   * @param name the header's name
-   * @param value its bytes; null for none
+   * @param name the name; must not be null
+   * @param value the value; may be null
    */
   public Header(String name, byte @Nullable [] value) {
     // With a compact constructor, callers in other modules would not see the array's @Nullable.
@@ -27,16 +27,16 @@ public record Header(String name, byte @Nullable [] value) {
   }
 
   /**
-   * {@return a header whose value is a text}
+   * {@return a header with a string value}
    *
    * @param name the name
-   * @param value the text, kept as UTF-8
+   * @param value the value, which is encoded as UTF-8
    */
   public static Header of(String name, String value) {
     return new Header(name, value.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** {@return the value read as UTF-8, or null if there is none} */
+  /** {@return the value decoded as UTF-8, or null if there is none} */
   public @Nullable String text() {
     return value == null ? null : new String(value, StandardCharsets.UTF_8);
   }

@@ -7,56 +7,59 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A failure, in the words of the server if it answered, otherwise in the client's. Immutable.
+ * An error returned by the server or detected by the client. Immutable.
  *
- * <p>A {@code code} is stable and meant for programs. Besides the server's codes there are the
- * client's own: {@code connection_failed}, {@code request_timeout}, {@code untrusted_server},
- * {@code certificates_unusable}, {@code bad_answer}, {@code class_missing}, {@code interrupted},
- * {@code delivery_timeout}, {@code buffer_full}, {@code record_too_large}, {@code invalid_record},
- * {@code producer_failed}, {@code closed} and {@code wakeup}.
+ * <p>Error codes are stable, so programs can match on them. In addition to the server's codes, the
+ * client uses {@code connection_failed}, {@code request_timeout}, {@code untrusted_server}, {@code
+ * certificates_unusable}, {@code bad_answer} (malformed response), {@code class_missing}, {@code
+ * interrupted}, {@code delivery_timeout}, {@code buffer_full}, {@code record_too_large}, {@code
+ * invalid_record}, {@code producer_failed}, {@code worker_failed}, {@code closed} and {@code
+ * wakeup}.
  */
 public final class OttlaException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  /** The HTTP status of the answer; 0 if there was no answer. */
+  /** The HTTP status; 0 if the error originated in the client. */
   private final int status;
 
-  /** The machine-readable code of the failure. */
+  /** The machine-readable error code. */
   private final String code;
 
-  /** The members of the server's problem document, or of one that the client made. */
+  /**
+   * The fields of the problem document (RFC 9457), received from the server or built by the client.
+   */
   private final LinkedHashMap<String, Object> problem;
 
-  /** A statement whether records that failed may be in the log all the same. */
+  /** Whether the records of a failed send may have been appended anyway. */
   public enum Appended {
-    /** The records are not in the log, and will not be. */
+    /** The records were not appended and never will be. */
     NO,
-    /** The records may be in the log. */
+    /** The records may have been appended. */
     UNKNOWN
   }
 
   private OttlaException(int status, Map<String, Object> problem, @Nullable Throwable cause) {
-    super(sentence(status, problem), cause);
+    super(messageOf(status, problem), cause);
     this.status = status;
-    this.code = problem.get("code") instanceof String named ? named : "http_" + status;
+    this.code = problem.get("code") instanceof String problemCode ? problemCode : "http_" + status;
     this.problem = new LinkedHashMap<>(problem);
   }
 
   /**
-   * {@return a failure that the client itself found; it is not retriable}
+   * {@return a non-retriable client-side error}
    *
-   * @param code a short name of the failure, as in problem documents
-   * @param message one sentence for a person
+   * @param code the machine-readable error code
+   * @param message a human-readable sentence
    */
   public static OttlaException of(String code, String message) {
     return of(0, Map.of("code", code, "detail", message));
   }
 
   /**
-   * {@return a failure that the client itself found, with its cause; it is not retriable}
+   * {@return a non-retriable client-side error with a cause}
    *
-   * @param code a short name of the failure, as in problem documents
-   * @param message one sentence for a person
+   * @param code the machine-readable error code
+   * @param message a human-readable sentence
    * @param cause the cause
    */
   public static OttlaException of(String code, String message, Throwable cause) {
@@ -64,28 +67,28 @@ public final class OttlaException extends RuntimeException {
   }
 
   /**
-   * {@return a failure of a request whose answer is missing or cannot be read; it is retriable}
+   * {@return a retriable error for a missing or unreadable response}
    *
-   * @param code a short name of the failure, as in problem documents
-   * @param message one sentence for a person
-   * @param cause the cause; null if there is none
+   * @param code the machine-readable error code
+   * @param message a human-readable sentence
+   * @param cause the cause; may be null
    */
-  public static OttlaException noAnswer(String code, String message, @Nullable Throwable cause) {
+  public static OttlaException noResponse(String code, String message, @Nullable Throwable cause) {
     return new OttlaException(0, Map.of("code", code, "detail", message, "retriable", true), cause);
   }
 
   /**
-   * Reads a failure from a problem document, or from an {@code error} within an answer.
+   * Creates an exception from a problem document, or from an {@code error} object in a response.
    *
-   * @param status the HTTP status of the answer
-   * @param problem the members of the document
-   * @return the failure
+   * @param status the HTTP status of the response
+   * @param problem the fields of the document
+   * @return the exception
    */
   public static OttlaException of(int status, Map<String, Object> problem) {
     return new OttlaException(status, problem, null);
   }
 
-  private static String sentence(int status, Map<String, Object> problem) {
+  private static String messageOf(int status, Map<String, Object> problem) {
     if (problem.get("detail") instanceof String detail) {
       return detail;
     }
@@ -93,52 +96,52 @@ public final class OttlaException extends RuntimeException {
       return title;
     }
     return problem.get("code") instanceof String code
-        ? "The server answered " + code + "."
-        : "The server answered with status " + status + ".";
+        ? "The server returned error " + code + "."
+        : "The server returned status " + status + ".";
   }
 
   /**
-   * Returns the same failure with a statement whether its records may be in the log.
+   * Returns a copy of this exception with the given append status.
    *
-   * @param known the statement
+   * @param appended whether the records may have been appended
    * @return a new exception whose cause is this one
    */
-  public OttlaException with(Appended known) {
+  public OttlaException with(Appended appended) {
     OttlaException e = new OttlaException(status, problem, this);
-    e.problem.put("appended", known == Appended.NO ? false : "unknown");
+    e.problem.put("appended", appended == Appended.NO ? false : "unknown");
     return e;
   }
 
-  /** {@return the HTTP status; 0 if there was no answer} */
+  /** {@return the HTTP status, or 0 if the error originated in the client} */
   public int status() {
     return status;
   }
 
-  /** {@return the server's code, or one of the client's own} */
+  /** {@return the machine-readable error code} */
   public String code() {
     return code;
   }
 
   /**
-   * Returns whether the same call may succeed later.
+   * Returns whether retrying the call may succeed.
    *
-   * @return the server's word; without one, true if the answer is missing, unreadable or has a
-   *     status of 500 or more
+   * @return the server's {@code retriable} flag if present; otherwise true if the response is
+   *     missing or unreadable, or its status is 500 or higher
    */
   public boolean retriable() {
     return problem.get("retriable") instanceof Boolean retriable ? retriable : status >= 500;
   }
 
   /**
-   * {@return whether the records of this failure may be in the log; empty if no records were to be
-   * produced}
+   * {@return whether the failed records may have been appended; empty if the call did not produce
+   * records}
    */
   public Optional<Appended> appended() {
     return Optional.ofNullable(problem.get("appended"))
-        .map(said -> said.equals(false) ? Appended.NO : Appended.UNKNOWN);
+        .map(value -> value.equals(false) ? Appended.NO : Appended.UNKNOWN);
   }
 
-  /** {@return the problem document's members, as maps, lists, strings, numbers and booleans} */
+  /** {@return the fields of the problem document, as maps, lists, strings, numbers and booleans} */
   public Map<String, Object> attributes() {
     return Collections.unmodifiableMap(problem);
   }

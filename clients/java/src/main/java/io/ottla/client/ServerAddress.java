@@ -11,19 +11,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The address of a server, with the credentials for it. Immutable.
+ * A server's URLs and the credentials for connecting to it. Immutable.
  *
- * @param url the URL, such as {@code https://events.example.org}. A name and password in it ({@code
- *     https://ada:secret@host}) are sent as Basic authentication
- * @param token the token that this client shows; null for none
- * @param certificates a file with certificates (PEM) that may vouch for an https server, beside the
- *     usual ones; null for none
- * @param clientCertificate a file with the certificate that this client shows to an https server
- *     (PEM); null for none
- * @param clientKey a file with the private key of that certificate (PEM, PKCS #8); null if the key
- *     is in the certificate's file
- * @param others the URLs of other nodes of the same deployment, any of which can answer. They are
- *     asked if the one before does not answer
+ * @param url the URL, such as {@code https://events.example.org}. User info in it ({@code
+ *     https://ada:secret@host}) is sent as Basic authentication
+ * @param token the bearer token; null for none
+ * @param certificates a PEM file of CA certificates to trust in addition to the JVM's defaults;
+ *     null for none
+ * @param clientCertificate a PEM file with the client certificate for mutual TLS; null for none
+ * @param clientKey a PEM file with that certificate's PKCS #8 private key; null if the key is in
+ *     the certificate file
+ * @param otherUrls the URLs of other nodes of the same deployment. Any node can serve any request;
+ *     the client fails over to the next one if a node does not respond
  */
 public record ServerAddress(
     URI url,
@@ -31,79 +30,83 @@ public record ServerAddress(
     @Nullable Path certificates,
     @Nullable Path clientCertificate,
     @Nullable Path clientKey,
-    List<URI> others) {
-  /** An authority whose host is a name of any kind, such as that of a container. */
-  private static final Pattern NAMED = Pattern.compile("([^@]*@)?[\\w.-]+(:\\d{1,5})?");
+    List<URI> otherUrls) {
+  /**
+   * Also matches host names that {@link URI} does not parse, such as container names with
+   * underscores.
+   */
+  private static final Pattern LENIENT_AUTHORITY = Pattern.compile("([^@]*@)?[\\w.-]+(:\\d{1,5})?");
 
-  /** Checks that each URL is of HTTP or HTTPS, and has a host. */
+  /** Validates that each URL uses HTTP or HTTPS and has a host. */
   public ServerAddress {
-    others = List.copyOf(others);
-    check(Objects.requireNonNull(url, "url"));
-    others.forEach(ServerAddress::check);
+    otherUrls = List.copyOf(otherUrls);
+    validate(Objects.requireNonNull(url, "url"));
+    otherUrls.forEach(ServerAddress::validate);
   }
 
-  private static void check(URI url) {
+  private static void validate(URI url) {
     String authority = url.getRawAuthority();
     boolean hasHost =
-        url.getHost() != null || (authority != null && NAMED.matcher(authority).matches());
+        url.getHost() != null
+            || (authority != null && LENIENT_AUTHORITY.matcher(authority).matches());
     if (!hasHost || !("http".equals(url.getScheme()) || "https".equals(url.getScheme()))) {
       throw new IllegalArgumentException(
-          "not an address such as http://127.0.0.1:8080: " + shown(url));
+          "invalid server URL: "
+              + withoutCredentials(url)
+              + "; expected a URL such as http://127.0.0.1:8080");
     }
   }
 
-  private static String shown(URI url) {
+  private static String withoutCredentials(URI url) {
     return url.toString().replaceFirst("//[^/@]*@", "//");
   }
 
   /**
-   * {@return an address without credentials}
+   * {@return an address without a token or certificates}
    *
-   * @param urls the URL; or the URLs of several nodes of one deployment, with commas between
+   * @param urls one URL, or a comma-separated list of the URLs of a deployment's nodes
    */
   public static ServerAddress of(String urls) {
-    List<URI> all = Arrays.stream(urls.split(",", -1)).map(String::strip).map(URI::create).toList();
-    return new ServerAddress(all.get(0), null, null, null, null, all.subList(1, all.size()));
+    List<URI> uris =
+        Arrays.stream(urls.split(",", -1)).map(String::strip).map(URI::create).toList();
+    return new ServerAddress(uris.get(0), null, null, null, null, uris.subList(1, uris.size()));
   }
 
   /**
-   * {@return the same address with a token}
+   * {@return a copy of this address with the given bearer token}
    *
    * @param token the token; null for none
    */
   public ServerAddress withToken(@Nullable String token) {
-    return new ServerAddress(url, token, certificates, clientCertificate, clientKey, others);
+    return new ServerAddress(url, token, certificates, clientCertificate, clientKey, otherUrls);
   }
 
   /**
-   * {@return the same address with more trusted certificates}
+   * {@return a copy of this address that trusts additional CA certificates}
    *
-   * @param certificates a file in PEM; null for none
+   * @param certificates a PEM file; null for none
    */
   public ServerAddress withCertificates(@Nullable Path certificates) {
-    return new ServerAddress(url, token, certificates, clientCertificate, clientKey, others);
+    return new ServerAddress(url, token, certificates, clientCertificate, clientKey, otherUrls);
   }
 
   /**
-   * Returns the same address with a certificate that this client shows. A server that knows it
-   * needs no token.
+   * Returns a copy of this address with a client certificate. No token is required if the server
+   * accepts the certificate.
    *
-   * @param certificate a file with the certificate in PEM; null for none
-   * @param key a file with its private key in PEM; null if the key is in the certificate's file
-   * @return the address
+   * @param certificate a PEM file with the certificate; null for none
+   * @param key a PEM file with the private key; null if the key is in the certificate file
+   * @return the new address
    */
   public ServerAddress withClientCertificate(@Nullable Path certificate, @Nullable Path key) {
-    return new ServerAddress(url, token, certificates, certificate, key, others);
+    return new ServerAddress(url, token, certificates, certificate, key, otherUrls);
   }
 
-  /**
-   * {@return the URL without a user and password; if there are several, all of them with commas
-   * between}
-   */
+  /** {@return the comma-separated URLs, without user names and passwords} */
   @Override
   public String toString() {
-    return Stream.concat(Stream.of(url), others.stream())
-        .map(ServerAddress::shown)
+    return Stream.concat(Stream.of(url), otherUrls.stream())
+        .map(ServerAddress::withoutCredentials)
         .collect(Collectors.joining(","));
   }
 }

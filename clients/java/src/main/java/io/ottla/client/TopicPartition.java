@@ -5,11 +5,11 @@ import java.util.Objects;
 /**
  * A partition of a topic. Immutable.
  *
- * @param topic the topic's name
- * @param partition the partition's number, from 0
+ * @param topic the topic name
+ * @param partition the partition number, starting at 0
  */
 public record TopicPartition(String topic, int partition) {
-  /** Checks that there is a topic. */
+  /** Rejects a null topic. */
   public TopicPartition {
     Objects.requireNonNull(topic, "topic");
   }

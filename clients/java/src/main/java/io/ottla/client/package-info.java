@@ -1,7 +1,7 @@
 /**
- * The Java client for networks that let only HTTP through. Where Kafka's ports can be reached,
- * Kafka's own client works too, and has more features. A failed request is an {@link
- * io.ottla.client.OttlaException}.
+ * The Java client for the HTTP API, intended for networks that allow only HTTP. Where the Kafka
+ * ports are reachable, the Apache Kafka client also works and has more features. Failed requests
+ * throw {@link io.ottla.client.OttlaException}.
  */
 @NullMarked
 package io.ottla.client;

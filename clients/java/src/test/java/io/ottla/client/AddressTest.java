@@ -22,16 +22,16 @@ class AddressTest {
   private String authority;
 
   @BeforeEach
-  void startAServerThatWantsAPassword() throws IOException {
+  void startServerWithBasicAuth() throws IOException {
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server
         .createContext(
             "/",
             exchange -> {
               try (exchange) {
-                byte[] answer = "{\"clusters\":[]}".getBytes(US_ASCII);
-                exchange.sendResponseHeaders(200, answer.length);
-                exchange.getResponseBody().write(answer);
+                byte[] response = "{\"clusters\":[]}".getBytes(US_ASCII);
+                exchange.sendResponseHeaders(200, response.length);
+                exchange.getResponseBody().write(response);
               }
             })
         .setAuthenticator(
@@ -51,14 +51,14 @@ class AddressTest {
   }
 
   @Test
-  void aNameAndPasswordInTheUrlAreSent() {
+  void sendsCredentialsFromUrl() {
     try (OttlaAdmin admin = new OttlaAdmin("http://zo%C3%AB:s%3Ae%40cret@" + authority)) {
       assertThat(admin.listClusters()).isEmpty();
     }
   }
 
   @Test
-  void withoutThemTheServersRefusalIsTold() {
+  void missingCredentialsFailWith401() {
     try (OttlaAdmin admin = new OttlaAdmin("http://" + authority)) {
       assertThatThrownBy(admin::listClusters)
           .isInstanceOf(OttlaException.class)
@@ -67,7 +67,7 @@ class AddressTest {
   }
 
   @Test
-  void aFailureShowsNoPasswordAndOneFullStop() {
+  void errorMessageOmitsPasswordAndEndsWithSinglePeriod() {
     server.stop(0);
 
     try (OttlaAdmin admin = new OttlaAdmin("http://ada:secret@" + authority)) {
@@ -81,28 +81,31 @@ class AddressTest {
   }
 
   @Test
-  void tlsToAPlainPortIsOneSentence() throws IOException {
-    try (ServerSocket plain = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        OttlaAdmin admin = new OttlaAdmin("https://127.0.0.1:" + plain.getLocalPort())) {
-      Thread.startVirtualThread(() -> refuseAsHttp(plain));
+  void tlsToPlaintextPortErrorEndsWithSinglePeriod() throws IOException {
+    try (ServerSocket plaintextSocket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        OttlaAdmin admin = new OttlaAdmin("https://127.0.0.1:" + plaintextSocket.getLocalPort())) {
+      Thread.startVirtualThread(() -> respondWithBadRequest(plaintextSocket));
       assertThatThrownBy(admin::listClusters).hasMessageMatching(".*[^.?!]\\.");
     }
   }
 
-  /** Answers every connection as Ottla's port for plain HTTP answers what is not HTTP. */
-  private static void refuseAsHttp(ServerSocket plain) {
-    while (!plain.isClosed()) {
-      try (Socket socket = plain.accept()) {
+  /**
+   * Responds to every connection with HTTP 400, as Ottla's plaintext listener does for non-HTTP
+   * input.
+   */
+  private static void respondWithBadRequest(ServerSocket plaintextSocket) {
+    while (!plaintextSocket.isClosed()) {
+      try (Socket socket = plaintextSocket.accept()) {
         socket.getInputStream().read(new byte[16_384]);
         socket.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
       } catch (IOException e) {
-        // the client has gone, or the test has ended
+        // The client disconnected or the test has finished.
       }
     }
   }
 
   @Test
-  void anUnknownNameIsToldApartFromAClosedPort() {
+  void distinguishesUnknownHostFromClosedPort() {
     try (OttlaAdmin admin = new OttlaAdmin("http://no-such-host.invalid")) {
       assertThatThrownBy(admin::listClusters).hasMessageContaining("no host of that name is known");
     }

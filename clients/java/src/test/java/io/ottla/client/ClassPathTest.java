@@ -9,14 +9,14 @@ import org.assertj.core.api.Assertions;
 import org.junit.jupiter.api.Test;
 
 class ClassPathTest {
-  /** A missing class must not look like a server that does not answer. */
+  /** A missing class must not be reported as an unreachable server. */
   @Test
-  void withoutJacksonTheClientSaysSoAtOnce() throws Exception {
-    URL client = OttlaAdmin.class.getProtectionDomain().getCodeSource().getLocation();
-    try (URLClassLoader alone =
-        new URLClassLoader(new URL[] {client}, ClassLoader.getPlatformClassLoader())) {
+  void failsFastWithoutJackson() throws Exception {
+    URL clientLocation = OttlaAdmin.class.getProtectionDomain().getCodeSource().getLocation();
+    try (URLClassLoader isolatedLoader =
+        new URLClassLoader(new URL[] {clientLocation}, ClassLoader.getPlatformClassLoader())) {
       var constructor =
-          alone.loadClass("io.ottla.client.admin.OttlaAdmin").getConstructor(String.class);
+          isolatedLoader.loadClass("io.ottla.client.admin.OttlaAdmin").getConstructor(String.class);
 
       Throwable failure =
           Assertions.catchThrowable(() -> constructor.newInstance("http://127.0.0.1:1")).getCause();

@@ -5,16 +5,16 @@ import io.ottla.client.wire.Fields;
 /**
  * The state of a broker. Immutable.
  *
- * @param id the broker's number in its cluster
- * @param state {@code running}, {@code stopped} and the like
- * @param json the server's own document
+ * @param id the broker id in its cluster
+ * @param state the state, such as {@code running} or {@code stopped}
+ * @param json the JSON returned by the server
  */
 public record BrokerState(int id, String state, String json) {
-  /** The ways to stop a broker. */
+  /** How to stop a broker. */
   public enum StopMode {
-    /** The broker hands its leadership over first. */
+    /** Transfers leadership before stopping. */
     CLEAN,
-    /** The broker stops as if its machine were lost. */
+    /** Stops abruptly, simulating a machine failure. */
     CRASH
   }
 

@@ -5,20 +5,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster as the server describes it. Immutable.
+ * A description of a cluster. Immutable.
  *
- * @param clusterId the cluster's id, unique for ever
- * @param name the cluster's name, unique in a deployment
- * @param replicationFactor the number of brokers that hold each partition
- * @param durability a sentence that says which failures the events survive
- * @param logDirectory the directory of the brokers' files, below the server's data directory
- * @param partitions the default number of a topic's partitions
- * @param retentionHours the default time in hours that a topic keeps its records; -1 for ever
- * @param brokers the brokers by number
- * @param kafka where Kafka's clients connect first, or why they cannot; null if they never can
- * @param createdAt the time of creation in ISO format
- * @param topics the topics by name; empty in a list of clusters
- * @param json the server's own document
+ * @param clusterId the cluster id, which is never reused
+ * @param name the cluster name, unique in the deployment
+ * @param replicationFactor the number of replicas of each partition
+ * @param durability a human-readable summary of the failures that the data survives
+ * @param logDirectory the directory of the brokers' files, relative to the server's data directory
+ * @param partitions the default partition count of new topics
+ * @param retentionHours the default retention time of new topics; -1 for unlimited
+ * @param brokers the brokers, sorted by id
+ * @param kafka the Kafka bootstrap servers, or the reason why they are unavailable; null if the
+ *     cluster has no Kafka listeners
+ * @param createdAt the creation time, in ISO 8601
+ * @param topics the topics, sorted by name; empty in a cluster listing
+ * @param json the JSON returned by the server
  */
 public record ClusterDescription(
     String clusterId,
@@ -37,9 +38,9 @@ public record ClusterDescription(
   /**
    * One of a cluster's brokers. Immutable.
    *
-   * @param id the broker's number, from 1
-   * @param state {@code running}, {@code stopped} and the like
-   * @param directory the directory of the broker's files, below the server's data directory
+   * @param id the broker id, starting at 1
+   * @param state the state, such as {@code running} or {@code stopped}
+   * @param directory the directory of the broker's files, relative to the server's data directory
    */
   public record Broker(int id, String state, String directory) {
     private static Broker of(Fields fields) {
@@ -50,8 +51,8 @@ public record ClusterDescription(
   /**
    * One of a cluster's topics. Immutable.
    *
-   * @param name the topic's name
-   * @param partitions the partitions by number, without details of their replicas
+   * @param name the topic name
+   * @param partitions the partitions, sorted by number and without replica details
    */
   public record Topic(String name, List<PartitionDescription> partitions) {
     private static Topic of(Fields fields) {

@@ -7,17 +7,17 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * The offsets that are committed now. Immutable.
+ * The result of an offset commit or reset. Immutable.
  *
- * @param group the group's name
- * @param offsets the next offset to read, for each partition that the commit concerned
- * @param json the server's own document
+ * @param group the group name
+ * @param offsets the committed offset (the next offset to read) of each affected partition
+ * @param json the JSON returned by the server
  */
 public record CommittedOffsets(String group, Map<TopicPartition, Long> offsets, String json) {
   static CommittedOffsets of(Fields fields) {
     Map<TopicPartition, Long> offsets = new LinkedHashMap<>();
-    for (Fields one : fields.objects("committed", one -> one)) {
-      offsets.put(one.partition(), one.number("offset"));
+    for (Fields row : fields.objects("committed", element -> element)) {
+      offsets.put(row.partition(), row.number("offset"));
     }
     return new CommittedOffsets(
         fields.text("group"), Collections.unmodifiableMap(offsets), fields.json());

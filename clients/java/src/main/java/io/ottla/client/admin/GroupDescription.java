@@ -6,18 +6,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A consumer group as the server describes it. Immutable.
+ * A description of a consumer group. Immutable.
  *
- * @param group the group's name, unique in its cluster
- * @param cluster the cluster's name
- * @param state {@code stable}, {@code empty} and the like
- * @param generation a number that grows with every change of the assignment
+ * @param group the group name, unique in its cluster
+ * @param cluster the cluster name
+ * @param state the group state, such as {@code stable} or {@code empty}
+ * @param generation the generation, which increases whenever the assignment changes
  * @param members the group's members
- * @param partitions the group's progress in each partition
- * @param lag the lag of all partitions together; null if it is not known
- * @param offsetsTopic the topic that holds the group's commits
- * @param offsetsPartition the partition of that topic that holds them
- * @param json the server's own document
+ * @param partitions the offsets and lag of each partition
+ * @param lag the total lag; null if unknown
+ * @param offsetsTopic the topic that stores the group's committed offsets
+ * @param offsetsPartition the group's partition in that topic
+ * @param json the JSON returned by the server
  */
 public record GroupDescription(
     String group,
@@ -32,12 +32,12 @@ public record GroupDescription(
     String json) {
 
   /**
-   * One of a group's consumers. Immutable.
+   * A member of a consumer group. Immutable.
    *
-   * @param consumerId the consumer's number
-   * @param clientId the name that the consumer gave itself; null if it gave none
-   * @param active whether the consumer's session is still open
-   * @param assignment the partitions that the consumer owns
+   * @param consumerId the consumer id
+   * @param clientId the client id set by the consumer; null if none
+   * @param active false if the consumer's session has expired
+   * @param assignment the partitions assigned to the consumer
    */
   public record Member(
       long consumerId, @Nullable String clientId, boolean active, List<TopicPartition> assignment) {

@@ -5,12 +5,12 @@ import io.ottla.client.wire.Fields;
 /**
  * An entry in a list of consumer groups. Immutable.
  *
- * @param group the group's name, unique in its cluster
- * @param cluster the cluster's name
- * @param state {@code stable}, {@code empty} and the like
- * @param generation a number that grows with every change of the assignment
+ * @param group the group name, unique in its cluster
+ * @param cluster the cluster name
+ * @param state the state, such as {@code stable} or {@code empty}
+ * @param generation the generation, which increases whenever the assignment changes
  * @param members the number of members
- * @param json the server's own document
+ * @param json the JSON returned by the server
  */
 public record GroupListing(
     String group, String cluster, String state, long generation, int members, String json) {

@@ -4,11 +4,11 @@ import io.ottla.client.wire.Fields;
 import java.util.List;
 
 /**
- * The progress of a consumer group. Immutable.
+ * The offsets of a consumer group. Immutable.
  *
- * @param group the group's name
- * @param partitions the progress in each partition of the requested topics
- * @param json the server's own document
+ * @param group the group name
+ * @param partitions the offsets and lag of each partition of the requested topics
+ * @param json the JSON returned by the server
  */
 public record GroupOffsets(String group, List<PartitionProgress> partitions, String json) {
   static GroupOffsets of(Fields fields) {

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The settings of a token to be created. Immutable.
  *
- * @param name the name of the token's user, unique among the tokens
+ * @param name the principal name, unique among tokens
  * @param role {@code admin}, {@code operator} or null
- * @param grants rights on some topics and groups, such as {@code produce:orders-*}
- * @param limits what the token's users may use
- * @param lifetime the time after which the token expires; null for never
+ * @param grants permissions on specific topics and groups, such as {@code produce:orders-*}
+ * @param limits the token's quotas
+ * @param lifetime the time until the token expires; null for no expiry
  */
 public record NewToken(
     String name,
@@ -21,13 +21,13 @@ public record NewToken(
     List<String> grants,
     TokenLimits limits,
     @Nullable Duration lifetime) {
-  /** Checks that there is a name. */
+  /** Rejects a null name and copies the grants. */
   public NewToken {
     Objects.requireNonNull(name, "name");
     grants = List.copyOf(grants);
   }
 
-  Request request() {
+  Request toRequest() {
     return Request.post("token")
         .field("name", name)
         .field("role", role)

@@ -3,22 +3,22 @@ package io.ottla.client.admin;
 import io.ottla.client.wire.Fields;
 
 /**
- * A node of a deployment, as the node that was asked sees it. Immutable.
+ * The status of a node, as reported by the node that served the request. Immutable.
  *
- * @param id the node's number
- * @param url where clients reach the node; empty while it does not answer
+ * @param id the node id
+ * @param url the node's URL for clients; empty while it is unreachable
  * @param state {@code up} or {@code unreachable}
- * @param leading whether the node leads the deployment
- * @param draining whether its brokers are leaving it
- * @param voter whether it has one of the three votes on clusters and nodes
- * @param brokers the number of brokers whose home it is
- * @param json the server's own document
+ * @param controller whether the node is the controller
+ * @param draining whether its brokers are being reassigned to other nodes
+ * @param voter whether it is one of the three voters of the controller quorum
+ * @param brokers the number of brokers assigned to it
+ * @param json the JSON returned by the server
  */
 public record NodeDescription(
     int id,
     String url,
     String state,
-    boolean leading,
+    boolean controller,
     boolean draining,
     boolean voter,
     int brokers,

@@ -17,10 +17,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Manages the clusters, topics, consumer groups and offsets of a deployment, and reports its
- * health. Every call is one request and waits up to 60 s for the answer. A failed request is not
- * repeated: the call throws an {@link OttlaException}. A cluster's name may be null where a topic
- * or group is named, if only one cluster can be meant. Thread-safe.
+ * The admin client, which manages a deployment's clusters, topics, queues, consumer groups, tokens
+ * and nodes, and checks its health. Thread-safe.
+ *
+ * <p>Each call sends one request and, unless documented otherwise, blocks for up to 60 s. Failed
+ * requests are not retried; they throw {@link OttlaException}. Methods that take a topic, queue or
+ * group accept a null cluster name if the cluster is unambiguous.
  */
 public final class OttlaAdmin implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
@@ -29,28 +31,28 @@ public final class OttlaAdmin implements AutoCloseable {
   private final Transport transport;
 
   /**
-   * Creates an administrator of the server at a URL. Sends nothing before the first call.
+   * Creates an admin client. Does not connect until the first call.
    *
-   * @param url the server's URL, for example {@code http://127.0.0.1:8080}
+   * @param url the server URL, such as {@code http://127.0.0.1:8080}
    */
   public OttlaAdmin(String url) {
     this(ServerAddress.of(url));
   }
 
   /**
-   * Creates an administrator of a server. Sends nothing before the first call.
+   * Creates an admin client. Does not connect until the first call.
    *
-   * @param server the server's URL with credentials for it
+   * @param server the server address and credentials
    */
   public OttlaAdmin(ServerAddress server) {
     this.transport = new Transport(server);
   }
 
   /**
-   * Creates a cluster and waits until it can be used.
+   * Creates a cluster and waits until it is ready.
    *
    * @param name up to 100 letters, digits, dots, hyphens and underscores
-   * @param settings the settings of {@code POST /cluster}
+   * @param settings the settings accepted by {@code POST /cluster}
    * @return the new cluster
    */
   public ClusterDescription createCluster(String name, Settings settings) {
@@ -60,23 +62,23 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Changes a cluster.
    *
-   * @param cluster the cluster's name
-   * @param changes the settings of {@code PATCH /cluster/NAME}
+   * @param cluster the cluster name
+   * @param changes the settings accepted by {@code PATCH /cluster/NAME}
    * @return the cluster after the change
    */
   public ClusterDescription alterCluster(String cluster, Settings changes) {
     return ClusterDescription.of(send(changes.addTo(Request.patch("cluster", cluster))));
   }
 
-  /** {@return the clusters by name, without their topics} */
+  /** {@return the clusters, sorted by name and without their topics} */
   public List<ClusterDescription> listClusters() {
     return send(Request.get("cluster")).objects("clusters", ClusterDescription::of);
   }
 
   /**
-   * {@return one cluster with its topics}
+   * {@return a description of the cluster with its topics}
    *
-   * @param cluster the cluster's name
+   * @param cluster the cluster name
    */
   public ClusterDescription describeCluster(String cluster) {
     return ClusterDescription.of(send(Request.get("cluster", cluster)));
@@ -85,47 +87,48 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Stops a cluster and deletes its files.
    *
-   * @param cluster the cluster's name
+   * @param cluster the cluster name
    */
   public void deleteCluster(String cluster) {
     send(Request.delete("cluster", cluster));
   }
 
   /**
-   * Stops a broker. The other brokers continue to serve its partitions.
+   * Stops a broker, unless it is already stopped. The other brokers continue to serve its
+   * partitions.
    *
-   * @param cluster the cluster's name
-   * @param broker the broker's number
-   * @param mode the way to stop the broker
-   * @return the broker's state now; the same if the broker was stopped before
+   * @param cluster the cluster name
+   * @param broker the broker id
+   * @param mode how to stop the broker
+   * @return the broker's resulting state
    */
   public BrokerState stopBroker(String cluster, int broker, BrokerState.StopMode mode) {
-    String how = mode.name().toLowerCase(Locale.ROOT);
-    return BrokerState.of(send(ofBroker(cluster, broker, "stop").field("mode", how)));
+    String modeName = mode.name().toLowerCase(Locale.ROOT);
+    return BrokerState.of(send(brokerRequest(cluster, broker, "stop").field("mode", modeName)));
   }
 
   /**
-   * Starts a broker that was stopped.
+   * Starts a broker, unless it is already running.
    *
-   * @param cluster the cluster's name
-   * @param broker the broker's number
-   * @return the broker's state now; the same if the broker was running before
+   * @param cluster the cluster name
+   * @param broker the broker id
+   * @return the broker's resulting state
    */
   public BrokerState startBroker(String cluster, int broker) {
-    return BrokerState.of(send(ofBroker(cluster, broker, "start")));
+    return BrokerState.of(send(brokerRequest(cluster, broker, "start")));
   }
 
-  private static Request ofBroker(String cluster, int broker, String what) {
-    return Request.post("cluster", cluster, "brokers", Integer.toString(broker), what);
+  private static Request brokerRequest(String cluster, int broker, String action) {
+    return Request.post("cluster", cluster, "brokers", Integer.toString(broker), action);
   }
 
   /**
    * Creates a queue.
    *
-   * @param cluster the cluster's name, or null
-   * @param queue the queue's name
-   * @param topics the topics that it works off
-   * @param settings the settings of {@code POST /queue}
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
+   * @param topics the source topics
+   * @param settings the settings accepted by {@code POST /queue}
    * @return the new queue
    */
   public QueueDescription createQueue(
@@ -135,9 +138,9 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * {@return the queues, webhooks among them}
+   * {@return the queues, including webhooks}
    *
-   * @param cluster the cluster's name; null for all clusters
+   * @param cluster the cluster name; null for all clusters
    */
   public List<QueueDescription> listQueues(@Nullable String cluster) {
     return send(Request.get("queue").query("cluster", cluster))
@@ -145,10 +148,10 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * {@return one queue}
+   * {@return a description of the queue}
    *
-   * @param cluster the cluster's name, or null
-   * @param queue the queue's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
    */
   public QueueDescription describeQueue(@Nullable String cluster, String queue) {
     return QueueDescription.of(send(Request.get("queue", queue).query("cluster", cluster)));
@@ -157,9 +160,9 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Changes a queue.
    *
-   * @param cluster the cluster's name, or null
-   * @param queue the queue's name
-   * @param changes the settings of {@code PATCH /queue/NAME}
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
+   * @param changes the settings accepted by {@code PATCH /queue/NAME}
    * @return the queue after the change
    */
   public QueueDescription alterQueue(@Nullable String cluster, String queue, Settings changes) {
@@ -168,33 +171,33 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Deletes a queue. Its topics stay.
+   * Deletes a queue, but not its topics.
    *
-   * @param cluster the cluster's name, or null
-   * @param queue the queue's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
    */
   public void deleteQueue(@Nullable String cluster, String queue) {
     send(Request.delete("queue", queue).query("cluster", cluster));
   }
 
   /**
-   * Gives all dead letters of a queue to its workers again.
+   * Requeues all dead letters of a queue for delivery.
    *
-   * @param cluster the cluster's name, or null
-   * @param queue the queue's name
-   * @return the number of these events
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
+   * @return the number of events requeued
    */
   public long redrive(@Nullable String cluster, String queue) {
     return send(Request.post("queue", queue, "redrive").query("cluster", cluster)).number("count");
   }
 
   /**
-   * Creates a topic and waits until all its partitions can be written.
+   * Creates a topic and waits until all its partitions are writable.
    *
-   * @param cluster the cluster's name; null for the only one. If there is none, {@code main} is
-   *     created
+   * @param cluster the cluster name; null to use the only cluster, or to create {@code main} if
+   *     none exists
    * @param name up to 249 letters, digits, dots, hyphens and underscores
-   * @param settings the settings of {@code POST /topic}
+   * @param settings the settings accepted by {@code POST /topic}
    * @return the new topic
    */
   public TopicDescription createTopic(@Nullable String cluster, String name, Settings settings) {
@@ -203,9 +206,9 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * {@return the topics of a cluster, including internal ones, by name}
+   * {@return the topics of a cluster, including internal ones, sorted by name}
    *
-   * @param cluster the cluster's name; null for the topics of all clusters
+   * @param cluster the cluster name; null for the topics of all clusters
    */
   public List<TopicDescription> listTopics(@Nullable String cluster) {
     return send(Request.get("topic").query("cluster", cluster))
@@ -213,10 +216,10 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * {@return one topic with its partitions and their replicas}
+   * {@return a description of the topic with its partitions and their replicas}
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param topic the topic's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
    */
   public TopicDescription describeTopic(@Nullable String cluster, String topic) {
     return TopicDescription.of(send(Request.get("topic", topic).query("cluster", cluster)));
@@ -225,8 +228,8 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Changes a topic.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param topic the topic's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
    * @param changes the settings to change
    * @return the topic after the changes
    */
@@ -238,67 +241,71 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Deletes a topic and its records.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param topic the topic's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
    */
   public void deleteTopic(@Nullable String cluster, String topic) {
     send(Request.delete("topic", topic).query("cluster", cluster));
   }
 
   /**
-   * Deletes the oldest events of a topic, for ever. Later events continue from their offsets.
+   * Permanently deletes the oldest events of a topic. Their offsets are not reused.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param topic the topic's name
-   * @param partition the partition's number; null for all
-   * @param before the first offset of the partition that stays; null to delete all present events
-   * @return what is left
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param topic the topic name
+   * @param partition the partition number; null for all partitions
+   * @param beforeOffset the first offset to keep in the partition; null to delete all existing
+   *     events
+   * @return the remaining offset ranges
    */
   public RemainingEvents deleteEvents(
-      @Nullable String cluster, String topic, @Nullable Integer partition, @Nullable Long before) {
+      @Nullable String cluster,
+      String topic,
+      @Nullable Integer partition,
+      @Nullable Long beforeOffset) {
     return RemainingEvents.of(
         send(
             Request.delete("topic", topic, "events")
                 .query("cluster", cluster)
                 .query("partition", partition)
-                .query("before", before)));
+                .query("before", beforeOffset)));
   }
 
   /**
-   * {@return the consumer groups of a cluster, by name}
+   * {@return the consumer groups of a cluster, sorted by name}
    *
-   * @param cluster the cluster's name; null for the groups of all clusters
+   * @param cluster the cluster name; null for the groups of all clusters
    */
   public List<GroupListing> listGroups(@Nullable String cluster) {
     return send(Request.get("group").query("cluster", cluster)).objects("groups", GroupListing::of);
   }
 
   /**
-   * {@return one consumer group with its members and its progress}
+   * {@return a description of the consumer group with its members, offsets and lag}
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param group the group's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param group the group name
    */
   public GroupDescription describeGroup(@Nullable String cluster, String group) {
     return GroupDescription.of(send(Request.get("group", group).query("cluster", cluster)));
   }
 
   /**
-   * Deletes a consumer group that has no active members, and its commits.
+   * Deletes a consumer group that has no active members, and its committed offsets.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param group the group's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param group the group name
    */
   public void deleteGroup(@Nullable String cluster, String group) {
     send(Request.delete("group", group).query("cluster", cluster));
   }
 
   /**
-   * {@return the progress of a consumer group in a topic, by partition}
+   * {@return the offsets and lag of a consumer group in a topic, by partition}
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param group the group's name
-   * @param topic the topic's name
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param group the group name
+   * @param topic the topic name
    */
   public GroupOffsets groupOffsets(@Nullable String cluster, String group, String topic) {
     return GroupOffsets.of(
@@ -310,30 +317,30 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * {@return the progress of a consumer's group in the consumer's topics, by partition}
+   * {@return the offsets and lag of a consumer's group in the consumer's topics, by partition}
    *
-   * @param consumerId the consumer's number
+   * @param consumerId the consumer id
    */
   public GroupOffsets consumerOffsets(long consumerId) {
     return GroupOffsets.of(send(Request.get("offset").query("consumer_id", consumerId)));
   }
 
   /**
-   * Commits all records that a consumer was given so far.
+   * Commits a consumer's current positions, which cover all records delivered to it so far.
    *
-   * @param consumerId the consumer's number
-   * @return the offsets that are committed now
+   * @param consumerId the consumer id
+   * @return the committed offsets
    */
   public CommittedOffsets commitOffsets(long consumerId) {
     return commit(Request.post("offset").field("consumer_id", consumerId));
   }
 
   /**
-   * Commits exact offsets of partitions that a consumer owns.
+   * Commits explicit offsets for partitions assigned to a consumer.
    *
-   * @param consumerId the consumer's number
-   * @param offsets the next offset to read, by partition; at least one entry
-   * @return the offsets that are committed now
+   * @param consumerId the consumer id
+   * @param offsets the next offset to read, by partition; must not be empty
+   * @return the committed offsets
    */
   public CommittedOffsets commitOffsets(long consumerId, Map<TopicPartition, Long> offsets) {
     return commit(Request.post("offset").field("consumer_id", consumerId).offsets(offsets));
@@ -342,83 +349,84 @@ public final class OttlaAdmin implements AutoCloseable {
   /**
    * Sets the committed offsets of a consumer group that has no active members.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param group the group's name; the group need not exist
-   * @param topic the topic's name
-   * @param to the new position: {@code earliest}, {@code latest}, milliseconds since 1970 or an ISO
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param group the group name; the group need not exist
+   * @param topic the topic name
+   * @param to the new position: {@code earliest}, {@code latest}, epoch milliseconds or an ISO 8601
    *     time
-   * @return the offsets that are committed now
+   * @return the committed offsets
    */
   public CommittedOffsets resetOffsets(
       @Nullable String cluster, String group, String topic, String to) {
-    return commit(ofGroup(cluster, group, topic).field("to", Objects.requireNonNull(to, "to")));
+    return commit(
+        resetRequest(cluster, group, topic).field("to", Objects.requireNonNull(to, "to")));
   }
 
   /**
    * Sets the committed offsets of some partitions, for a consumer group that has no active members.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param group the group's name; the group need not exist
-   * @param topic the topic's name
-   * @param offsets the next offset to read, by partition; at least one entry
-   * @return the offsets that are committed now
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param group the group name; the group need not exist
+   * @param topic the topic name
+   * @param offsets the next offset to read, by partition; must not be empty
+   * @return the committed offsets
    */
   public CommittedOffsets resetOffsets(
       @Nullable String cluster, String group, String topic, Map<Integer, Long> offsets) {
-    Map<TopicPartition, Long> ofTopic = new LinkedHashMap<>();
-    offsets.forEach((number, offset) -> ofTopic.put(new TopicPartition(topic, number), offset));
-    return commit(ofGroup(cluster, group, topic).offsets(ofTopic));
+    Map<TopicPartition, Long> partitionOffsets = new LinkedHashMap<>();
+    offsets.forEach(
+        (partition, offset) -> partitionOffsets.put(new TopicPartition(topic, partition), offset));
+    return commit(resetRequest(cluster, group, topic).offsets(partitionOffsets));
   }
 
   /**
-   * Begins a backup of a cluster, which the server streams while it works. The caller reads the
-   * stream to its end and closes it. The backup can only be trusted after it was checked, as {@code
-   * ./ottla backup} does.
+   * Starts an online backup of a cluster. The caller must read the stream to its end and close it.
+   * Verify the backup before relying on it, as {@code ./ottla backup} does.
    *
-   * @param cluster the cluster's name
+   * @param cluster the cluster name
    * @param topics the topics to back up; empty for all
-   * @param maxBytesPerSecond how much the server reads in a second; null for the server's default
-   * @return the backup, a tar file
+   * @param maxBytesPerSecond the server's read rate limit; null for its default
+   * @return the backup, as a tar stream
    */
   public InputStream backup(String cluster, List<String> topics, @Nullable Long maxBytesPerSecond) {
     return transport.download(
         Request.get("cluster", cluster, "backup")
-            .query("topics", joined(topics))
+            .query("topics", joinOrNull(topics))
             .query("max_bytes_per_second", maxBytesPerSecond)
             .timeout(TIMEOUT));
   }
 
   /**
-   * Restores topics from a backup, however long it takes. A missing cluster is created.
+   * Restores topics from a backup, creating the cluster if necessary. Blocks without a timeout.
    *
-   * @param backup the backup, which is read and closed
-   * @param cluster the cluster that gets the topics; null for the one in the backup
+   * @param backup the backup stream, which is read and closed
+   * @param cluster the target cluster; null to use the name in the backup
    * @param topics the topics to restore; empty for all
-   * @param as a new name for the topic, if only one is restored; null to keep the name
-   * @param commits whether the groups get their commits in the restored topics
-   * @return the restored topics
+   * @param newName a new name for the topic, if only one is restored; null to keep its name
+   * @param restoreOffsets whether to restore consumer groups' committed offsets for these topics
+   * @return a summary of what was restored
    */
   public RestoredBackup restore(
       InputStream backup,
       @Nullable String cluster,
       List<String> topics,
-      @Nullable String as,
-      boolean commits) {
+      @Nullable String newName,
+      boolean restoreOffsets) {
     Request request =
         Request.post("restore")
             .query("cluster", cluster)
-            .query("topics", joined(topics))
-            .query("as", as)
-            .query("commits", commits)
+            .query("topics", joinOrNull(topics))
+            .query("as", newName)
+            .query("commits", restoreOffsets)
             .header("Content-Type", "application/x-tar");
     return RestoredBackup.of(Fields.of(transport.upload(request, backup).orThrow()));
   }
 
-  private static @Nullable String joined(List<String> names) {
+  private static @Nullable String joinOrNull(List<String> names) {
     return names.isEmpty() ? null : String.join(",", names);
   }
 
-  private static Request ofGroup(@Nullable String cluster, String group, String topic) {
+  private static Request resetRequest(@Nullable String cluster, String group, String topic) {
     return Request.post("offset")
         .field("cluster", cluster)
         .field("group", group)
@@ -430,88 +438,94 @@ public final class OttlaAdmin implements AutoCloseable {
   }
 
   /**
-   * Creates a token. Only an administrator may do this.
+   * Creates a token. Requires the admin role.
    *
-   * @param token the settings of the token
-   * @return the token, with the secret text that the server does not keep
+   * @param token the token's settings
+   * @return the token including its secret, which the server does not store
    */
   public TokenDescription createToken(NewToken token) {
-    return TokenDescription.of(send(token.request()));
+    return TokenDescription.of(send(token.toRequest()));
   }
 
-  /** {@return all tokens, without their secret texts} Only an administrator may do this. */
+  /** {@return all tokens, without their secrets} Requires the admin role. */
   public List<TokenDescription> listTokens() {
     return send(Request.get("token")).objects("tokens", TokenDescription::of);
   }
 
   /**
-   * Revokes a token. Its connections end within a second. Only an administrator may do this.
+   * Revokes a token. Its connections are closed within a second. Requires the admin role.
    *
-   * @param token the token's name or id
+   * @param token the token name or id
    */
   public void revokeToken(String token) {
     send(Request.delete("token", token));
   }
 
-  /** {@return the nodes of the deployment, by number} */
+  /** {@return the nodes of the deployment, sorted by id} */
   public List<NodeDescription> listNodes() {
     return send(Request.get("node")).objects("nodes", NodeDescription::of);
   }
 
   /**
-   * Gives the place of a lost node to a new one that waits to join. The new node's brokers are
-   * rebuilt from those of the other nodes.
+   * Replaces a lost node with a new node that is waiting to join. The new node's brokers are
+   * rebuilt from the replicas on other nodes.
    *
-   * @param node the number of the lost node
-   * @return the nodes by number
+   * @param node the id of the lost node
+   * @return the nodes, sorted by id
    */
   public List<NodeDescription> replaceNode(int node) {
     return send(Request.post("node", Integer.toString(node), "replace"))
         .objects("nodes", NodeDescription::of);
   }
 
-  /** {@return the brokers that move between nodes now} */
-  public List<BrokerMove> listMoves() {
-    return send(Request.get("node")).objects("moves", BrokerMove::of);
+  /** {@return the broker reassignments in progress} */
+  public List<BrokerReassignment> listReassignments() {
+    return send(Request.get("node")).objects("moves", BrokerReassignment::of);
   }
 
   /**
-   * Has all brokers leave a node, or ends that. Does not wait for them.
+   * Starts or cancels the reassignment of all brokers away from a node. Does not wait for
+   * completion.
    *
-   * @param node the number of the node
-   * @param drains false lets the node have brokers again
-   * @return the nodes by number
+   * @param node the node id
+   * @param drain true to drain the node; false to let it host brokers again
+   * @return the nodes, sorted by id
    */
-  public List<NodeDescription> drainNode(int node, boolean drains) {
+  public List<NodeDescription> drainNode(int node, boolean drain) {
     String id = Integer.toString(node);
-    return send(drains ? Request.post("node", id, "drain") : Request.delete("node", id, "drain"))
+    return send(drain ? Request.post("node", id, "drain") : Request.delete("node", id, "drain"))
         .objects("nodes", NodeDescription::of);
   }
 
   /**
-   * Removes a drained node for good.
+   * Permanently removes a drained node.
    *
-   * @param node the number of the node
-   * @return the nodes that are left, by number
+   * @param node the node id
+   * @return the remaining nodes, sorted by id
    */
   public List<NodeDescription> removeNode(int node) {
     return send(Request.delete("node", Integer.toString(node)))
         .objects("nodes", NodeDescription::of);
   }
 
-  /** {@return true if the server answers; otherwise throws an {@link OttlaException}} */
+  /**
+   * Checks that the server is live.
+   *
+   * @return always true
+   * @throws OttlaException if the server does not respond or returns an error
+   */
   public boolean isLive() {
     send(Request.get("health", "live"));
     return true;
   }
 
-  /** {@return whether every group of every cluster has a leader, with the reasons if not} */
+  /** {@return whether every Raft group of every cluster has a leader, with the reasons if not} */
   public Readiness readiness() {
     Response response = transport.send(Request.get("health", "ready").timeout(TIMEOUT));
     if (response.status() != NOT_READY) {
       return new Readiness(List.of(), Fields.of(response.orThrow()).texts("warnings"));
     }
-    OttlaException problem = response.failure();
+    OttlaException problem = response.toException();
     List<String> reasons = new Fields(problem.attributes()).texts("reasons");
     return new Readiness(reasons.isEmpty() ? List.of(problem.getMessage()) : reasons, List.of());
   }

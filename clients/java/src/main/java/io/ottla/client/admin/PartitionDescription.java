@@ -5,14 +5,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A partition as the server describes it. Immutable.
+ * A description of a partition. Immutable.
  *
- * @param partition the partition's number
- * @param leader the leader, which decides the order of the records; null if there is none
- * @param replicas the brokers that hold the partition, the preferred leader first
- * @param startOffset the offset of the first record that exists
+ * @param partition the partition number
+ * @param leader the leader's broker id; null if there is no leader
+ * @param replicas the broker ids of the replicas, preferred leader first
+ * @param startOffset the log start offset
  * @param endOffset the offset that the next record will get
- * @param replicaDetails the brokers' replicas; empty where the server gives no details
+ * @param replicaDetails the state of each replica; empty if the response omits it
  */
 public record PartitionDescription(
     int partition,
@@ -25,8 +25,8 @@ public record PartitionDescription(
   /**
    * One broker's replica of a partition. Immutable.
    *
-   * @param broker the broker's number
-   * @param directory the directory of the replica's files, below the server's data directory
+   * @param broker the broker id
+   * @param directory the directory of the replica's files, relative to the server's data directory
    * @param startOffset the offset of the replica's first record
    * @param endOffset the offset that the replica's next record will get
    * @param sizeBytes the size of the replica's files

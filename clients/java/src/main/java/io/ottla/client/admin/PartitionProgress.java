@@ -4,16 +4,15 @@ import io.ottla.client.wire.Fields;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of a consumer group in a partition. Immutable.
+ * A consumer group's offsets and lag in one partition. Immutable.
  *
- * @param topic the topic's name
- * @param partition the partition's number
- * @param owner the consumer that owns the partition; null if there is none, or where the server
- *     does not tell
- * @param position the next offset that will be given; null if there is none yet
- * @param committed the next offset to read after a restart; null if nothing was committed
- * @param endOffset the offset that the next record will get; null if it is not known
- * @param lag the distance from the commit to the end; null if it is not known
+ * @param topic the topic name
+ * @param partition the partition number
+ * @param owner the id of the assigned consumer; null if there is none or the response omits it
+ * @param position the next offset to be delivered; null if not yet initialized
+ * @param committed the committed offset, where consuming resumes after a restart; null if none
+ * @param endOffset the offset that the next record will get; null if unknown
+ * @param lag the distance from the committed offset to the end offset; null if unknown
  */
 public record PartitionProgress(
     String topic,

@@ -12,7 +12,7 @@ import java.util.List;
  * @param state {@code paused}, {@code failing} or {@code open}
  * @param leaseMs the time for which a worker has an event
  * @param maxDeliveries the number of failed deliveries after which an event is dead
- * @param fresh the events that no worker has had
+ * @param newEvents the events that no worker has had
  * @param inFlight the events that workers have
  * @param waiting the events that are delayed, or will come again
  * @param dead the dead letters
@@ -25,7 +25,7 @@ public record QueueDescription(
     String state,
     long leaseMs,
     int maxDeliveries,
-    long fresh,
+    long newEvents,
     long inFlight,
     long waiting,
     long dead,

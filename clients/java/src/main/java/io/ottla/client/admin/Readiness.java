@@ -3,17 +3,13 @@ package io.ottla.client.admin;
 import java.util.List;
 
 /**
- * The readiness of a server to do all its work. Immutable.
+ * The result of a readiness check. Immutable.
  *
- * @param reasons the reasons why the server is not ready, a sentence each; empty if it is ready
- * @param warnings what is dangerous about a server that is ready, a sentence each
+ * @param reasons why the server is not ready, one sentence each; empty if it is ready
+ * @param warnings problems of a server that is nevertheless ready, one sentence each
  */
 public record Readiness(List<String> reasons, List<String> warnings) {
-  /**
-   * Returns whether the server is ready.
-   *
-   * @return true if there are no reasons against it
-   */
+  /** {@return whether the server is ready} */
   public boolean isReady() {
     return reasons.isEmpty();
   }

@@ -4,18 +4,18 @@ import io.ottla.client.wire.Fields;
 import java.util.List;
 
 /**
- * What a topic still has after its oldest events were deleted. Immutable.
+ * The offset ranges that remain after deleting a topic's oldest events. Immutable.
  *
- * @param topic the topic's name
- * @param partitions the partitions whose events were deleted, by number
- * @param json the server's own document
+ * @param topic the topic name
+ * @param partitions the affected partitions, sorted by number
+ * @param json the JSON returned by the server
  */
 public record RemainingEvents(String topic, List<Partition> partitions, String json) {
   /**
-   * The events of a partition, {@code [startOffset, endOffset)}. Immutable.
+   * The remaining range of a partition, {@code [startOffset, endOffset)}. Immutable.
    *
-   * @param partition the partition's number
-   * @param startOffset the offset of the first event that is left
+   * @param partition the partition number
+   * @param startOffset the new log start offset
    * @param endOffset the offset that the next event will get
    */
   public record Partition(int partition, long startOffset, long endOffset) {

@@ -6,18 +6,18 @@ import java.util.List;
 /**
  * The result of a restore. Immutable.
  *
- * @param cluster the name of the cluster that has the topics
+ * @param cluster the name of the target cluster
  * @param topics the names of the restored topics
  * @param groups the number of consumer groups whose committed offsets were restored
- * @param leftOut the topics that had been deleted while the backup was made
- * @param missingQueues the queues and webhooks that the topics had, which a backup does not hold
- * @param json the server's own document
+ * @param skippedTopics the topics skipped because they were deleted during the backup
+ * @param missingQueues the topics' queues and webhooks, which backups do not include
+ * @param json the JSON returned by the server
  */
 public record RestoredBackup(
     String cluster,
     List<String> topics,
     long groups,
-    List<String> leftOut,
+    List<String> skippedTopics,
     List<String> missingQueues,
     String json) {
 

@@ -7,11 +7,11 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The settings of a topic, a queue or a cluster, by their names in the HTTP API. The server checks
- * them, and its page {@code /docs} gives their units and bounds. Immutable.
+ * Settings of a topic, queue or cluster, keyed by their HTTP API field names. The server validates
+ * them; its {@code /docs} page lists their units and bounds. Immutable.
  */
 public final class Settings {
-  /** No settings: a new topic or cluster gets the defaults. */
+  /** Empty settings, with which a new topic, queue or cluster gets the defaults. */
   public static final Settings NONE = new Settings(Map.of());
 
   private final Map<String, Object> values;
@@ -21,16 +21,17 @@ public final class Settings {
   }
 
   /**
-   * {@return these settings and one more}
+   * {@return a copy of these settings with the given value}
    *
-   * @param name such as {@code partitions}, {@code retention_hours} or {@code num_brokers}
-   * @param value a number or a text; null leaves the setting out. An empty {@link Optional} is sent
-   *     as JSON's null, which turns {@code kafka_port} off
+   * @param name the field name, such as {@code partitions}, {@code retention_hours} or {@code
+   *     num_brokers}
+   * @param value a number, string or boolean; null omits the setting. An empty {@link Optional} is
+   *     sent as JSON null, which disables {@code kafka_port}
    */
   public Settings with(String name, @Nullable Object value) {
-    Map<String, Object> more = new LinkedHashMap<>(values);
-    more.compute(name, (same, old) -> value);
-    return new Settings(more);
+    Map<String, Object> copy = new LinkedHashMap<>(values);
+    copy.compute(name, (key, oldValue) -> value);
+    return new Settings(copy);
   }
 
   /** {@return whether nothing is set} */

@@ -6,16 +6,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A token by which callers show who they are. Immutable.
+ * A description of an access token. Immutable.
  *
- * @param name the name of the token's user
- * @param id the part of the token that is no secret
- * @param token the token itself; null unless it was just created, as the server does not keep it
+ * @param name the principal name
+ * @param id the non-secret part of the token
+ * @param token the secret token; null except on creation, because the server does not store it
  * @param role {@code admin} or {@code operator}; null if the token has only grants
- * @param grants the rights on some topics and groups, such as {@code produce:orders-*}
- * @param createdAt the time of its creation, in ISO 8601
- * @param expiresAt the time from which on it no longer counts, in ISO 8601; null for never
- * @param json the server's own document
+ * @param grants permissions on specific topics and groups, such as {@code produce:orders-*}
+ * @param createdAt the creation time, in ISO 8601
+ * @param expiresAt the expiry time, in ISO 8601; null for no expiry
+ * @param json the JSON returned by the server
  */
 public record TokenDescription(
     String name,
@@ -28,9 +28,9 @@ public record TokenDescription(
     String json) {
 
   /**
-   * {@return the token that a document describes}
+   * {@return a description built from a parsed JSON object}
    *
-   * @param document the members of the document, as a server writes them
+   * @param document the object's fields, named as in the HTTP API
    */
   public static TokenDescription of(Map<String, Object> document) {
     return of(new Fields(document));

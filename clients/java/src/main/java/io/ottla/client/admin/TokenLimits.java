@@ -3,12 +3,13 @@ package io.ottla.client.admin;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The amounts that the users of a token may use together; null for no limit. Immutable.
+ * The quotas of a token, enforced across all its users. A null component means unlimited.
+ * Immutable.
  *
- * @param requests the number of requests in a second, at least 1
- * @param receivedBytes the bytes that the server receives in a second, at least 1,024
- * @param sentBytes the bytes that the server sends in a second, at least 1,024
- * @param requestsAtOnce the number of requests that are open, streams included, at least 1
+ * @param requests requests per second, at least 1
+ * @param receivedBytes bytes per second received by the server, at least 1,024
+ * @param sentBytes bytes per second sent by the server, at least 1,024
+ * @param requestsAtOnce concurrent requests including streams, at least 1
  */
 public record TokenLimits(
     @Nullable Long requests,

@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * A topic as the server describes it. Immutable.
+ * A description of a topic. Immutable.
  *
- * @param topicId the topic's id, unique for ever: a topic created again under the same name has
- *     another id
- * @param name the topic's name, unique in its cluster
- * @param cluster the cluster's name
- * @param internal whether the topic is the server's own, which nobody else writes
- * @param retentionHours the time in hours that records are kept; -1 for ever
- * @param retentionBytes the number of bytes that are kept of each partition; -1 for all
- * @param segmentBytes the size of a partition's segment files
- * @param compression the compression of records
- * @param cleanupPolicy {@code delete} or {@code compact}
- * @param maxRecordBytes the largest size of a record
+ * @param topicId the topic id, which is never reused, even if the topic is recreated with the same
+ *     name
+ * @param name the topic name, unique in its cluster
+ * @param cluster the cluster name
+ * @param internal whether this is an internal topic, written only by the server
+ * @param retentionHours the retention time; -1 for unlimited
+ * @param retentionBytes the retention size per partition; -1 for unlimited
+ * @param segmentBytes the size at which a log segment is rolled
+ * @param compression the compression codec
+ * @param cleanupPolicy {@code delete}, {@code compact} or both
+ * @param maxRecordBytes the maximum record size
  * @param timestampType {@code create_time} or {@code log_append_time}
- * @param createdAt the time of creation in ISO format
- * @param partitions the partitions by number
- * @param json the server's own document
+ * @param createdAt the creation time, in ISO 8601
+ * @param partitions the partitions, sorted by number
+ * @param json the JSON returned by the server
  */
 public record TopicDescription(
     String topicId,

@@ -1,7 +1,4 @@
-/**
- * Clusters, topics and groups as an administrator sees them: {@link
- * io.ottla.client.admin.OttlaAdmin}.
- */
+/** The admin client, {@link io.ottla.client.admin.OttlaAdmin}, and its request and result types. */
 @NullMarked
 package io.ottla.client.admin;
 

@@ -26,16 +26,16 @@ public final class ConsumerConfig {
     sessionTimeout = builder.sessionTimeout;
     maxPollInterval = builder.maxPollInterval;
     maxPollRecords = builder.maxPollRecords;
-    check(
+    checkRange(
         sessionTimeout.toSeconds() >= 1 && sessionTimeout.toHours() < 1,
         "sessionTimeout",
         sessionTimeout);
-    check(maxPollInterval.toMillis() > 0, "maxPollInterval", maxPollInterval);
-    check(maxPollRecords > 0 && maxPollRecords <= 100_000, "maxPollRecords", maxPollRecords);
+    checkRange(maxPollInterval.toMillis() > 0, "maxPollInterval", maxPollInterval);
+    checkRange(maxPollRecords > 0 && maxPollRecords <= 100_000, "maxPollRecords", maxPollRecords);
   }
 
-  private static void check(boolean ok, String name, Object value) {
-    if (!ok) {
+  private static void checkRange(boolean inRange, String name, Object value) {
+    if (!inRange) {
       throw new IllegalArgumentException(name + " is out of range: " + value);
     }
   }
@@ -43,7 +43,7 @@ public final class ConsumerConfig {
   /**
    * {@return a builder with the defaults}
    *
-   * @param url the server's URL, or the URLs of several nodes with commas between
+   * @param url the server URL, or a comma-separated list of node URLs
    */
   public static Builder builder(String url) {
     return builder(ServerAddress.of(url));
@@ -52,13 +52,13 @@ public final class ConsumerConfig {
   /**
    * {@return a builder with the defaults}
    *
-   * @param server the server's URL with credentials for it
+   * @param server the server address and credentials
    */
   public static Builder builder(ServerAddress server) {
     return new Builder(server);
   }
 
-  /** A builder of a configuration. One owner at a time. */
+  /** Builds a {@link ConsumerConfig}. Not thread-safe. */
   public static final class Builder {
     private final ServerAddress server;
     private @Nullable String cluster;
@@ -75,9 +75,9 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Names the cluster.
+     * Sets the cluster.
      *
-     * @param cluster null (the default) if a topic's name is enough
+     * @param cluster the cluster name; may be null (the default) if topic names are unambiguous
      * @return this builder
      */
     public Builder cluster(@Nullable String cluster) {
@@ -86,9 +86,9 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Names the group whose members share the partitions.
+     * Sets the consumer group, among whose members the partitions are divided.
      *
-     * @param group null (the default) for a group of its own
+     * @param group the group name; null (the default) for a group with only this consumer
      * @return this builder
      */
     public Builder group(@Nullable String group) {
@@ -97,9 +97,9 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Names this program in the list of the group's members.
+     * Sets the client id shown in the group's member list.
      *
-     * @param clientId a name for people, such as that of the host; null (the default) for none
+     * @param clientId a human-readable name, such as the host name; null (the default) for none
      * @return this builder
      */
     public Builder clientId(@Nullable String clientId) {
@@ -108,7 +108,8 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Sets whether polls commit the records of earlier polls, about once a second.
+     * Sets whether polling commits the offsets of previously returned records, about once per
+     * second.
      *
      * @param autoCommit true by default
      * @return this builder
@@ -119,9 +120,10 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Sets the start of a group without a commit.
+     * Sets where to start if the group has no committed offset.
      *
-     * @param autoOffsetReset earliest (the default), latest, milliseconds since 1970 or an ISO time
+     * @param autoOffsetReset {@code earliest} (the default), {@code latest}, epoch milliseconds or
+     *     an ISO 8601 time
      * @return this builder
      */
     public Builder autoOffsetReset(String autoOffsetReset) {
@@ -130,7 +132,7 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Sets the time after which a silent consumer loses its partitions.
+     * Sets how long a consumer keeps its partitions without a heartbeat or poll.
      *
      * @param sessionTimeout at least 1 s and less than an hour; 45 s by default
      * @return this builder
@@ -141,7 +143,8 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Sets the time after a poll at which heartbeats end, so that a stuck program falls silent.
+     * Sets the maximum time between polls. After that, heartbeats stop, so that a stuck
+     * application's session expires.
      *
      * @param maxPollInterval at least 1 ms; 5 minutes by default
      * @return this builder
@@ -152,7 +155,7 @@ public final class ConsumerConfig {
     }
 
     /**
-     * Limits the records of a poll, which also ends at about 1 MiB.
+     * Sets the maximum number of records per poll. A poll is also limited to about 1 MiB.
      *
      * @param maxPollRecords 1 to 100,000; 500 by default
      * @return this builder

@@ -8,15 +8,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record that was read. Immutable, as long as nobody changes its arrays.
+ * A record read from a topic. Immutable, provided that its arrays are not modified.
  *
- * @param topic the topic's name
- * @param partition the partition's number
- * @param offset the record's number in its partition
- * @param timestamp the record's time in milliseconds since 1970
- * @param key the key's bytes; null if there is no key
- * @param value exactly the stored bytes; null for a tombstone
- * @param headers the headers in their order
+ * @param topic the topic name
+ * @param partition the partition number
+ * @param offset the record's offset in the partition
+ * @param timestamp the timestamp, in epoch milliseconds
+ * @param key the key; null if there is none
+ * @param value the value, exactly as stored; null for a tombstone
+ * @param headers the headers, in order
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ConsumerRecord(
@@ -32,12 +32,12 @@ public record ConsumerRecord(
     headers = List.copyOf(headers);
   }
 
-  /** {@return the key read as UTF-8, or null if there is none} */
+  /** {@return the key decoded as UTF-8, or null if there is none} */
   public @Nullable String keyText() {
     return key == null ? null : new String(key, StandardCharsets.UTF_8);
   }
 
-  /** {@return the value read as UTF-8, or null if there is none} */
+  /** {@return the value decoded as UTF-8, or null if there is none} */
   public @Nullable String valueText() {
     return value == null ? null : new String(value, StandardCharsets.UTF_8);
   }
@@ -46,7 +46,8 @@ public record ConsumerRecord(
   public String toString() {
     return "ConsumerRecord[topic=%s, partition=%d, offset=%d, timestamp=%d"
             .formatted(topic, partition, offset, timestamp)
-        + ", key=%s, value=%s, headers=%s]".formatted(Utf8.shown(key), Utf8.shown(value), headers);
+        + ", key=%s, value=%s, headers=%s]"
+            .formatted(Utf8.preview(key), Utf8.preview(value), headers);
   }
 
   /** {@return the topic and the partition} */

@@ -14,28 +14,31 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The requests of a group's member. Each poll names the cursor of the last answer, so that the
- * server repeats an answer that was lost. One owner at a time.
+ * The client side of the HTTP consumer group protocol, for one member. Each poll carries the cursor
+ * of the previous response, so that the server can replay a lost response. Not thread-safe.
  */
 final class GroupMember {
   static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(30);
 
   private final ConsumerConfig config;
-  private final RequestThread server;
-  private final long id;
+  private final RequestThread requestThread;
+  private final long consumerId;
   private @Nullable String cursor;
   private boolean hasPolled;
 
-  /** The number of polls that may still arrive: this client, a proxy or a node gave them up. */
-  private int givenUp;
+  /**
+   * The number of polls that were abandoned by this client, a proxy or a node, but may still reach
+   * the server.
+   */
+  private int abandonedPolls;
 
-  private GroupMember(ConsumerConfig config, RequestThread server, long id) {
+  private GroupMember(ConsumerConfig config, RequestThread requestThread, long consumerId) {
     this.config = config;
-    this.server = server;
-    this.id = id;
+    this.requestThread = requestThread;
+    this.consumerId = consumerId;
   }
 
-  static GroupMember join(ConsumerConfig config, List<String> topics, RequestThread server) {
+  static GroupMember join(ConsumerConfig config, List<String> topics, RequestThread requestThread) {
     Request request =
         Request.post("consumer")
             .field("topics", topics)
@@ -45,117 +48,127 @@ final class GroupMember {
             .field("from", config.autoOffsetReset)
             .field("session_timeout_ms", config.sessionTimeout.toMillis())
             .field("auto_commit", config.autoCommit);
-    return new GroupMember(config, server, Fields.of(server.send(request)).number("consumer_id"));
+    return new GroupMember(
+        config, requestThread, Fields.of(requestThread.send(request)).number("consumer_id"));
   }
 
-  /** Polls once. After a retriable failure, the next poll leaves out no record. */
-  Page poll(Duration wait) {
+  /** Polls once. Polling again after a retriable failure does not skip records. */
+  Page poll(Duration maxWait) {
     if (cursor == null && hasPolled) {
       rewind();
     }
     hasPolled = true;
-    // The fields are in the body, since a cursor may be longer than a URL can be.
+    // Send the parameters in the body, because a cursor may exceed the URL length limit.
     Request request =
         Request.get("events")
-            .field("consumer_id", id)
+            .field("consumer_id", consumerId)
             .field("cursor", cursor)
-            .field("wait_ms", wait.toMillis())
+            .field("wait_ms", maxWait.toMillis())
             .field("max_events", config.maxPollRecords)
             .field("auto_commit", config.autoCommit)
             .header("Accept", "application/json")
-            .timeout(REQUEST_TIMEOUT.plus(wait));
+            .timeout(REQUEST_TIMEOUT.plus(maxWait));
     try {
-      Page page = PageParser.parse(server.send(request));
+      Page page = PageParser.parse(requestThread.send(request));
       cursor = page.cursor();
       return page;
     } catch (OttlaException e) {
-      if (e.code().equals("poll_superseded") && givenUp > 0) {
-        givenUp--; // by a late request of our own, not by another program of this number
-        throw retriable(e);
+      if (e.code().equals("poll_superseded") && abandonedPolls > 0) {
+        // Superseded by one of our own delayed polls, not by another process with this consumer id.
+        abandonedPolls--;
+        throw asRetriable(e);
       }
       if (e.status() == 0 || e.status() >= 500) {
-        givenUp++;
+        abandonedPolls++;
       }
       throw e;
     }
   }
 
   /**
-   * Undoes a first poll whose answer was lost. Each partition began at its commit: the server
-   * commits the offset at which a partition begins, unless it is the earliest.
+   * Seeks back to the committed offsets after the response to the first poll was lost. These are
+   * the start positions, because the server commits a partition's start position unless it is the
+   * earliest offset.
    */
   private void rewind() {
-    Map<TopicPartition, Long> starts = new HashMap<>();
-    for (Fields row : progress()) {
+    Map<TopicPartition, Long> startOffsets = new HashMap<>();
+    for (Fields row : fetchOwnedOffsets()) {
       if (row.optionalNumber("position") != null) {
-        starts.put(row.partition(), committed(row));
+        startOffsets.put(row.partition(), committedOffset(row));
       }
     }
     try {
-      if (!starts.isEmpty()) {
-        server.send(Request.post("consumer", Long.toString(id), "seek").offsets(starts));
+      if (!startOffsets.isEmpty()) {
+        requestThread.send(
+            Request.post("consumer", Long.toString(consumerId), "seek").offsets(startOffsets));
       }
     } catch (OttlaException e) {
-      throw e.code().equals("not_assigned") ? retriable(e) : e; // a partition has just moved
+      // A partition has just been reassigned.
+      throw e.code().equals("not_assigned") ? asRetriable(e) : e;
     }
   }
 
   /**
-   * Returns those offsets that are ahead of the commits of partitions that the member still owns.
+   * Returns the offsets that belong to partitions this member still owns and are ahead of their
+   * committed offsets.
    */
   Map<TopicPartition, Long> committable(Map<TopicPartition, Long> offsets) {
     Map<TopicPartition, Long> ahead = new HashMap<>();
-    for (Fields row : progress()) {
-      if (offsets.getOrDefault(row.partition(), 0L) > committed(row)) {
+    for (Fields row : fetchOwnedOffsets()) {
+      if (offsets.getOrDefault(row.partition(), 0L) > committedOffset(row)) {
         ahead.put(row.partition(), offsets.get(row.partition()));
       }
     }
     return ahead;
   }
 
-  private List<Fields> progress() {
-    // For a member that owns nothing, the server returns the offsets of the whole group.
-    Set<TopicPartition> owned = owned(Fields.of(server.send(heartbeat())));
-    Fields all = Fields.of(server.send(Request.get("offset").query("consumer_id", id)));
-    return all.objects("partitions", row -> row).stream()
+  private List<Fields> fetchOwnedOffsets() {
+    // If the member owns no partitions, the server returns the offsets of the entire group.
+    Set<TopicPartition> owned = ownedPartitions(Fields.of(requestThread.send(heartbeatRequest())));
+    Fields response =
+        Fields.of(requestThread.send(Request.get("offset").query("consumer_id", consumerId)));
+    return response.objects("partitions", row -> row).stream()
         .filter(row -> owned.contains(row.partition()))
         .toList();
   }
 
-  private static long committed(Fields row) {
+  private static long committedOffset(Fields row) {
     return Objects.requireNonNullElse(row.optionalNumber("committed"), 0L);
   }
 
-  static Set<TopicPartition> owned(Fields membership) {
+  static Set<TopicPartition> ownedPartitions(Fields membership) {
     Set<TopicPartition> owned = new HashSet<>(membership.objects("assignment", Fields::partition));
     owned.addAll(membership.objects("revoking", Fields::partition));
     return Set.copyOf(owned);
   }
 
-  private static OttlaException retriable(OttlaException e) {
-    return OttlaException.noAnswer(e.code(), e.getMessage(), e);
+  private static OttlaException asRetriable(OttlaException e) {
+    return OttlaException.noResponse(e.code(), e.getMessage(), e);
   }
 
-  /** Returns the commit of all answers so far; null if there was none. */
-  @Nullable Request commit() {
-    return cursor == null ? null : commitRequest().field("cursor", cursor);
+  /**
+   * Returns a request that commits everything polled so far, or null before the first poll
+   * response.
+   */
+  @Nullable Request commitRequest() {
+    return cursor == null ? null : newOffsetRequest().field("cursor", cursor);
   }
 
-  /** Returns the commit of exactly these offsets; null if there are none. */
-  @Nullable Request commit(Map<TopicPartition, Long> offsets) {
-    return offsets.isEmpty() ? null : commitRequest().offsets(offsets);
+  /** Returns a request that commits the given offsets, or null if the map is empty. */
+  @Nullable Request commitRequest(Map<TopicPartition, Long> offsets) {
+    return offsets.isEmpty() ? null : newOffsetRequest().offsets(offsets);
   }
 
-  private Request commitRequest() {
-    return Request.post("offset").field("consumer_id", id);
+  private Request newOffsetRequest() {
+    return Request.post("offset").field("consumer_id", consumerId);
   }
 
-  /** Returns a heartbeat. Any thread may call this method. */
-  Request heartbeat() {
-    return Request.post("consumer", Long.toString(id), "heartbeat");
+  /** Returns a heartbeat request. May be called from any thread. */
+  Request heartbeatRequest() {
+    return Request.post("consumer", Long.toString(consumerId), "heartbeat");
   }
 
-  Request leave() {
-    return Request.delete("consumer", Long.toString(id));
+  Request leaveRequest() {
+    return Request.delete("consumer", Long.toString(consumerId));
   }
 }

@@ -1,12 +1,12 @@
 package io.ottla.client.consumer;
 
 /**
- * An event with the JSON text that the server wrote. Immutable, as long as nobody changes the
- * arrays.
+ * An event together with its raw JSON from the response. Immutable, provided that the arrays are
+ * not modified.
  *
- * @param record the event
- * @param json the event's JSON object. There are no spaces between its own tokens, and a value is
- *     written as it is stored
+ * @param record the parsed event
+ * @param json the event's JSON object. It has no whitespace between tokens, except within the
+ *     value, which appears exactly as stored
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record JsonEvent(ConsumerRecord record, byte[] json) {}

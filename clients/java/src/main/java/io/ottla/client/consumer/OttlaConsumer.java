@@ -19,141 +19,153 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads topics, alone or with the other members of a group. Delivery is at least once: the next
- * owner of a partition starts at its commit. A partition moves only during a poll, or when its
- * owner falls silent. Between polls, the consumer sends heartbeats.
+ * Consumes topics as a member of a consumer group, possibly its only one. Delivery is at least
+ * once: a partition's next owner resumes from the committed offset. A partition is reassigned only
+ * during a poll or when its owner's session expires. A background thread sends heartbeats between
+ * polls.
  *
- * <p>One thread at a time may use a consumer: a second one gets a {@link
- * ConcurrentModificationException}. Any thread may call {@link #wakeup}.
+ * <p>Not thread-safe: concurrent use throws {@link ConcurrentModificationException}. Only {@link
+ * #wakeup} may be called from any thread.
  */
 public final class OttlaConsumer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaConsumer.class.getName());
-  private static final Duration LONGEST_WAIT = Duration.ofSeconds(30);
+  private static final Duration MAX_POLL_WAIT = Duration.ofSeconds(30);
 
   private final ConsumerConfig config;
-  private final RequestThread requests;
-  private final ReentrantLock owner = new ReentrantLock();
+  private final RequestThread requestThread;
+  private final ReentrantLock accessLock = new ReentrantLock();
 
-  /** The offset after the last record that the program has received, by owned partition. */
-  private final Map<TopicPartition, Long> received = new HashMap<>();
+  /** For each owned partition, the offset after the last record returned to the application. */
+  private final Map<TopicPartition, Long> positions = new HashMap<>();
 
   private List<String> topics = List.of();
   private Set<TopicPartition> assignment = Set.of();
   private @Nullable GroupMember member;
-  private @Nullable String loggedFailure;
-  private volatile long polledNanos = System.nanoTime();
+  private @Nullable String lastLoggedCode;
+  private volatile long lastPollNanos = System.nanoTime();
   private volatile boolean closed;
 
   /**
-   * Creates a consumer. Sends nothing to the server before the first poll.
+   * Creates a consumer. Does not connect until the first poll.
    *
    * @param config the configuration
    */
   public OttlaConsumer(ConsumerConfig config) {
     this.config = config;
-    this.requests = new RequestThread(config.server);
+    this.requestThread = new RequestThread(config.server);
   }
 
   /**
-   * Chooses the topics to read.
+   * Sets the topics to consume.
    *
-   * @param names at least one topic
-   * @throws IllegalStateException if a poll has joined the group already
+   * @param topicNames at least one topic
+   * @throws IllegalStateException if the consumer has already joined its group
    */
-  public void subscribe(String... names) {
+  public void subscribe(String... topicNames) {
     if (member != null) {
-      throw new IllegalStateException("subscribe before the first poll");
+      throw new IllegalStateException("subscribe() must be called before the first poll");
     }
-    topics = List.of(names);
+    topics = List.of(topicNames);
   }
 
   /**
-   * Waits for records, and returns as soon as there are some. Retriable failures are logged and
-   * retried without leaving out a record. Other failures are thrown.
+   * Blocks until records are available or the timeout expires. Retriable failures are logged and
+   * retried without skipping records.
    *
-   * @param timeout the longest time to wait for records
-   * @return the records, in order within each partition; empty if none came, or no server answered
+   * @param timeout the maximum time to wait for records
+   * @return the records, in order within each partition; empty if none arrived or no server
+   *     responded
+   * @throws OttlaException on a non-retriable failure, a wakeup or an interrupt
    */
   public List<ConsumerRecord> poll(Duration timeout) {
-    return use(() -> pollWithRetries(timeout));
+    return callExclusively(() -> pollWithRetries(timeout));
   }
 
   private List<ConsumerRecord> pollWithRetries(Duration timeout) {
     List<ConsumerRecord> records = List.of();
-    long endNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
+    long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
     int failures = 0;
     do {
       try {
-        long waitNanos = Math.min(endNanos - System.nanoTime(), LONGEST_WAIT.toNanos());
-        Page page = member().poll(Duration.ofNanos(Math.max(0, waitNanos)));
+        long waitNanos = Math.min(deadlineNanos - System.nanoTime(), MAX_POLL_WAIT.toNanos());
+        Page page = ensureJoined().poll(Duration.ofNanos(Math.max(0, waitNanos)));
         records = page.records();
-        records.forEach(record -> received.put(record.topicPartition(), record.offset() + 1));
+        records.forEach(record -> positions.put(record.topicPartition(), record.offset() + 1));
         assignment = page.owned();
-        received.keySet().retainAll(assignment);
+        positions.keySet().retainAll(assignment);
         failures = 0;
-        loggedFailure = null;
+        lastLoggedCode = null;
       } catch (OttlaException e) {
-        backOff(e, ++failures, endNanos);
+        backOff(e, ++failures, deadlineNanos);
       }
-      polledNanos = System.nanoTime();
-    } while (records.isEmpty() && polledNanos - endNanos < 0);
+      lastPollNanos = System.nanoTime();
+    } while (records.isEmpty() && lastPollNanos - deadlineNanos < 0);
     return records;
   }
 
-  /** Pauses before a retry, or throws the failure if a retry is of no use. */
-  private void backOff(OttlaException failure, int failures, long endNanos) {
+  /** Waits before the next retry, or rethrows a failure that must not be retried. */
+  private void backOff(OttlaException failure, int failures, long deadlineNanos) {
     if (!failure.retriable() || failure.code().equals("interrupted")) {
       throw failure;
     }
-    if (!failure.code().equals(loggedFailure)) {
-      loggedFailure = failure.code();
-      LOG.log(Level.WARNING, "trying again: code={0} {1}", failure.code(), failure.getMessage());
+    if (!failure.code().equals(lastLoggedCode)) {
+      lastLoggedCode = failure.code();
+      LOG.log(
+          Level.WARNING,
+          "request failed, retrying: code={0} reason={1}",
+          failure.code(),
+          failure.getMessage());
     }
-    requests.pause(Math.min(Backoff.DEFAULT.nanos(failures), endNanos - System.nanoTime()));
+    requestThread.pause(
+        Math.min(Backoff.DEFAULT.delayNanos(failures), deadlineNanos - System.nanoTime()));
   }
 
-  private GroupMember member() {
+  private GroupMember ensureJoined() {
     if (topics.isEmpty()) {
-      throw new IllegalStateException("subscribe first");
+      throw new IllegalStateException("not subscribed to any topic: call subscribe() first");
     }
     if (member == null) {
-      member = GroupMember.join(config, topics, requests);
-      requests.keepAlive(
-          member.heartbeat(),
+      member = GroupMember.join(config, topics, requestThread);
+      requestThread.scheduleHeartbeats(
+          member.heartbeatRequest(),
           config.sessionTimeout.dividedBy(3),
-          () -> System.nanoTime() - polledNanos <= NANOSECONDS.convert(config.maxPollInterval));
+          () -> System.nanoTime() - lastPollNanos <= NANOSECONDS.convert(config.maxPollInterval));
     }
     return member;
   }
 
   /**
-   * Commits the records that polls have returned. Retries for up to 30 s.
+   * Commits the offsets of all records returned so far. Blocks, and retries for up to 30 s.
    *
-   * @throws OttlaException with the code {@code not_assigned} if a partition has moved meanwhile
+   * @throws OttlaException with code {@code not_assigned} if a partition has since been reassigned
    */
   public void commitSync() {
-    run(() -> sendWithRetries(member == null ? null : member.commit()));
+    runExclusively(() -> sendWithRetries(member == null ? null : member.commitRequest()));
   }
 
   /**
-   * Commits exactly these offsets, even if they are lower than before.
+   * Commits the given offsets, even if they are lower than the committed ones. Blocks, and retries
+   * for up to 30 s.
    *
-   * @param offsets the next offset to read, of partitions that are assigned
+   * @param offsets the next offset to read, by assigned partition
    */
   public void commitSync(Map<TopicPartition, Long> offsets) {
-    run(() -> sendWithRetries(member().commit(offsets)));
+    runExclusively(() -> sendWithRetries(ensureJoined().commitRequest(offsets)));
   }
 
   /**
-   * Commits as {@link #commitSync()} does, but neither waits nor retries.
+   * Like {@link #commitSync()}, but does not block or retry.
    *
-   * @return a future that the consumer's thread completes; its actions must not block
+   * @return a future completed on the consumer's background thread; dependent actions must not
+   *     block
    */
   public CompletableFuture<Void> commitAsync() {
-    return use(
+    return callExclusively(
         () -> {
-          Request commit = member == null ? null : member.commit();
-          return commit == null ? CompletableFuture.completedFuture(null) : requests.commit(commit);
+          Request commit = member == null ? null : member.commitRequest();
+          return commit == null
+              ? CompletableFuture.completedFuture(null)
+              : requestThread.commitAsync(commit);
         });
   }
 
@@ -161,99 +173,109 @@ public final class OttlaConsumer implements AutoCloseable {
     if (request == null) {
       return;
     }
-    long endNanos = System.nanoTime() + GroupMember.REQUEST_TIMEOUT.toNanos();
+    long deadlineNanos = System.nanoTime() + GroupMember.REQUEST_TIMEOUT.toNanos();
     for (int failures = 1; ; failures++) {
       try {
-        requests.send(request);
+        requestThread.send(request);
         return;
       } catch (OttlaException e) {
-        backOff(e, failures, endNanos);
-        if (System.nanoTime() - endNanos >= 0) {
+        backOff(e, failures, deadlineNanos);
+        if (System.nanoTime() - deadlineNanos >= 0) {
           throw e;
         }
       }
     }
   }
 
-  /** {@return the partitions that this consumer owned at the last poll} */
+  /** {@return the partitions assigned to this consumer as of the last poll} */
   public Set<TopicPartition> assignment() {
-    return use(() -> assignment);
+    return callExclusively(() -> assignment);
   }
 
-  /** Makes the current or next wait fail with the code {@code wakeup}. */
+  /**
+   * Aborts the current or next blocking call, which throws an {@link OttlaException} with code
+   * {@code wakeup}.
+   */
   public void wakeup() {
-    requests.wakeup();
+    requestThread.wakeup();
   }
 
-  /** Closes as {@link #close(Duration)} does, within 30 s. */
+  /** Calls {@link #close(Duration)} with a timeout of 30 s. */
   @Override
   public void close() {
     close(GroupMember.REQUEST_TIMEOUT);
   }
 
   /**
-   * Commits if auto-commit is on, and leaves the group even if the commit is refused.
+   * Commits if auto-commit is enabled, and then leaves the group, even if the commit fails.
    *
-   * @param timeout the time limit; after it, the group gets the partitions when the session ends
+   * @param timeout the maximum time to block; if it is exceeded, the partitions are reassigned only
+   *     when the session expires
    */
   public void close(Duration timeout) {
     if (!closed) {
-      run(() -> leave(timeout));
+      runExclusively(() -> leave(timeout));
     }
   }
 
   private void leave(Duration timeout) {
     closed = true;
-    boolean interrupted = Thread.interrupted(); // as after shutdownNow(), and it has to leave still
-    requests.endWithin(timeout);
-    try (requests) {
+    // Clear the flag: a thread interrupted by shutdownNow() must still leave the group.
+    boolean interrupted = Thread.interrupted();
+    requestThread.beginClose(timeout);
+    try (requestThread) {
       if (member != null) {
         try {
           if (config.autoCommit) {
-            commitWhatIsOwned(member);
+            commitOwnedPartitions(member);
           }
         } finally {
-          requests.send(member.leave());
+          requestThread.send(member.leaveRequest());
         }
       }
     } catch (OttlaException e) {
-      LOG.log(Level.WARNING, "could not commit and leave: code={0} {1}", e.code(), e.getMessage());
+      LOG.log(
+          Level.WARNING,
+          "failed to commit or leave the group: code={0} reason={1}",
+          e.code(),
+          e.getMessage());
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void commitWhatIsOwned(GroupMember leaving) {
+  private void commitOwnedPartitions(GroupMember leavingMember) {
     try {
-      sendWithRetries(leaving.commit());
+      sendWithRetries(leavingMember.commitRequest());
     } catch (OttlaException e) {
       if (!e.code().equals("not_assigned")) {
         throw e;
       }
-      sendWithRetries(leaving.commit(leaving.committable(received)));
+      sendWithRetries(leavingMember.commitRequest(leavingMember.committable(positions)));
     }
   }
 
-  private void run(Runnable call) {
-    use(
+  private void runExclusively(Runnable action) {
+    callExclusively(
         () -> {
-          call.run();
+          action.run();
           return true;
         });
   }
 
-  private <T> T use(Supplier<T> call) {
-    if (!owner.tryLock()) {
-      throw new ConcurrentModificationException("A consumer is for one thread at a time.");
+  private <T> T callExclusively(Supplier<T> action) {
+    if (!accessLock.tryLock()) {
+      throw new ConcurrentModificationException(
+          "The consumer is not safe for multi-threaded access.");
     }
     try {
       if (closed) {
         throw OttlaException.of("closed", "The consumer is closed.");
       }
-      return call.get();
+      return action.get();
     } finally {
-      owner.unlock();
+      accessLock.unlock();
     }
   }
 }

@@ -8,10 +8,12 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a partition from any offset or time, for which the server keeps no state. Tools that need
- * the JSON of events can also poll a group with it; services use {@link OttlaConsumer}. Every call
- * is one request; a failed request is not repeated. An answer without events that no leader has
- * given counts as the failure {@code no_leader}, which may pass. Thread-safe.
+ * A low-level client that reads a partition from any offset or timestamp, without server-side
+ * state. Tools that need the raw JSON of events can also use it to poll a group; applications
+ * should use {@link OttlaConsumer}. Thread-safe.
+ *
+ * <p>Each call sends one request and does not retry. An empty response that did not come from the
+ * partition leader fails with the retriable error {@code no_leader}.
  */
 public final class OttlaReader implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -19,89 +21,94 @@ public final class OttlaReader implements AutoCloseable {
   private final Transport transport;
 
   /**
-   * Creates a reader of a server. Sends nothing before the first call.
+   * Creates a reader. Does not connect until the first call.
    *
-   * @param server the server's URL with credentials for it
+   * @param server the server address and credentials
    */
   public OttlaReader(ServerAddress server) {
     this.transport = new Transport(server);
   }
 
   /**
-   * Reads a partition from an offset on, without a consumer.
+   * Reads a partition starting at an offset, without a consumer group.
    *
-   * @param request the topic and the limits of the answer
-   * @param partition the partition's number
-   * @param offset the offset of the first event that is wanted
-   * @return the events, with the offset from which to continue
+   * @param request the topic and fetch limits
+   * @param partition the partition number
+   * @param offset the offset of the first event to return
+   * @return the events and the next offset to read
    */
   public Page read(ReadRequest request, int partition, long offset) {
-    return fetch(request, events(request).query("partition", partition).query("offset", offset));
+    return fetch(
+        request, eventsRequest(request).query("partition", partition).query("offset", offset));
   }
 
   /**
-   * Reads a partition from a time on, without a consumer.
+   * Reads a partition starting at a timestamp or named position, without a consumer group.
    *
-   * @param request the topic and the limits of the answer
-   * @param partition the partition's number
-   * @param from the start: {@code earliest}, {@code latest}, milliseconds since 1970 or an ISO time
-   * @return the events, with the offset from which to continue
+   * @param request the topic and fetch limits
+   * @param partition the partition number
+   * @param from {@code earliest}, {@code latest}, epoch milliseconds or an ISO 8601 time
+   * @return the events and the next offset to read
    */
   public Page read(ReadRequest request, int partition, String from) {
-    return fetch(request, events(request).query("partition", partition).query("from", from));
+    return fetch(request, eventsRequest(request).query("partition", partition).query("from", from));
   }
 
   /**
-   * Joins a group and polls. Nothing is committed automatically.
+   * Joins a group, with auto-commit disabled, and polls once.
    *
-   * @param request the topic and the limits of the answer
-   * @param group the group's name
-   * @param from the start of a group without a commit: {@code earliest}, {@code latest},
-   *     milliseconds since 1970 or an ISO time
-   * @return the events, with the number and the cursor of the new member
+   * @param request the topic and fetch limits
+   * @param group the group name
+   * @param from where to start without a committed offset: {@code earliest}, {@code latest}, epoch
+   *     milliseconds or an ISO 8601 time
+   * @return the events, and the new member's consumer id and cursor
    */
   public Page join(ReadRequest request, String group, String from) {
     return fetch(
         request,
-        events(request).query("group", group).query("from", from).query("auto_commit", false));
+        eventsRequest(request)
+            .query("group", group)
+            .query("from", from)
+            .query("auto_commit", false));
   }
 
   /**
    * Polls as a member of a group.
    *
-   * @param request the topic and the limits of the answer
-   * @param last the last events that this member was given; the same argument again returns the
-   *     same events again
-   * @return the events, with the cursor from which to continue
+   * @param request the topic and fetch limits
+   * @param lastPage the previous page returned to this member; passing it again replays the same
+   *     events
+   * @return the events and the cursor for the next poll
    */
-  public Page poll(ReadRequest request, Page last) {
+  public Page poll(ReadRequest request, Page lastPage) {
     return fetch(
         request,
-        events(request)
-            .query("consumer_id", last.consumerId())
-            .query("cursor", last.cursor())
+        eventsRequest(request)
+            .query("consumer_id", lastPage.consumerId())
+            .query("cursor", lastPage.cursor())
             .query("auto_commit", false));
   }
 
   /**
-   * Reads dead letters of a queue. Their JSON has the members {@code delivery} and {@code reason}.
+   * Reads a page of a queue's dead letters. Their JSON includes the fields {@code delivery} and
+   * {@code reason}.
    *
-   * @param cluster the cluster's name; null if only one can be meant
-   * @param queue the queue's name
-   * @param cursor the cursor of the page before; null for the first page
-   * @return up to 100 events; none behind the last page
+   * @param cluster the cluster name; may be null if unambiguous
+   * @param queue the queue name
+   * @param cursor the cursor of the previous page; null for the first page
+   * @return up to 100 events; empty after the last page
    */
-  public Page readDead(@Nullable String cluster, String queue, @Nullable String cursor) {
+  public Page readDeadLetters(@Nullable String cluster, String queue, @Nullable String cursor) {
     Request request =
         Request.get("queue", queue, "dead").query("cluster", cluster).query("cursor", cursor);
-    PageParser.Parsed read = PageParser.read(transport.send(request).orThrow());
-    return new Page(read.events(), -1, -1, read.rest().optionalText("cursor"), Set.of());
+    PageParser.Parsed parsed = PageParser.read(transport.send(request).orThrow());
+    return new Page(parsed.events(), -1, -1, parsed.otherFields().optionalText("cursor"), Set.of());
   }
 
   /**
-   * Leaves a group at once.
+   * Leaves the group immediately.
    *
-   * @param consumerId the member's number
+   * @param consumerId the member's consumer id
    */
   public void leave(long consumerId) {
     transport
@@ -109,7 +116,7 @@ public final class OttlaReader implements AutoCloseable {
         .orThrow();
   }
 
-  private static Request events(ReadRequest request) {
+  private static Request eventsRequest(ReadRequest request) {
     return Request.get("events")
         .query("cluster", request.cluster())
         .query("topic", request.topic())
@@ -119,9 +126,9 @@ public final class OttlaReader implements AutoCloseable {
         .header("Accept", "application/json");
   }
 
-  private Page fetch(ReadRequest request, Request events) {
+  private Page fetch(ReadRequest request, Request httpRequest) {
     return PageParser.parse(
-        transport.send(events.timeout(TIMEOUT.plus(request.maxWait()))).orThrow());
+        transport.send(httpRequest.timeout(TIMEOUT.plus(request.maxWait()))).orThrow());
   }
 
   @Override

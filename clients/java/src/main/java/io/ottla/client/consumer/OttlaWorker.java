@@ -17,24 +17,25 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Works off a queue. Each event goes to one worker at a time, and at least once. The lease of an
- * event is renewed while its handler runs. Failures of the network and of the server are retried
- * without a limit.
+ * Processes the events of a queue. Each event is delivered at least once, to one worker at a time.
+ * Its lease is renewed while the handler runs. Retriable network and server failures are retried
+ * indefinitely.
  *
  * <pre>{@code
  * OttlaWorker.of(url, "senders").parallel(8).run(event -> send(event.valueText()));
  * }</pre>
  *
- * One thread sets a worker up and runs it once. Any thread may close it.
+ * <p>A worker must be configured and run by a single thread, and can run only once. Any thread may
+ * close it.
  */
 public final class OttlaWorker implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaWorker.class.getName());
 
-  /** A worker notices between two requests that it is closed. */
-  private static final int WAIT_MS = 2000;
+  /** The long-poll timeout. Kept short because the closed flag is checked only between requests. */
+  private static final int LONG_POLL_MS = 2000;
 
   private static final int MAX_REASON_CHARS = 200;
-  private static final int WARN_EVERY = 30;
+  private static final int FAILURES_PER_WARNING = 30;
 
   private final ServerAddress server;
   private final String queue;
@@ -42,27 +43,27 @@ public final class OttlaWorker implements AutoCloseable {
   private @Nullable String cluster;
   private int parallel = 1;
 
-  /** The work on one event. */
+  /** Application code that processes one event. */
   @FunctionalInterface
   public interface EventHandler {
     /**
-     * Does the work. A return accepts the event.
+     * Processes the event. Returning normally acknowledges it.
      *
      * @param event the event
-     * @throws Exception to have the event come again later; a {@link RejectedEvent} makes it a dead
-     *     letter
+     * @throws Exception to have the event redelivered later; {@link RejectedEvent} dead-letters it
+     *     instead
      */
     void handle(ConsumerRecord event) throws Exception;
   }
 
-  /** Says that an event can never be done. */
+  /** Thrown by a handler to dead-letter an event that can never be processed. */
   public static final class RejectedEvent extends Exception {
     private static final long serialVersionUID = 1;
 
     /**
-     * Creates a rejection.
+     * Creates the exception.
      *
-     * @param reason what the list of dead letters shows
+     * @param reason the reason shown in the dead-letter list
      */
     public RejectedEvent(String reason) {
       super(reason);
@@ -75,29 +76,30 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
-   * {@return a worker that has sent nothing yet}
+   * {@return a new worker, which does not connect until it is run}
    *
-   * @param url the server's URL
-   * @param queue the queue's name
+   * @param url the server URL
+   * @param queue the queue name
    */
   public static OttlaWorker of(String url, String queue) {
     return of(ServerAddress.of(url), queue);
   }
 
   /**
-   * {@return a worker that has sent nothing yet}
+   * {@return a new worker, which does not connect until it is run}
    *
-   * @param server the server's URL with credentials for it
-   * @param queue the queue's name
+   * @param server the server address and credentials
+   * @param queue the queue name
    */
   public static OttlaWorker of(ServerAddress server, String queue) {
     return new OttlaWorker(server, queue);
   }
 
   /**
-   * {@return this worker}
+   * Sets the queue's cluster.
    *
-   * @param name the queue's cluster; null if only one can be meant
+   * @param name the cluster name; may be null if unambiguous
+   * @return this worker
    */
   public OttlaWorker cluster(@Nullable String name) {
     cluster = name;
@@ -105,9 +107,10 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
-   * {@return this worker}
+   * Sets the number of events processed concurrently.
    *
-   * @param threads the number of events that are handled at a time, from 1 to 1000; 1 by default
+   * @param threads 1 to 1000; 1 by default
+   * @return this worker
    */
   public OttlaWorker parallel(int threads) {
     if (threads < 1 || threads > 1000) {
@@ -118,45 +121,50 @@ public final class OttlaWorker implements AutoCloseable {
   }
 
   /**
-   * Handles events until the worker is closed and all handlers have ended.
+   * Processes events, blocking until the worker is closed and all handlers have returned.
    *
    * @param handler called on the worker's threads
-   * @throws OttlaException if the server refuses for good, or if this thread is interrupted
+   * @throws OttlaException on a non-retriable error, or if the calling thread is interrupted
    */
   public void run(EventHandler handler) {
-    // Each handler has a thread, and so have its renewals.
-    var threads = new ScheduledThreadPoolExecutor(2 * parallel, Transport.daemons("ottla-worker"));
-    threads.setRemoveOnCancelPolicy(true);
+    // Each loop needs one thread for the handler and one for lease renewals.
+    var executor =
+        new ScheduledThreadPoolExecutor(
+            2 * parallel, Transport.daemonThreadFactory("ottla-worker"));
+    executor.setRemoveOnCancelPolicy(true);
     try (Transport transport = new Transport(server)) {
-      Callable<Void> lane = new Lane(transport, threads, handler);
-      for (Future<Void> ended : threads.invokeAll(Collections.nCopies(parallel, lane))) {
-        ended.get();
+      Callable<Void> loop = new WorkerLoop(transport, executor, handler);
+      for (Future<Void> future : executor.invokeAll(Collections.nCopies(parallel, loop))) {
+        future.get();
       }
     } catch (InterruptedException e) {
       throw Transport.interrupted(e);
     } catch (ExecutionException e) {
-      throw e.getCause() instanceof OttlaException refusal
-          ? refusal
+      throw e.getCause() instanceof OttlaException error
+          ? error
           : OttlaException.of("worker_failed", "The worker failed: " + e.getCause(), e);
     } finally {
       close();
-      threads.shutdownNow();
+      executor.shutdownNow();
     }
   }
 
-  /** Lets {@link #run} return once the events in work are done. Does not wait for that. */
+  /** Signals {@link #run} to return once the in-flight events are processed. Does not block. */
   @Override
   public void close() {
     closed.countDown();
   }
 
-  /** Takes and handles one event after the other. Stateless. */
-  private final class Lane implements Callable<Void> {
+  /**
+   * Takes and processes one event at a time, sending each acknowledgement with the next take.
+   * Stateless, so all threads run the same instance.
+   */
+  private final class WorkerLoop implements Callable<Void> {
     private final Transport transport;
     private final ScheduledThreadPoolExecutor timer;
     private final EventHandler handler;
 
-    Lane(Transport transport, ScheduledThreadPoolExecutor timer, EventHandler handler) {
+    WorkerLoop(Transport transport, ScheduledThreadPoolExecutor timer, EventHandler handler) {
       this.transport = transport;
       this.timer = timer;
       this.handler = handler;
@@ -165,27 +173,28 @@ public final class OttlaWorker implements AutoCloseable {
     @Override
     public Void call() throws InterruptedException {
       String id = UUID.randomUUID().toString();
-      Map<String, String> verdict = Map.of();
+      Map<String, String> acknowledgement = Map.of();
       int failures = 0;
       try {
         while (!closed.await(
-            failures == 0 ? 0 : Backoff.DEFAULT.nanos(failures), TimeUnit.NANOSECONDS)) {
+            failures == 0 ? 0 : Backoff.DEFAULT.delayNanos(failures), TimeUnit.NANOSECONDS)) {
           try {
-            Request take = request("take", verdict).field("id", id).field("wait_ms", WAIT_MS);
+            Request take =
+                request("take", acknowledgement).field("id", id).field("wait_ms", LONG_POLL_MS);
             PageParser.Parsed job = PageParser.read(transport.send(take).orThrow());
-            verdict = job.events().isEmpty() ? Map.of() : handle(job);
+            acknowledgement = job.events().isEmpty() ? Map.of() : handle(job);
             failures = 0;
           } catch (OttlaException e) {
             if (!e.retriable()) {
               throw e;
             }
-            if (failures++ % WARN_EVERY == 0) {
-              LOG.log(System.Logger.Level.WARNING, "Retrying: " + e.getMessage());
+            if (failures++ % FAILURES_PER_WARNING == 0) {
+              LOG.log(System.Logger.Level.WARNING, "Take failed, retrying: " + e.getMessage());
             }
           }
         }
-        if (!verdict.isEmpty()) {
-          ack(verdict);
+        if (!acknowledgement.isEmpty()) {
+          ack(acknowledgement);
         }
         return null;
       } finally {
@@ -194,39 +203,47 @@ public final class OttlaWorker implements AutoCloseable {
     }
 
     private Map<String, String> handle(PageParser.Parsed job) {
-      String lease = job.rest().text("lease");
-      long everyMs = job.rest().number("lease_ms") / 3;
+      String lease = job.otherFields().text("lease");
+      long renewIntervalMs = job.otherFields().number("lease_ms") / 3;
       Future<?> renewals =
           timer.scheduleWithFixedDelay(
-              () -> ack(Map.of("renew", lease)), everyMs, everyMs, TimeUnit.MILLISECONDS);
+              () -> ack(Map.of("renew", lease)),
+              renewIntervalMs,
+              renewIntervalMs,
+              TimeUnit.MILLISECONDS);
       try {
         handler.handle(job.events().get(0).record());
         return Map.of("accept", lease);
       } catch (Exception e) {
-        String text = e.getMessage() == null ? e.toString() : e.getMessage();
-        int[] kept = text.codePoints().limit(MAX_REASON_CHARS).toArray();
+        String message = e.getMessage() == null ? e.toString() : e.getMessage();
+        int[] codePoints = message.codePoints().limit(MAX_REASON_CHARS).toArray();
         return Map.of(
             e instanceof RejectedEvent ? "reject" : "release",
             lease,
             "reason",
-            new String(kept, 0, kept.length));
+            new String(codePoints, 0, codePoints.length));
       } finally {
         renewals.cancel(false);
       }
     }
 
-    /** Sends a verdict once. If it is lost, the event comes again. */
-    private void ack(Map<String, String> verdict) {
+    /**
+     * Sends an acknowledgement or lease renewal without retrying. If it is lost, the event may be
+     * redelivered.
+     */
+    private void ack(Map<String, String> acknowledgement) {
       try {
-        transport.send(request("ack", verdict)).orThrow();
+        transport.send(request("ack", acknowledgement)).orThrow();
       } catch (OttlaException e) {
-        LOG.log(System.Logger.Level.WARNING, "The event may come again: " + e.getMessage());
+        LOG.log(
+            System.Logger.Level.WARNING,
+            "Acknowledgement failed, the event may be redelivered: " + e.getMessage());
       }
     }
 
-    private Request request(String verb, Map<String, String> verdict) {
-      Request request = Request.post("queue", queue, verb).query("cluster", cluster);
-      verdict.forEach(request::field);
+    private Request request(String action, Map<String, String> acknowledgement) {
+      Request request = Request.post("queue", queue, action).query("cluster", cluster);
+      acknowledgement.forEach(request::field);
       return request;
     }
   }

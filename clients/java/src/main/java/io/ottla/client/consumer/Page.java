@@ -6,13 +6,13 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The events of one answer. Immutable.
+ * The events of one partition read or group poll. Immutable.
  *
- * @param events the events, in their order within each partition
- * @param nextOffset the offset from which to continue in the partition; -1 if a group was read
- * @param consumerId the number of the group's member; -1 if a partition was read
- * @param cursor the cursor from which the member continues; null if a partition was read
- * @param owned the partitions that the member may commit; empty if a partition was read
+ * @param events the events, in order within each partition
+ * @param nextOffset the next offset to read; -1 for a group poll
+ * @param consumerId the member's consumer id; -1 for a partition read
+ * @param cursor the cursor for the next poll; null for a partition read
+ * @param owned the partitions for which the member may commit offsets; empty for a partition read
  */
 public record Page(
     List<JsonEvent> events,

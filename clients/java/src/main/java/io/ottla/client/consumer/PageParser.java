@@ -18,7 +18,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
 import tools.jackson.core.JsonToken;
 
-/** Reads one answer with events. A JSON value keeps its stored bytes. */
+/** Parses a response that contains events, preserving the exact bytes of JSON values. */
 final class PageParser {
   private final JsonParser parser;
   private final byte[] body;
@@ -28,63 +28,68 @@ final class PageParser {
     this.body = body;
   }
 
-  /** The events of an answer, and its other members. */
-  record Parsed(List<JsonEvent> events, Fields rest) {}
+  /** The events of a response and its other top-level fields. */
+  record Parsed(List<JsonEvent> events, Fields otherFields) {}
 
-  static Parsed read(Response answer) {
-    try (JsonParser parser = Json.parser(answer.body())) {
-      return new PageParser(parser, answer.body()).read();
+  static Parsed read(Response response) {
+    try (JsonParser parser = Json.parser(response.body())) {
+      return new PageParser(parser, response.body()).read();
     } catch (JacksonException | IllegalArgumentException e) {
-      throw OttlaException.noAnswer("bad_answer", "The answer is not what it should be.", e);
+      throw OttlaException.noResponse("bad_answer", "The response is malformed.", e);
     }
   }
 
   private Parsed read() {
     List<JsonEvent> events = new ArrayList<>();
-    Map<String, Object> members = new HashMap<>();
+    Map<String, Object> fields = new HashMap<>();
     parser.nextToken();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       parser.nextToken();
       if (name.equals("events")) {
         while (parser.nextToken() == JsonToken.START_OBJECT) {
-          events.add(event());
+          events.add(readEvent());
         }
       } else {
-        members.put(name, Json.value(parser));
+        fields.put(name, Json.readValue(parser));
       }
     }
-    return new Parsed(events, new Fields(members));
+    return new Parsed(events, new Fields(fields));
   }
 
-  static Page parse(Response answer) {
-    Parsed parsed = read(answer);
+  static Page parse(Response response) {
+    Parsed parsed = read(response);
     List<JsonEvent> events = parsed.events();
-    Fields rest = parsed.rest();
-    if (events.isEmpty() && Boolean.FALSE.equals(rest.members().get("leader"))) {
-      throw OttlaException.noAnswer(
+    Fields otherFields = parsed.otherFields();
+    if (events.isEmpty() && Boolean.FALSE.equals(otherFields.members().get("leader"))) {
+      throw OttlaException.noResponse(
           "no_leader", "A partition has no leader, so its newest events may be missing.", null);
     }
-    Long member = rest.optionalNumber("consumer_id");
-    return member == null
-        ? new Page(List.copyOf(events), rest.number("next_offset"), -1, null, Set.of())
-        : new Page(List.copyOf(events), -1, member, rest.text("cursor"), GroupMember.owned(rest));
+    Long consumerId = otherFields.optionalNumber("consumer_id");
+    return consumerId == null
+        ? new Page(List.copyOf(events), otherFields.number("next_offset"), -1, null, Set.of())
+        : new Page(
+            List.copyOf(events),
+            -1,
+            consumerId,
+            otherFields.text("cursor"),
+            GroupMember.ownedPartitions(otherFields));
   }
 
-  private JsonEvent event() {
+  private JsonEvent readEvent() {
     int from = (int) parser.currentTokenLocation().getByteOffset();
-    Map<String, Object> members = new HashMap<>();
-    byte[] json = null;
+    Map<String, Object> fields = new HashMap<>();
+    byte[] rawValue = null;
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       JsonToken token = parser.nextToken();
       if (name.equals("value")) {
-        json = slice(token);
+        rawValue = readRawValue(token);
       } else {
-        members.put(name, Json.value(parser));
+        fields.put(name, Json.readValue(parser));
       }
     }
-    Fields event = new Fields(members);
+    Fields event = new Fields(fields);
     return new JsonEvent(
         new ConsumerRecord(
             event.text("topic"),
@@ -92,13 +97,13 @@ final class PageParser {
             event.number("offset"),
             event.number("timestamp"),
             bytes(event, "key"),
-            json == null ? bytes(event, "value") : json,
+            rawValue == null ? bytes(event, "value") : rawValue,
             headers(event)),
         Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset()));
   }
 
-  /** The bytes from the value's first token to its last byte; null for {@code null}. */
-  private byte @Nullable [] slice(JsonToken token) {
+  /** Returns the raw bytes of the current JSON value, or null for a JSON {@code null}. */
+  private byte @Nullable [] readRawValue(JsonToken token) {
     int from = (int) parser.currentTokenLocation().getByteOffset();
     switch (token) {
       case VALUE_NULL -> {
@@ -107,7 +112,7 @@ final class PageParser {
       case START_OBJECT, START_ARRAY -> parser.skipChildren();
       case VALUE_STRING -> parser.finishToken();
       default -> {
-        // A number or a literal: the parser has read it to its end.
+        // The parser has already consumed the entire number or literal.
       }
     }
     return Arrays.copyOfRange(body, from, (int) parser.currentLocation().getByteOffset());
@@ -115,10 +120,13 @@ final class PageParser {
 
   private static List<Header> headers(Fields event) {
     if (!event.members().containsKey("headers")) {
-      return event.objects("header_list", one -> new Header(one.text("name"), bytes(one, "value")));
+      return event.objects(
+          "header_list", header -> new Header(header.text("name"), bytes(header, "value")));
     }
-    Fields texts = event.object("headers");
-    return texts.members().keySet().stream().map(one -> Header.of(one, texts.text(one))).toList();
+    Fields headerMap = event.object("headers");
+    return headerMap.members().keySet().stream()
+        .map(name -> Header.of(name, headerMap.text(name)))
+        .toList();
   }
 
   private static byte @Nullable [] bytes(Fields object, String name) {

@@ -4,23 +4,24 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The topic to be read by an {@link OttlaReader}, and the limits of the answer. Immutable.
+ * The topic and fetch limits of an {@link OttlaReader} call. Immutable.
  *
- * @param cluster the cluster's name; null if only one can be meant
- * @param topic the topic's name
- * @param maxEvents the largest number of events, 1 to 100,000
- * @param maxBytes the largest size of the events, up to 16 MiB, but at least one event
- * @param maxWait the longest time to wait for an event if there is none; up to a minute
+ * @param cluster the cluster name; may be null if unambiguous
+ * @param topic the topic name
+ * @param maxEvents the maximum number of events, 1 to 100,000
+ * @param maxBytes the maximum total size of the events, up to 16 MiB; the first event is returned
+ *     even if it is larger
+ * @param maxWait how long to wait if no event is available, up to one minute
  */
 public record ReadRequest(
     @Nullable String cluster, String topic, int maxEvents, int maxBytes, Duration maxWait) {
 
   /**
-   * {@return the same request with another wait}
+   * {@return a copy of this request with a different long-poll timeout}
    *
-   * @param wait the longest time to wait for an event if there is none
+   * @param newMaxWait how long to wait if no event is available
    */
-  public ReadRequest waiting(Duration wait) {
-    return new ReadRequest(cluster, topic, maxEvents, maxBytes, wait);
+  public ReadRequest withMaxWait(Duration newMaxWait) {
+    return new ReadRequest(cluster, topic, maxEvents, maxBytes, newMaxWait);
   }
 }

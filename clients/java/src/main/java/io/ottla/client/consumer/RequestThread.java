@@ -21,105 +21,105 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The thread that sends all requests of a consumer, one after the other. So an older commit never
- * overtakes a newer one, or the poll that releases its partitions. One owner at a time, but any
- * thread may wake the owner up.
+ * Sends all of a consumer's requests sequentially on one background thread. An older commit can
+ * therefore never be sent after a newer one, or after the poll that releases its partitions. Not
+ * thread-safe, except for {@link #wakeup}.
  */
 final class RequestThread implements AutoCloseable {
   private final Transport transport;
-  private final ScheduledExecutorService thread =
-      Executors.newSingleThreadScheduledExecutor(Transport.daemons("ottla-consumer"));
-  private volatile boolean woken;
-  private volatile Future<?> awaited = CompletableFuture.completedFuture(null);
+  private final ScheduledExecutorService executor =
+      Executors.newSingleThreadScheduledExecutor(Transport.daemonThreadFactory("ottla-consumer"));
+  private volatile boolean wakeupRequested;
+  private volatile Future<?> awaitedTask = CompletableFuture.completedFuture(null);
 
-  private long endNanos = System.nanoTime() + Long.MAX_VALUE;
+  private long closeDeadlineNanos = System.nanoTime() + Long.MAX_VALUE;
 
-  // The newest asynchronous commit until its turn comes, and its result.
-  private final AtomicReference<@Nullable Request> nextCommit = new AtomicReference<>();
-  private CompletableFuture<Void> committed = CompletableFuture.completedFuture(null);
+  // The latest asynchronous commit that has not been sent yet; null if there is none.
+  private final AtomicReference<@Nullable Request> pendingCommit = new AtomicReference<>();
+  private CompletableFuture<Void> commitFuture = CompletableFuture.completedFuture(null);
 
   RequestThread(ServerAddress server) {
     this.transport = new Transport(server);
   }
 
-  /** Sends a request once, and throws its failure. */
+  /** Sends a request without retrying, and blocks for the response. Throws on an error status. */
   Response send(Request request) {
-    return await(thread.submit(() -> transport.send(request))).orThrow();
+    return await(executor.submit(() -> transport.send(request))).orThrow();
   }
 
   void pause(long nanos) {
-    await(thread.schedule(() -> true, nanos, NANOSECONDS));
+    await(executor.schedule(() -> true, nanos, NANOSECONDS));
   }
 
   private <T> T await(Future<T> task) {
-    awaited = task;
+    awaitedTask = task;
     try {
-      if (woken) {
+      if (wakeupRequested) {
         throw new CancellationException();
       }
-      long leftNanos = endNanos - System.nanoTime();
-      if (leftNanos <= 0) {
-        throw OttlaException.of("closed", "The time for closing is over.");
+      long remainingNanos = closeDeadlineNanos - System.nanoTime();
+      if (remainingNanos <= 0) {
+        throw OttlaException.of("closed", "Timed out while closing the consumer.");
       }
-      return task.get(leftNanos, NANOSECONDS);
+      return task.get(remainingNanos, NANOSECONDS);
     } catch (CancellationException e) {
-      forgetWakeup();
+      clearWakeup();
       throw OttlaException.of("wakeup", "The consumer was woken up.");
     } catch (InterruptedException e) {
       throw Transport.interrupted(e);
     } catch (ExecutionException | TimeoutException e) {
-      throw transport.failure(e, null);
+      throw transport.translateFailure(e, null);
     } finally {
       task.cancel(true);
     }
   }
 
-  /** Sends a commit once. It replaces an older one that still waits for its turn. */
-  CompletableFuture<Void> commit(Request commit) {
-    if (nextCommit.getAndSet(commit) == null) {
+  /** Queues a commit, replacing any older commit that has not been sent yet. Does not retry. */
+  CompletableFuture<Void> commitAsync(Request commit) {
+    if (pendingCommit.getAndSet(commit) == null) {
       Runnable send =
-          () -> transport.send(Objects.requireNonNull(nextCommit.getAndSet(null))).orThrow();
-      committed = CompletableFuture.runAsync(send, thread);
+          () -> transport.send(Objects.requireNonNull(pendingCommit.getAndSet(null))).orThrow();
+      commitFuture = CompletableFuture.runAsync(send, executor);
     }
-    return committed.copy();
+    return commitFuture.copy();
   }
 
-  /** Sends the heartbeat at each interval at which it is wanted. */
-  void keepAlive(Request heartbeat, Duration interval, BooleanSupplier wanted) {
-    Runnable beat =
+  /** Sends the heartbeat periodically, skipping it while {@code shouldSend} returns false. */
+  void scheduleHeartbeats(Request heartbeat, Duration interval, BooleanSupplier shouldSend) {
+    Runnable task =
         () -> {
           try {
-            if (wanted.getAsBoolean()) {
+            if (shouldSend.getAsBoolean()) {
               transport.send(heartbeat.timeout(interval));
             }
           } catch (OttlaException e) {
-            // The next heartbeat may arrive, and the next poll reports a lasting failure.
+            // The next heartbeat may succeed. A persistent failure surfaces in the next poll.
           }
         };
     long nanos = interval.toNanos();
-    var unused = thread.scheduleWithFixedDelay(beat, nanos, nanos, NANOSECONDS);
+    var unused = executor.scheduleWithFixedDelay(task, nanos, nanos, NANOSECONDS);
   }
 
-  /** Ends the wait that is under way, or else the next one. */
+  /** Aborts the current blocking call, or the next one if none is in progress. */
   synchronized void wakeup() {
-    woken = true;
-    awaited.cancel(true);
+    wakeupRequested = true;
+    awaitedTask.cancel(true);
   }
 
-  private synchronized void forgetWakeup() {
-    woken = false;
+  private synchronized void clearWakeup() {
+    wakeupRequested = false;
   }
 
-  /** Limits the time of all further waits together, and forgets a wakeup. */
-  void endWithin(Duration time) {
-    forgetWakeup();
-    endNanos = System.nanoTime() + NANOSECONDS.convert(time);
+  /** Sets a common deadline for all later blocking calls, and clears any pending wakeup. */
+  void beginClose(Duration timeout) {
+    clearWakeup();
+    closeDeadlineNanos = System.nanoTime() + NANOSECONDS.convert(timeout);
   }
 
   @Override
   public void close() {
-    thread.shutdownNow();
-    committed.completeExceptionally(OttlaException.of("closed", "The consumer is closed."));
+    executor.shutdownNow();
+    commitFuture.completeExceptionally(OttlaException.of("closed", "The consumer is closed."));
     transport.close();
   }
 }

@@ -4,17 +4,17 @@ import io.ottla.client.OttlaException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A callback that is told how the sending of a record ended. It must be quick, as the next request
- * of the topic waits for it. Callbacks of different topics may run at the same time.
+ * Receives the result of a send. A callback must return quickly, because it delays the topic's next
+ * request. Callbacks for different topics may run concurrently.
  */
 @FunctionalInterface
 public interface Callback {
   /**
-   * Is told that the record was appended or given up.
+   * Called when the record has been appended or has permanently failed.
    *
-   * @param metadata the record's place in the log; null if the record was given up
-   * @param failure the reason for giving up, with a code and whether the record may be in the log;
-   *     null if it was appended
+   * @param metadata the record's partition and offset; null on failure
+   * @param failure the error, which indicates whether the record may have been appended; null on
+   *     success
    */
   void onCompletion(@Nullable RecordMetadata metadata, @Nullable OttlaException failure);
 }

@@ -20,39 +20,41 @@ import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Writes records as the JSON of {@code POST /events}. Stateless. */
+/** Encodes records as the JSON body of {@code POST /events}. Stateless. */
 final class EventJson {
   private static final long MAX_TIMESTAMP = 999_999_999_999_999_999L;
   private static final int MAX_ID_BYTES = 256;
-  private static final int COMPRESS_FROM_BYTES = 1_024;
+  private static final int MIN_COMPRESS_BYTES = 1_024;
 
   private EventJson() {}
 
   /**
-   * Returns the event's members and its closing brace. The sender puts the partition before them.
+   * Encodes an event's fields and closing brace. {@link #buildRequest} prepends the opening brace
+   * and the partition, which is chosen later.
    *
-   * @throws OttlaException with the code {@code invalid_record}
+   * @throws OttlaException with code {@code invalid_record}
    */
-  static byte[] members(ProducerRecord record, long timestamp) {
+  static byte[] encodeFields(ProducerRecord record, long timestamp) {
     if (timestamp < 0 || timestamp > MAX_TIMESTAMP) {
       throw invalid("The timestamp " + timestamp + " is out of range.");
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     out.writeBytes(("\"timestamp\":" + timestamp).getBytes(StandardCharsets.UTF_8));
     if (record.id() != null) {
-      write(out, "id", Json.write(checkedId(record.id())));
+      writeField(out, "id", Json.write(validateId(record.id())));
     }
     if (record.delayMs() != 0) {
-      write(out, "delay_ms", Json.write(record.delayMs()));
+      writeField(out, "delay_ms", Json.write(record.delayMs()));
     }
     if (record.key() != null) {
       Map.Entry<String, String> key = textOrBase64("key", record.key());
-      write(out, key.getKey(), Json.write(key.getValue()));
+      writeField(out, key.getKey(), Json.write(key.getValue()));
     }
-    if (record.value() != null && JsonText.isOneValue(record.value())) {
-      write(out, "value", record.value());
+    if (record.value() != null && JsonText.isSingleValue(record.value())) {
+      writeField(out, "value", record.value());
     } else if (record.value() != null) {
-      write(out, "value_base64", Json.write(Base64.getEncoder().encodeToString(record.value())));
+      writeField(
+          out, "value_base64", Json.write(Base64.getEncoder().encodeToString(record.value())));
     }
     if (!record.headers().isEmpty()) {
       writeHeaders(out, record.headers());
@@ -61,38 +63,41 @@ final class EventJson {
     return out.toByteArray();
   }
 
-  private static void write(ByteArrayOutputStream out, String name, byte[] json) {
+  private static void writeField(ByteArrayOutputStream out, String name, byte[] json) {
     out.writeBytes((",\"" + name + "\":").getBytes(StandardCharsets.UTF_8));
     out.writeBytes(json);
   }
 
-  private static String checkedId(String id) {
-    int bytes = wellFormed(id).getBytes(StandardCharsets.UTF_8).length;
+  private static String validateId(String id) {
+    int bytes = requireWellFormed(id).getBytes(StandardCharsets.UTF_8).length;
     if (bytes == 0 || bytes > MAX_ID_BYTES) {
-      throw invalid("An id must have 1 to " + MAX_ID_BYTES + " bytes, not " + bytes + ".");
+      throw invalid("An id must be 1 to " + MAX_ID_BYTES + " bytes long, not " + bytes + ".");
     }
     return id;
   }
 
-  /** Writes texts with different names as an object, which is shorter than the list. */
+  /**
+   * Writes the headers as a compact JSON object if all names are unique and all values are UTF-8
+   * strings, and as a list otherwise.
+   */
   private static void writeHeaders(ByteArrayOutputStream out, List<Header> headers) {
-    var list = headers.stream().map(EventJson::header).toList();
-    Map<Object, @Nullable Object> texts = new LinkedHashMap<>();
-    list.forEach(header -> texts.put(header.get("name"), header.get("value")));
-    boolean plain = texts.size() == list.size() && !texts.containsValue(null);
-    write(out, plain ? "headers" : "header_list", Json.write(plain ? texts : list));
+    var list = headers.stream().map(EventJson::headerFields).toList();
+    Map<Object, @Nullable Object> valuesByName = new LinkedHashMap<>();
+    list.forEach(header -> valuesByName.put(header.get("name"), header.get("value")));
+    boolean useMap = valuesByName.size() == list.size() && !valuesByName.containsValue(null);
+    writeField(out, useMap ? "headers" : "header_list", Json.write(useMap ? valuesByName : list));
   }
 
-  private static Map<String, @Nullable Object> header(Header header) {
-    Map<String, @Nullable Object> members = new LinkedHashMap<>();
-    members.put("name", wellFormed(header.name()));
+  private static Map<String, @Nullable Object> headerFields(Header header) {
+    Map<String, @Nullable Object> fields = new LinkedHashMap<>();
+    fields.put("name", requireWellFormed(header.name()));
     if (header.value() == null) {
-      members.put("value", null);
+      fields.put("value", null);
     } else {
       Map.Entry<String, String> value = textOrBase64("value", header.value());
-      members.put(value.getKey(), value.getValue());
+      fields.put(value.getKey(), value.getValue());
     }
-    return members;
+    return fields;
   }
 
   private static Map.Entry<String, String> textOrBase64(String name, byte[] bytes) {
@@ -101,9 +106,9 @@ final class EventJson {
         : Map.entry(name + "_base64", Base64.getEncoder().encodeToString(bytes));
   }
 
-  private static String wellFormed(String text) {
+  private static String requireWellFormed(String text) {
     if (!StandardCharsets.UTF_8.newEncoder().canEncode(text)) {
-      throw invalid("An id or a header's name holds half a surrogate pair.");
+      throw invalid("An id or header name contains an unpaired surrogate.");
     }
     return text;
   }
@@ -112,35 +117,41 @@ final class EventJson {
     return OttlaException.of("invalid_record", message);
   }
 
-  /** Returns a request with the members of the head, and with at least one record. */
-  static Request request(Map<String, Object> head, List<Pending> records, Compression compression) {
-    var body = new ByteArrayOutputStream(records.stream().mapToInt(Pending::sizeBytes).sum());
-    byte[] object = Json.write(head);
-    body.write(object, 0, object.length - 1); // without the closing brace
-    String before = ",\"events\":[";
-    for (Pending record : records) {
-      String opening = before + "{\"partition\":" + record.partition + ",";
+  /**
+   * Builds a produce request.
+   *
+   * @param envelope the top-level fields other than {@code events}
+   * @param records must not be empty
+   */
+  static Request buildRequest(
+      Map<String, Object> envelope, List<PendingRecord> records, Compression compression) {
+    var body = new ByteArrayOutputStream(records.stream().mapToInt(PendingRecord::sizeBytes).sum());
+    byte[] envelopeJson = Json.write(envelope);
+    body.write(envelopeJson, 0, envelopeJson.length - 1); // without the closing brace
+    String separator = ",\"events\":[";
+    for (PendingRecord record : records) {
+      String opening = separator + "{\"partition\":" + record.partition + ",";
       body.writeBytes(opening.getBytes(StandardCharsets.UTF_8));
-      body.writeBytes(record.members);
-      before = ",";
+      body.writeBytes(record.encodedFields);
+      separator = ",";
     }
     body.writeBytes("]}".getBytes(StandardCharsets.UTF_8));
-    return compression == Compression.GZIP && body.size() >= COMPRESS_FROM_BYTES
+    return compression == Compression.GZIP && body.size() >= MIN_COMPRESS_BYTES
         ? Request.post("events").json(gzip(body)).header("Content-Encoding", "gzip")
         : Request.post("events").json(body.toByteArray());
   }
 
-  private static byte[] gzip(ByteArrayOutputStream plain) {
-    ByteArrayOutputStream packed = new ByteArrayOutputStream(plain.size() / 4);
-    try (OutputStream out = new FastGzip(packed)) {
-      plain.writeTo(out);
+  private static byte[] gzip(ByteArrayOutputStream uncompressed) {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream(uncompressed.size() / 4);
+    try (OutputStream out = new FastGzip(compressed)) {
+      uncompressed.writeTo(out);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return packed.toByteArray();
+    return compressed.toByteArray();
   }
 
-  /** A gzip stream that prefers speed, since events compress well at any level. */
+  /** A gzip stream at the fastest level, since events compress well at any level. */
   private static final class FastGzip extends GZIPOutputStream {
     FastGzip(OutputStream out) throws IOException {
       super(out, 8_192);

@@ -1,8 +1,8 @@
 package io.ottla.client.producer;
 
 /**
- * The 32-bit murmur2 hash with the seed of Kafka's Java client, and the partition that follows from
- * it. A key goes to the same partition, whichever client sends it.
+ * The 32-bit MurmurHash2 and key partitioning of the Kafka Java client, so that a key maps to the
+ * same partition with either client.
  */
 final class Murmur2 {
   private static final int SEED = 0x9747b28c;
@@ -17,24 +17,24 @@ final class Murmur2 {
 
   static int hash(byte[] key) {
     int hash = SEED ^ key.length;
-    int whole = key.length & ~3;
-    for (int i = 0; i < whole; i += 4) {
+    int alignedLength = key.length & ~3;
+    for (int i = 0; i < alignedLength; i += 4) {
       int k = littleEndian(key, i, 4) * M;
       k = (k ^ (k >>> R)) * M;
       hash = hash * M ^ k;
     }
-    if (key.length > whole) {
-      hash = (hash ^ littleEndian(key, whole, key.length - whole)) * M;
+    if (key.length > alignedLength) {
+      hash = (hash ^ littleEndian(key, alignedLength, key.length - alignedLength)) * M;
     }
     hash = (hash ^ (hash >>> 13)) * M;
     return hash ^ (hash >>> 15);
   }
 
   private static int littleEndian(byte[] key, int from, int size) {
-    int word = 0;
+    int value = 0;
     for (int i = size - 1; i >= 0; i--) {
-      word = word << 8 | (key[from + i] & 0xff);
+      value = value << 8 | (key[from + i] & 0xff);
     }
-    return word;
+    return value;
   }
 }

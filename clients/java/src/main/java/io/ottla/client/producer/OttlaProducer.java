@@ -15,89 +15,98 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends records in the background, many in one request. Thread-safe; one producer for a whole
- * program is best.
+ * Sends records asynchronously, in batches. Thread-safe; an application should normally use a
+ * single instance.
  *
- * <p>The records of a partition are appended once and in the order of {@link #send}, also after
- * retries. If a record is given up, {@link OttlaException#appended()} tells whether it may be in
- * the log. Each topic has one request under way, so a partition without a leader delays its whole
- * topic.
+ * <p>Records are appended to each partition without duplicates and in {@link #send} order, even
+ * across retries. If a send fails, {@link OttlaException#appended()} indicates whether the record
+ * may have been appended. Only one request per topic is in flight, so a leaderless partition delays
+ * its entire topic.
  *
- * <p>The producer keeps no program alive. If a program ends without {@link #close} while records
- * wait, they may be lost, and a line on standard error says so.
+ * <p>The producer uses daemon threads. If the JVM exits without {@link #close}, buffered records
+ * may be lost, and a warning is printed to standard error.
  *
- * <p>Callbacks and the actions that depend on futures run on the producer's threads. They may send,
- * which never blocks there, but may not flush. Their exceptions affect no other record.
+ * <p>Callbacks and the dependent actions of futures run on the producer's threads. They may call
+ * {@code send}, which never blocks there, but must not call {@link #flush}. Exceptions that they
+ * throw do not affect other records.
  */
 public final class OttlaProducer implements AutoCloseable {
   private static final System.Logger LOG = System.getLogger(OttlaProducer.class.getName());
 
-  /** The time that the last callbacks get, and that another shutdown hook gets to begin closing. */
-  private static final Duration GRACE = Duration.ofSeconds(1);
+  /**
+   * How long to wait for the final callbacks, and at JVM exit for another shutdown hook to call
+   * {@code close}.
+   */
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(1);
 
   private final ProducerConfig config;
   private final Transport transport;
   private final SendBuffer buffer;
   private final Map<String, TopicSender> senders = new ConcurrentHashMap<>();
-  private final ExecutorService threads =
-      Executors.newCachedThreadPool(Transport.daemons("ottla-producer"));
-  private final Thread atExit = new Thread(this::warnUnlessClosed, "ottla-producer-exit");
+  private final ExecutorService executor =
+      Executors.newCachedThreadPool(Transport.daemonThreadFactory("ottla-producer"));
+  private final Thread shutdownHook = new Thread(this::warnUnlessClosed, "ottla-producer-exit");
 
   /**
-   * Creates a producer. Sends nothing before the first record.
+   * Creates a producer. Does not connect until the first send.
    *
    * @param config the configuration
    */
   public OttlaProducer(ProducerConfig config) {
     this.config = config;
     this.transport = new Transport(config.server);
-    this.buffer = new SendBuffer(config, topic -> threads.execute(() -> drain(topic)));
+    this.buffer = new SendBuffer(config, topic -> executor.execute(() -> drain(topic)));
     try {
-      Runtime.getRuntime().addShutdownHook(atExit);
+      Runtime.getRuntime().addShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
-      // The program is ending already.
+      // The JVM is already shutting down.
     }
   }
 
   /**
-   * Queues a record. Blocks only while the buffer is full, and no longer than configured.
+   * Sends a record asynchronously. Blocks only while the buffer is full, for up to {@code
+   * maxBlock}.
    *
    * @param record the record
-   * @return a future with the record's place in the log, or with an {@link OttlaException}
+   * @return a future that completes with the record's metadata or fails with an {@link
+   *     OttlaException}
    */
   public CompletableFuture<RecordMetadata> send(ProducerRecord record) {
     return send(record, null);
   }
 
   /**
-   * Queues a record, as {@link #send(ProducerRecord)} does.
+   * Like {@link #send(ProducerRecord)}, with a completion callback.
    *
    * @param record the record
-   * @param callback is told the result once, before the future is; null for none
-   * @return a future with the record's place in the log, or with an {@link OttlaException}
+   * @param callback invoked exactly once, before the future completes; may be null
+   * @return a future that completes with the record's metadata or fails with an {@link
+   *     OttlaException}
    */
   public CompletableFuture<RecordMetadata> send(
       ProducerRecord record, @Nullable Callback callback) {
     CompletableFuture<RecordMetadata> future = new CompletableFuture<>();
-    Callback result = both(callback, future);
+    Callback completion = chain(callback, future);
     try {
-      buffer.add(record.topic(), new Pending(record, result));
+      buffer.add(record.topic(), new PendingRecord(record, completion));
     } catch (InterruptedException e) {
-      result.onCompletion(null, Transport.interrupted(e).with(Appended.NO));
+      completion.onCompletion(null, Transport.interrupted(e).with(Appended.NO));
     } catch (OttlaException e) {
-      result.onCompletion(null, e.with(Appended.NO));
+      completion.onCompletion(null, e.with(Appended.NO));
     }
     return future;
   }
 
-  private static Callback both(@Nullable Callback first, CompletableFuture<RecordMetadata> future) {
+  private static Callback chain(
+      @Nullable Callback callback, CompletableFuture<RecordMetadata> future) {
     return (metadata, failure) -> {
       try {
-        if (first != null) {
-          first.onCompletion(metadata, failure);
+        if (callback != null) {
+          callback.onCompletion(metadata, failure);
         }
-      } catch (Throwable e) { // also errors, and undeclared exceptions of other languages
-        LOG.log(Level.WARNING, "a callback failed", e);
+        // Includes Errors, and checked exceptions from other JVM languages.
+      } catch (Throwable e) {
+        LOG.log(Level.WARNING, "send callback threw an exception", e);
       }
       if (failure == null) {
         future.complete(metadata);
@@ -110,18 +119,23 @@ public final class OttlaProducer implements AutoCloseable {
   private void drain(String topic) {
     TopicSender sender =
         senders.computeIfAbsent(
-            topic, name -> new TopicSender(name, config, transport, threads::isShutdown));
-    List<Pending> batch;
+            topic, name -> new TopicSender(name, config, transport, executor::isShutdown));
+    List<PendingRecord> batch;
     do {
       batch = buffer.take(topic);
       sender.deliver(batch);
     } while (buffer.release(topic, batch));
   }
 
-  /** Sends all waiting records, and returns when each of them is appended or given up. */
+  /**
+   * Sends all buffered records immediately, and blocks until each has been appended or has failed.
+   *
+   * @throws IllegalStateException if called from a callback
+   */
   public void flush() {
-    if (buffer.isSender()) {
-      throw new IllegalStateException("a callback may not wait for what comes after it");
+    if (buffer.isSenderThread()) {
+      throw new IllegalStateException(
+          "flush() must not be called from a callback: it would deadlock");
     }
     try {
       buffer.flush(ChronoUnit.FOREVER.getDuration());
@@ -130,37 +144,39 @@ public final class OttlaProducer implements AutoCloseable {
     }
   }
 
-  /** {@return the number of requests with records that were sent so far, retries included} */
+  /** {@return the number of produce requests sent so far, including retries} */
   public long requests() {
-    return senders.values().stream().mapToLong(sender -> sender.requests.sum()).sum();
-  }
-
-  /** Takes no more records, and returns when the waiting ones are appended or given up. */
-  @Override
-  public void close() {
-    close(config.deliveryTimeout.plus(GRACE));
+    return senders.values().stream().mapToLong(sender -> sender.requestCount.sum()).sum();
   }
 
   /**
-   * Takes no more records, not even from callbacks, and sends the waiting ones. Records that are
-   * not answered in time fail with the code {@code closed}. A call from a callback does not wait.
+   * Stops accepting records, and blocks until the buffered ones have been appended or have failed.
+   */
+  @Override
+  public void close() {
+    close(config.deliveryTimeout.plus(GRACE_PERIOD));
+  }
+
+  /**
+   * Stops accepting records, including from callbacks, and sends the buffered ones. Records not
+   * acknowledged in time fail with code {@code closed}. Does not block if called from a callback.
    *
-   * @param timeout the longest time to wait; an interrupt ends the wait, too
+   * @param timeout the maximum time to wait; an interrupt also ends the wait
    */
   public void close(Duration timeout) {
     buffer.close();
-    if (buffer.isSender()) {
-      Transport.daemons("ottla-producer-close").newThread(() -> close(timeout)).start();
+    if (buffer.isSenderThread()) {
+      Transport.daemonThreadFactory("ottla-producer-close").newThread(() -> close(timeout)).start();
       return;
     }
     boolean interrupted = !awaitResults(timeout);
-    threads.shutdownNow();
-    interrupted |= !awaitResults(GRACE);
+    executor.shutdownNow();
+    interrupted |= !awaitResults(GRACE_PERIOD);
     transport.close();
     try {
-      Runtime.getRuntime().removeShutdownHook(atExit);
+      Runtime.getRuntime().removeShutdownHook(shutdownHook);
     } catch (IllegalStateException e) {
-      // The program is ending already.
+      // The JVM is already shutting down.
     }
     if (interrupted) {
       Thread.currentThread().interrupt();
@@ -177,15 +193,18 @@ public final class OttlaProducer implements AutoCloseable {
     }
   }
 
-  /** Writes to standard error, as the logs may be closed by now. */
+  /**
+   * Warns at JVM exit about unacknowledged records. Uses standard error, because logging may
+   * already be shut down.
+   */
   private void warnUnlessClosed() {
     try {
-      long waiting = buffer.abandoned(GRACE);
-      if (waiting > 0) {
+      long pendingCount = buffer.countAbandoned(GRACE_PERIOD);
+      if (pendingCount > 0) {
         System.err.println(
             "ottla: "
-                + waiting
-                + " records may be lost: call OttlaProducer.close() before the end");
+                + pendingCount
+                + " records may be lost: call OttlaProducer.close() before exiting");
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -6,16 +6,19 @@ import org.jspecify.annotations.Nullable;
 
 /** The configuration of an {@link OttlaProducer}. Immutable. */
 public final class ProducerConfig {
-  /** The compression of the requests' bodies. */
+  /** The compression of request bodies. */
   public enum Compression {
-    /** Bodies are sent as they are. */
+    /** No compression. */
     NONE,
     /** Bodies of 1 KiB and more are compressed with gzip. */
     GZIP
   }
 
-  /** All records of a request may go to one partition, of which the server accepts 3.5 MiB. */
-  private static final int MAX_BYTES = 3 * 1024 * 1024;
+  /**
+   * The server accepts 3.5 MiB per partition and request, and all records of a request may go to
+   * one partition.
+   */
+  private static final int MAX_REQUEST_BYTES = 3 * 1024 * 1024;
 
   final ServerAddress server;
   final @Nullable String cluster;
@@ -41,16 +44,19 @@ public final class ProducerConfig {
     deliveryTimeout = builder.deliveryTimeout;
     retryBackoff = builder.retryBackoff;
     enableIdempotence = builder.enableIdempotence;
-    check(!linger.isNegative(), "linger", linger);
-    check(maxRequestSize > 0 && maxRequestSize <= MAX_BYTES, "maxRequestSize", maxRequestSize);
-    check(bufferMemory > 0, "bufferMemory", bufferMemory);
-    check(!maxBlock.isNegative(), "maxBlock", maxBlock);
-    check(deliveryTimeout.toMillis() > 0, "deliveryTimeout", deliveryTimeout);
-    check(!retryBackoff.isNegative(), "retryBackoff", retryBackoff);
+    checkRange(!linger.isNegative(), "linger", linger);
+    checkRange(
+        maxRequestSize > 0 && maxRequestSize <= MAX_REQUEST_BYTES,
+        "maxRequestSize",
+        maxRequestSize);
+    checkRange(bufferMemory > 0, "bufferMemory", bufferMemory);
+    checkRange(!maxBlock.isNegative(), "maxBlock", maxBlock);
+    checkRange(deliveryTimeout.toMillis() > 0, "deliveryTimeout", deliveryTimeout);
+    checkRange(!retryBackoff.isNegative(), "retryBackoff", retryBackoff);
   }
 
-  private static void check(boolean ok, String name, Object value) {
-    if (!ok) {
+  private static void checkRange(boolean inRange, String name, Object value) {
+    if (!inRange) {
       throw new IllegalArgumentException(name + " is out of range: " + value);
     }
   }
@@ -58,7 +64,7 @@ public final class ProducerConfig {
   /**
    * {@return a builder with the defaults}
    *
-   * @param url the server's URL, or the URLs of several nodes with commas between
+   * @param url the server URL, or a comma-separated list of node URLs
    */
   public static Builder builder(String url) {
     return builder(ServerAddress.of(url));
@@ -67,19 +73,19 @@ public final class ProducerConfig {
   /**
    * {@return a builder with the defaults}
    *
-   * @param server the server's URL with credentials for it
+   * @param server the server address and credentials
    */
   public static Builder builder(ServerAddress server) {
     return new Builder(server);
   }
 
-  /** A builder of a configuration. One owner at a time. */
+  /** Builds a {@link ProducerConfig}. Not thread-safe. */
   public static final class Builder {
     private final ServerAddress server;
     private @Nullable String cluster;
     private String clientId = "java-client";
     private Duration linger = Duration.ofMillis(5);
-    private int maxRequestSize = MAX_BYTES;
+    private int maxRequestSize = MAX_REQUEST_BYTES;
     private long bufferMemory = 32L * 1024 * 1024;
     private Duration maxBlock = Duration.ofMinutes(1);
     private Compression compression = Compression.GZIP;
@@ -92,9 +98,9 @@ public final class ProducerConfig {
     }
 
     /**
-     * Names the cluster.
+     * Sets the cluster.
      *
-     * @param cluster null (the default) if a topic's name is enough
+     * @param cluster the cluster name; may be null (the default) if topic names are unambiguous
      * @return this builder
      */
     public Builder cluster(@Nullable String cluster) {
@@ -103,9 +109,9 @@ public final class ProducerConfig {
     }
 
     /**
-     * Names this program in the server's list of producers.
+     * Sets the client id shown in the server's producer list.
      *
-     * @param clientId a name for people; {@code java-client} by default
+     * @param clientId a human-readable name; {@code java-client} by default
      * @return this builder
      */
     public Builder clientId(String clientId) {
@@ -114,7 +120,7 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets the time that a record waits for others to be sent with it.
+     * Sets how long to wait for more records before sending a batch.
      *
      * @param linger zero or more; 5 ms by default
      * @return this builder
@@ -125,7 +131,8 @@ public final class ProducerConfig {
     }
 
     /**
-     * Limits the encoded records of one request. A full request does not linger.
+     * Sets the maximum size of the encoded records in one request. A full batch is sent without
+     * lingering.
      *
      * @param maxRequestSize bytes before compression; at most 3 MiB, which is the default
      * @return this builder
@@ -136,9 +143,9 @@ public final class ProducerConfig {
     }
 
     /**
-     * Limits the encoded records that wait or are under way.
+     * Sets the maximum total size of buffered and in-flight records.
      *
-     * @param bufferMemory bytes; 32 MiB by default
+     * @param bufferMemory encoded size in bytes; 32 MiB by default
      * @return this builder
      */
     public Builder bufferMemory(long bufferMemory) {
@@ -147,7 +154,7 @@ public final class ProducerConfig {
     }
 
     /**
-     * Limits the time that {@code send} blocks while the buffer is full.
+     * Sets how long {@code send} may block while the buffer is full.
      *
      * @param maxBlock zero or more; 60 s by default
      * @return this builder
@@ -158,7 +165,7 @@ public final class ProducerConfig {
     }
 
     /**
-     * Chooses the compression of requests.
+     * Sets the compression of request bodies.
      *
      * @param compression gzip by default
      * @return this builder
@@ -169,7 +176,7 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets the time after {@code send} from which a record is no longer retried.
+     * Sets how long a record is retried, measured from the call to {@code send}.
      *
      * @param deliveryTimeout at least 1 ms; 120 s by default
      * @return this builder
@@ -180,7 +187,7 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets the pause before the first retry. Later pauses double, up to ten times as long.
+     * Sets the initial retry backoff. It doubles with each failure, up to ten times this value.
      *
      * @param retryBackoff zero or more; 100 ms by default
      * @return this builder
@@ -191,9 +198,10 @@ public final class ProducerConfig {
     }
 
     /**
-     * Sets whether requests are numbered, which makes retries of records without an id safe.
+     * Sets whether requests carry sequence numbers, which make it safe to retry records without an
+     * id.
      *
-     * @param enableIdempotence true by default; if false, such a record fails when its answer is
+     * @param enableIdempotence true by default; if false, such a record fails when the response is
      *     lost
      * @return this builder
      */

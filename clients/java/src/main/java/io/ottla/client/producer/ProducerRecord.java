@@ -10,19 +10,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record to be sent. Immutable, as long as nobody changes its arrays.
+ * A record to be sent. Immutable, provided that its arrays are not modified.
  *
- * @param topic the topic's name
- * @param partition the partition's number; null to derive it from the key, or to let the producer
- *     choose
- * @param timestamp the record's time in milliseconds since 1970; null for the time of sending
- * @param key the key's bytes; null for no key; records with equal keys keep their order
- * @param value the value's bytes; null for a tombstone, which deletes its key from a compacted
- *     topic. Bytes that are one JSON value are JSON to every reader; other bytes come back
+ * @param topic the topic name
+ * @param partition the partition number; null to let the producer choose, by key if there is one
+ * @param timestamp the timestamp in epoch milliseconds; null for the send time
+ * @param key the key, or null; records with the same key stay in order
+ * @param value the value; null for a tombstone, which deletes its key from a compacted topic. Bytes
+ *     that form a single JSON value are presented to readers as JSON; other bytes are returned
  *     unchanged
- * @param headers the headers; a name may occur several times
- * @param id the record's own id, see {@link #withId}; null for none
- * @param delayMs the milliseconds for which queues hold the record back
+ * @param headers the headers; names need not be unique
+ * @param id the deduplication id (see {@link #withId}); null for none
+ * @param delayMs how long queues delay delivery of the record, in milliseconds
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record ProducerRecord(
@@ -34,7 +33,7 @@ public record ProducerRecord(
     List<Header> headers,
     @Nullable String id,
     long delayMs) {
-  /** Checks that there is a topic, and copies the list of headers. */
+  /** Rejects a null topic and copies the headers. */
   public ProducerRecord {
     Objects.requireNonNull(topic, "topic");
     headers = List.copyOf(headers);
@@ -43,12 +42,12 @@ public record ProducerRecord(
   /**
    * Creates a record without a delay.
    *
-   * @param topic the topic's name
-   * @param partition the partition's number, or null
-   * @param timestamp milliseconds since 1970, or null
+   * @param topic the topic name
+   * @param partition the partition number, or null
+   * @param timestamp epoch milliseconds, or null
    * @param key the key's bytes, or null
    * @param value the value's bytes, or null
-   * @param headers the headers, in their order
+   * @param headers the headers, in order
    * @param id the id, or null
    */
   public ProducerRecord(
@@ -63,11 +62,11 @@ public record ProducerRecord(
   }
 
   /**
-   * {@return a record with a key and a value of bytes}
+   * {@return a record with a binary key and value}
    *
-   * @param topic the topic's name
-   * @param key the key's bytes; null for no key
-   * @param value the value's bytes; null for a tombstone
+   * @param topic the topic name
+   * @param key the key; may be null
+   * @param value the value; null for a tombstone
    */
   public static ProducerRecord of(String topic, byte @Nullable [] key, byte @Nullable [] value) {
     return new ProducerRecord(topic, null, null, key, value, List.of(), null);
@@ -76,49 +75,52 @@ public record ProducerRecord(
   /**
    * {@return a record with a JSON value}
    *
-   * @param topic the topic's name
-   * @param key the key; null for no key
-   * @param json the text of one JSON value, which is stored as it is, without the space around it
-   * @throws IllegalArgumentException if the text is not JSON, or is {@code null}
+   * @param topic the topic name
+   * @param key the key; may be null
+   * @param json a single JSON value, stored verbatim except for surrounding whitespace
+   * @throws IllegalArgumentException if the text is invalid JSON or the JSON literal {@code null}
    */
   public static ProducerRecord ofJson(String topic, @Nullable String key, String json) {
     return of(
-        topic, Utf8.bytes(key), Utf8.bytes(JsonText.checked(Objects.requireNonNull(json, "json"))));
+        topic,
+        Utf8.bytes(key),
+        Utf8.bytes(JsonText.validate(Objects.requireNonNull(json, "json"))));
   }
 
   /**
-   * {@return the same record for another partition}
+   * {@return a copy of this record with the given partition}
    *
-   * @param number the partition's number
+   * @param newPartition the partition number
    */
-  public ProducerRecord withPartition(int number) {
-    return new ProducerRecord(topic, number, timestamp, key, value, headers, id, delayMs);
+  public ProducerRecord withPartition(int newPartition) {
+    return new ProducerRecord(topic, newPartition, timestamp, key, value, headers, id, delayMs);
   }
 
   /**
-   * {@return the same record with another time}
+   * {@return a copy of this record with the given timestamp}
    *
-   * @param millis milliseconds since 1970
+   * @param timestampMs the timestamp, in epoch milliseconds
    */
-  public ProducerRecord withTimestamp(long millis) {
-    return new ProducerRecord(topic, partition, millis, key, value, headers, id, delayMs);
+  public ProducerRecord withTimestamp(long timestampMs) {
+    return new ProducerRecord(topic, partition, timestampMs, key, value, headers, id, delayMs);
   }
 
   /**
-   * {@return the same record with an additional header}
+   * {@return a copy of this record with an additional header}
    *
    * @param header the header to add
    */
   public ProducerRecord withHeader(Header header) {
-    List<Header> more = new ArrayList<>(headers);
-    more.add(header);
-    return new ProducerRecord(topic, partition, timestamp, key, value, more, id, delayMs);
+    List<Header> newHeaders = new ArrayList<>(headers);
+    newHeaders.add(header);
+    return new ProducerRecord(topic, partition, timestamp, key, value, newHeaders, id, delayMs);
   }
 
   /**
-   * Returns the same record with an id, such as the number of an order. A partition stores each id
-   * once within a window of up to 24 hours, also across restarts. The same id with another key or
-   * value fails with {@code id_reused}. Without a key, the id chooses the partition.
+   * Returns a copy of this record with a deduplication id, such as an order number. Ids are
+   * deduplicated per partition for up to 24 hours, even across restarts. Reusing an id with a
+   * different key or value fails with {@code id_reused}. A record without a key is partitioned by
+   * its id.
    *
    * @param newId 1 to 256 bytes in UTF-8
    * @return the new record
@@ -128,9 +130,9 @@ public record ProducerRecord(
   }
 
   /**
-   * {@return the same record, which queues give to their workers only later}
+   * {@return a copy of this record that queues deliver only after a delay}
    *
-   * @param delay up to 30 days, from the moment at which the record is stored
+   * @param delay up to 30 days, measured from when the record is appended
    */
   public ProducerRecord withDelay(Duration delay) {
     return new ProducerRecord(
@@ -140,6 +142,6 @@ public record ProducerRecord(
   @Override
   public String toString() {
     return "ProducerRecord[topic=%s, partition=%s, timestamp=%s, key=%s, value=%s, headers=%s]"
-        .formatted(topic, partition, timestamp, Utf8.shown(key), Utf8.shown(value), headers);
+        .formatted(topic, partition, timestamp, Utf8.preview(key), Utf8.preview(value), headers);
   }
 }

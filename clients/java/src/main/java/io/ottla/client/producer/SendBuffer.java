@@ -17,14 +17,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The records that wait or are under way, in one queue for each topic, within a limit of memory. A
- * queue has one sender for as long as it has records. Thread-safe; the monitor guards everything.
+ * A memory-bounded buffer of unsent and in-flight records, with one queue per topic. A queue has
+ * exactly one sender while it has incomplete records. Thread-safe; the monitor guards all state.
  */
 final class SendBuffer {
-  /** The server accepts 100,000 headers in a request. The limit of bytes bounds the events. */
+  /**
+   * Maximum headers per batch; the server's limit is 100,000. The event count needs no limit of its
+   * own, because the request size bounds it.
+   */
   private static final int MAX_HEADERS = 50_000;
 
-  /** The server accepts this many events with ids in a request. */
+  /** The server's limit on events with ids per request. */
   private static final int MAX_IDS = 20_000;
 
   private final ProducerConfig config;
@@ -33,11 +36,14 @@ final class SendBuffer {
   private long usedBytes;
   private boolean closed;
 
-  /** The number of threads that wait for memory or for a flush. No record lingers meanwhile. */
+  /**
+   * The number of threads blocked on memory or in a flush. Lingering is disabled while it is
+   * positive.
+   */
   private int waiters;
 
   private static final class TopicQueue {
-    final Deque<Pending> records = new ArrayDeque<>();
+    final Deque<PendingRecord> records = new ArrayDeque<>();
     long sizeBytes;
     long added;
     long finished;
@@ -49,15 +55,21 @@ final class SendBuffer {
     this.startSender = startSender;
   }
 
-  /** Queues a record or throws an {@link OttlaException}. All but senders wait for memory. */
-  synchronized void add(String topic, Pending record) throws InterruptedException {
+  /**
+   * Buffers a record. Blocks while the buffer is full, except on a sender thread.
+   *
+   * @throws OttlaException if the record is too large, or the buffer is closed or remains full
+   */
+  synchronized void add(String topic, PendingRecord record) throws InterruptedException {
     int bytes = record.sizeBytes();
     if (bytes > config.maxRequestSize || bytes > config.bufferMemory) {
       throw OttlaException.of(
-          "record_too_large", "A record of " + bytes + " bytes does not fit into a request.");
+          "record_too_large",
+          "A record of " + bytes + " bytes exceeds maxRequestSize or bufferMemory.");
     }
     BooleanSupplier ready = () -> closed || usedBytes + bytes <= config.bufferMemory;
-    if (!ready.getAsBoolean() && (isSender() || !hurry(ready, config.maxBlock))) {
+    if (!ready.getAsBoolean()
+        && (isSenderThread() || !awaitWithoutLinger(ready, config.maxBlock))) {
       throw OttlaException.of("buffer_full", "The producer's buffer is full.");
     }
     if (closed) {
@@ -77,33 +89,34 @@ final class SendBuffer {
   }
 
   /**
-   * Lingers, and takes the records of the topic's next request. Either none of them has an id, or
-   * all have different ids. The server takes no ids in a numbered request, and names a refused
-   * record by its id.
+   * Waits out the linger time, and then removes and returns the topic's next batch. Either no
+   * record in a batch has an id or all have distinct ids, because the server does not accept ids
+   * together with a sequence number, and identifies a rejected record by its id.
    */
-  synchronized List<Pending> take(String topic) {
+  synchronized List<PendingRecord> take(String topic) {
     TopicQueue queue = queues.get(topic);
     queue.sender = Thread.currentThread();
-    Pending first = queue.records.element();
+    PendingRecord first = queue.records.element();
     try {
       await(
           () -> closed || waiters > 0 || queue.sizeBytes >= config.maxRequestSize,
           first.createdNanos + NANOSECONDS.convert(config.linger));
     } catch (InterruptedException e) {
-      // The producer gives up, which the sender sees next.
+      // The producer is aborting, which the sender checks next.
     }
-    List<Pending> batch = new ArrayList<>();
+    List<PendingRecord> batch = new ArrayList<>();
     Set<String> ids = new HashSet<>();
     int bytes = 0;
-    int headers = 0;
+    int headerCount = 0;
     while (!queue.records.isEmpty()) {
-      Pending next = queue.records.element();
+      PendingRecord next = queue.records.element();
       bytes += next.sizeBytes();
-      headers += next.headers;
-      boolean matches = next.id == null ? first.id == null : first.id != null && ids.add(next.id);
+      headerCount += next.headerCount;
+      boolean compatible =
+          next.id == null ? first.id == null : first.id != null && ids.add(next.id);
       boolean fits =
-          bytes <= config.maxRequestSize && headers <= MAX_HEADERS && ids.size() <= MAX_IDS;
-      if (!batch.isEmpty() && !(matches && fits)) {
+          bytes <= config.maxRequestSize && headerCount <= MAX_HEADERS && ids.size() <= MAX_IDS;
+      if (!batch.isEmpty() && !(compatible && fits)) {
         break;
       }
       batch.add(queue.records.remove());
@@ -112,49 +125,61 @@ final class SendBuffer {
     return batch;
   }
 
-  /** Frees records that have their results. Returns whether their sender must take more. */
-  synchronized boolean release(String topic, List<Pending> batch) {
+  /**
+   * Releases the memory of a completed batch. Returns true if the sender must take another batch.
+   */
+  synchronized boolean release(String topic, List<PendingRecord> batch) {
     TopicQueue queue = queues.get(topic);
     queue.sender = null;
     queue.finished += batch.size();
-    usedBytes -= batch.stream().mapToLong(Pending::sizeBytes).sum();
+    usedBytes -= batch.stream().mapToLong(PendingRecord::sizeBytes).sum();
     notifyAll();
     return !queue.records.isEmpty();
   }
 
-  /** Waits until all records that were added before have their results, or the time is over. */
+  /** Blocks until all previously added records have completed or the timeout expires. */
   synchronized void flush(Duration timeout) throws InterruptedException {
-    Map<TopicQueue, Long> added = new HashMap<>();
-    queues.values().forEach(queue -> added.put(queue, queue.added));
-    hurry(() -> added.keySet().stream().allMatch(one -> one.finished >= added.get(one)), timeout);
+    Map<TopicQueue, Long> flushTargets = new HashMap<>();
+    queues.values().forEach(queue -> flushTargets.put(queue, queue.added));
+    awaitWithoutLinger(
+        () ->
+            flushTargets.keySet().stream()
+                .allMatch(queue -> queue.finished >= flushTargets.get(queue)),
+        timeout);
   }
 
-  private boolean hurry(BooleanSupplier until, Duration timeout) throws InterruptedException {
+  private boolean awaitWithoutLinger(BooleanSupplier condition, Duration timeout)
+      throws InterruptedException {
     waiters++;
     notifyAll();
     try {
-      return await(until, System.nanoTime() + NANOSECONDS.convert(timeout));
+      return await(condition, System.nanoTime() + NANOSECONDS.convert(timeout));
     } finally {
       waiters--;
     }
   }
 
-  private boolean await(BooleanSupplier until, long deadlineNanos) throws InterruptedException {
-    while (!until.getAsBoolean() && deadlineNanos - System.nanoTime() > 0) {
+  private boolean await(BooleanSupplier condition, long deadlineNanos) throws InterruptedException {
+    while (!condition.getAsBoolean() && deadlineNanos - System.nanoTime() > 0) {
       NANOSECONDS.timedWait(this, deadlineNanos - System.nanoTime());
     }
-    return until.getAsBoolean();
+    return condition.getAsBoolean();
   }
 
-  /** Returns whether the calling thread is a sender, as it is in a callback. */
-  synchronized boolean isSender() {
+  /** Returns whether the caller is on a sender thread, as callbacks are. */
+  synchronized boolean isSenderThread() {
     return queues.values().stream().anyMatch(queue -> Thread.currentThread().equals(queue.sender));
   }
 
-  /** Returns the number of unanswered records, unless somebody closes the buffer in this time. */
-  synchronized long abandoned(Duration grace) throws InterruptedException {
+  /**
+   * Waits up to the grace period for the buffer to drain or be closed. Returns the number of
+   * incomplete records, or 0 if it was closed.
+   */
+  synchronized long countAbandoned(Duration grace) throws InterruptedException {
     await(() -> closed || usedBytes == 0, System.nanoTime() + grace.toNanos());
-    return closed ? 0 : queues.values().stream().mapToLong(one -> one.added - one.finished).sum();
+    return closed
+        ? 0
+        : queues.values().stream().mapToLong(queue -> queue.added - queue.finished).sum();
   }
 
   synchronized void close() {

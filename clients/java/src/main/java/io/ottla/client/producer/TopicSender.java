@@ -24,35 +24,39 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delivers the batches of one topic. A batch is finished before the next begins, which keeps the
- * order. One owner at a time.
+ * Sends the batches of one topic, with retries. Each batch completes before the next starts, which
+ * preserves order. Not thread-safe.
  *
- * <p>Records with ids can always be sent again. Other records travel in a numbered request, whose
- * bytes must stay the same while any unanswered record of it may be in the log. Each event names
- * its partition, so that a retry meets the first attempt even if the topic has grown.
+ * <p>Records with ids are always safe to retry. Other records are sent with a sequence number, and
+ * their request must be resent byte for byte while any unacknowledged record in it may have been
+ * appended. Every event carries an explicit partition, so that a retry is deduplicated even if
+ * partitions have been added to the topic.
  */
 final class TopicSender {
   private static final Duration SERVER_TIMEOUT = Duration.ofSeconds(10);
-  private static final Duration ANSWER_TIMEOUT = SERVER_TIMEOUT.plusSeconds(5);
-  private static final long REFRESH_NANOS = Duration.ofMinutes(5).toNanos();
+  private static final Duration RESPONSE_TIMEOUT = SERVER_TIMEOUT.plusSeconds(5);
+  private static final long METADATA_MAX_AGE_NANOS = Duration.ofMinutes(5).toNanos();
 
-  final LongAdder requests = new LongAdder();
+  final LongAdder requestCount = new LongAdder();
   private final String topic;
   private final ProducerConfig config;
   private final Transport transport;
   private final BooleanSupplier aborted;
   private final Backoff backoff;
 
-  // The topic as the server last described it; no partitions means that it must be asked.
+  // Cached topic metadata. A partition count of 0 forces a refresh.
   private String cluster = "";
-  private int partitions;
-  private long describedNanos;
+  private int partitionCount;
+  private long lastRefreshNanos;
 
   private @Nullable Long producerId;
   private long sequence;
 
-  /** Stands in for the hash of records without a key, and moves on with each request. */
-  private int turn = ThreadLocalRandom.current().nextInt();
+  /**
+   * Used in place of the hash for records with neither key nor id. Incremented for each new
+   * request.
+   */
+  private int roundRobinCounter = ThreadLocalRandom.current().nextInt();
 
   TopicSender(String topic, ProducerConfig config, Transport transport, BooleanSupplier aborted) {
     this.topic = topic;
@@ -62,72 +66,74 @@ final class TopicSender {
     this.backoff = new Backoff(config.retryBackoff, config.retryBackoff.multipliedBy(10));
   }
 
-  /** Returns when each record is appended or given up. */
-  void deliver(List<Pending> batch) {
+  /** Blocks until every record has been appended or has failed. */
+  void deliver(List<PendingRecord> batch) {
     try {
       new Delivery(batch).run();
     } catch (RuntimeException | Error e) {
-      for (Pending record : batch) {
+      for (PendingRecord record : batch) {
         record.maybeAppended = true;
         record.fail(OttlaException.of("producer_failed", "The producer failed: " + e + ".", e));
       }
     }
   }
 
-  private long nanosLeft(Pending record) {
+  private long remainingNanos(PendingRecord record) {
     return record.createdNanos + NANOSECONDS.convert(config.deliveryTimeout) - System.nanoTime();
   }
 
-  /** The attempts for one batch. */
+  /** The retry loop and its state for one batch. */
   private final class Delivery {
-    private final Pending newest;
+    private final PendingRecord newest;
     private final boolean hasIds;
-    private final boolean numbered;
+    private final boolean sequenced;
 
-    /** The records of the current request, in its order. Some may have their results already. */
-    private List<Pending> records;
+    /** The records of the current request, in request order. Some may already have completed. */
+    private List<PendingRecord> records;
 
     private @Nullable Request request;
-    private @Nullable Response answer;
+    private @Nullable Response response;
     private String lastFailure = "";
 
-    Delivery(List<Pending> batch) {
+    Delivery(List<PendingRecord> batch) {
       records = batch;
       newest = batch.get(batch.size() - 1);
       hasIds = newest.id != null;
-      numbered = !hasIds && config.enableIdempotence;
+      sequenced = !hasIds && config.enableIdempotence;
     }
 
     void run() {
       int failures = 0;
-      for (expire(); !open().isEmpty(); expire()) {
-        int before = open().size();
+      for (expire(); !incomplete().isEmpty(); expire()) {
+        int incompleteBefore = incomplete().size();
         try {
           attempt();
         } catch (OttlaException e) {
-          open().forEach(record -> failed(record, e));
+          incomplete().forEach(record -> failUnlessRetriable(record, e));
         }
-        if (open().size() == before && !aborted.getAsBoolean()) {
-          pause(Math.min(backoff.nanos(++failures, answer), nanosLeft(newest)));
+        if (incomplete().size() == incompleteBefore && !aborted.getAsBoolean()) {
+          pause(Math.min(backoff.delayNanos(++failures, response), remainingNanos(newest)));
         }
       }
     }
 
-    private List<Pending> open() {
+    private List<PendingRecord> incomplete() {
       return records.stream().filter(record -> !record.done).toList();
     }
 
-    private boolean mustKeepBytes() {
-      return numbered && open().stream().anyMatch(record -> record.maybeAppended);
+    private boolean mustResendUnchanged() {
+      return sequenced && incomplete().stream().anyMatch(record -> record.maybeAppended);
     }
 
     private void expire() {
-      boolean sentAgain = mustKeepBytes();
-      for (Pending record : open()) {
+      boolean willBeResent = mustResendUnchanged();
+      for (PendingRecord record : incomplete()) {
         if (aborted.getAsBoolean()) {
-          record.fail(OttlaException.of("closed", "The producer was closed before the answer."));
-        } else if (nanosLeft(record) <= 0) {
-          record.maybeAppended |= sentAgain;
+          record.fail(
+              OttlaException.of(
+                  "closed", "The producer was closed before the record was acknowledged."));
+        } else if (remainingNanos(record) <= 0) {
+          record.maybeAppended |= willBeResent;
           String message = "Not delivered within " + config.deliveryTimeout + "." + lastFailure;
           record.fail(OttlaException.of("delivery_timeout", message));
         }
@@ -135,47 +141,50 @@ final class TopicSender {
     }
 
     private void attempt() {
-      if (request == null || !mustKeepBytes()) {
+      if (request == null || !mustResendUnchanged()) {
         choosePartitions();
-        records = open();
+        records = incomplete();
         if (records.isEmpty() || aborted.getAsBoolean()) {
           return;
         }
         request = encode();
       }
-      requests.increment();
+      requestCount.increment();
       try {
-        settle(send(request));
+        handleResponse(send(request));
       } catch (OttlaException e) {
-        requestFailed(e);
+        handleRequestFailure(e);
       }
     }
 
-    private Fields send(Request next) {
-      // An attempt without time to be answered would hide why the earlier ones failed.
-      long nanos = Math.min(ANSWER_TIMEOUT.toNanos(), Math.max(1_000_000_000, nanosLeft(newest)));
-      answer = null;
-      answer = transport.send(next.timeout(Duration.ofNanos(nanos)));
-      return Fields.of(answer.orThrow());
+    private Fields send(Request outgoing) {
+      // Allow at least one second, so that a final timeout does not mask why earlier attempts
+      // failed.
+      long timeoutNanos =
+          Math.min(RESPONSE_TIMEOUT.toNanos(), Math.max(1_000_000_000, remainingNanos(newest)));
+      response = null;
+      response = transport.send(outgoing.timeout(Duration.ofNanos(timeoutNanos)));
+      return Fields.of(response.orThrow());
     }
 
     private void choosePartitions() {
-      if (partitions == 0
-          || System.nanoTime() - describedNanos > REFRESH_NANOS
-          || open().stream()
-              .anyMatch(one -> one.partition != null && one.partition >= partitions)) {
-        Fields described = send(Request.get("topic", topic).query("cluster", config.cluster));
-        producerId = described.text("cluster").equals(cluster) ? producerId : null;
-        cluster = described.text("cluster");
-        partitions = described.objects("partitions", one -> one).size();
-        describedNanos = System.nanoTime();
+      if (partitionCount == 0
+          || System.nanoTime() - lastRefreshNanos > METADATA_MAX_AGE_NANOS
+          || incomplete().stream()
+              .anyMatch(record -> record.partition != null && record.partition >= partitionCount)) {
+        Fields metadata = send(Request.get("topic", topic).query("cluster", config.cluster));
+        producerId = metadata.text("cluster").equals(cluster) ? producerId : null;
+        cluster = metadata.text("cluster");
+        partitionCount = metadata.objects("partitions", element -> element).size();
+        lastRefreshNanos = System.nanoTime();
       }
-      turn++;
-      for (Pending record : open()) {
+      roundRobinCounter++;
+      for (PendingRecord record : incomplete()) {
         if (record.partition == null) {
           record.partition =
-              Murmur2.partition(record.hash == null ? turn : record.hash, partitions);
-        } else if (record.partition < 0 || record.partition >= partitions) {
+              Murmur2.partition(
+                  record.hash == null ? roundRobinCounter : record.hash, partitionCount);
+        } else if (record.partition < 0 || record.partition >= partitionCount) {
           String message = "Topic " + topic + " has no partition " + record.partition + ".";
           record.fail(OttlaException.of("partition_out_of_range", message));
         }
@@ -183,96 +192,104 @@ final class TopicSender {
     }
 
     private Request encode() {
-      Map<String, Object> head = new LinkedHashMap<>();
-      head.put("topic", topic);
-      head.put("cluster", cluster);
-      head.put("timeout_ms", SERVER_TIMEOUT.toMillis());
+      Map<String, Object> envelope = new LinkedHashMap<>();
+      envelope.put("topic", topic);
+      envelope.put("cluster", cluster);
+      envelope.put("timeout_ms", SERVER_TIMEOUT.toMillis());
       if (!hasIds) {
-        head.put("results", "partitions");
+        envelope.put("results", "partitions");
       }
-      if (numbered) {
+      if (sequenced) {
         if (producerId == null) {
           Request register = Request.post("producer").field("name", config.clientId);
           producerId = send(register.field("cluster", cluster)).number("producer_id");
         }
-        head.put("producer_id", producerId);
-        head.put("sequence", ++sequence);
+        envelope.put("producer_id", producerId);
+        envelope.put("sequence", ++sequence);
       }
-      return EventJson.request(head, records, config.compression);
+      return EventJson.buildRequest(envelope, records, config.compression);
     }
 
-    /** Takes the results: one for each record with an id, or else one for each partition. */
-    private void settle(Fields document) {
+    /**
+     * Applies a produce response, which has one result per record if the records have ids, and one
+     * per partition otherwise.
+     */
+    private void handleResponse(Fields document) {
       if (hasIds) {
-        List<Fields> results = document.objects("events", one -> one);
+        List<Fields> results = document.objects("events", element -> element);
         checkCount(results.size(), records);
         for (int i = 0; i < results.size(); i++) {
-          settle(List.of(records.get(i)), results.get(i));
+          handleResult(List.of(records.get(i)), results.get(i));
         }
       } else {
         Fields results = document.object("partitions");
         records.stream()
             .collect(Collectors.groupingBy(record -> String.valueOf(record.partition)))
-            .forEach((partition, share) -> settle(share, results.object(partition)));
+            .forEach(
+                (partition, partitionRecords) ->
+                    handleResult(partitionRecords, results.object(partition)));
       }
     }
 
-    private void settle(List<Pending> share, Fields result) {
+    private void handleResult(List<PendingRecord> partitionRecords, Fields result) {
       if (result.members().containsKey("error")) {
-        refused(share, OttlaException.of(207, result.object("error").members()));
+        handleError(partitionRecords, OttlaException.of(207, result.object("error").members()));
         return;
       }
-      checkCount(hasIds ? 1 : result.number("count"), share);
+      checkCount(hasIds ? 1 : result.number("count"), partitionRecords);
       long offset = result.number(hasIds ? "offset" : "first");
-      for (Pending record : share) {
+      for (PendingRecord record : partitionRecords) {
         record.complete(topic, offset++, Boolean.TRUE.equals(result.members().get("repeated")));
       }
     }
 
-    private void requestFailed(OttlaException failure) {
+    private void handleRequestFailure(OttlaException failure) {
       if (Set.of("topic_not_found", "partition_out_of_range").contains(failure.code())) {
-        partitions = 0;
+        partitionCount = 0;
       }
-      if (numbered && Set.of("unknown_producer", "producer_expired").contains(failure.code())) {
-        // Under a new number, the server would not recognize what an earlier attempt has appended.
+      if (sequenced && Set.of("unknown_producer", "producer_expired").contains(failure.code())) {
+        // With a new producer id, the server cannot deduplicate what an earlier attempt appended.
         producerId = null;
-        open().stream().filter(one -> one.maybeAppended).forEach(one -> one.fail(failure));
+        incomplete().stream()
+            .filter(record -> record.maybeAppended)
+            .forEach(record -> record.fail(failure));
       } else if (failure.attributes().get("index") instanceof Long index
           && appendedNothing(failure)
-          && !mustKeepBytes()) {
+          && !mustResendUnchanged()) {
         records.get(index.intValue()).fail(failure);
       } else {
-        refused(open(), failure);
+        handleError(incomplete(), failure);
       }
     }
 
-    private void refused(List<Pending> share, OttlaException failure) {
+    private void handleError(List<PendingRecord> rejected, OttlaException failure) {
       Object reusedId = failure.code().equals("id_reused") ? failure.attributes().get("id") : null;
-      for (Pending record : share) {
+      for (PendingRecord record : rejected) {
         record.maybeAppended |= !appendedNothing(failure);
         if (reusedId == null || reusedId.equals(record.id)) {
-          failed(record, failure);
+          failUnlessRetriable(record, failure);
         }
       }
     }
 
-    /** Gives up the record, unless a retry is safe and may succeed. */
-    private void failed(Pending record, OttlaException failure) {
-      lastFailure = " The last attempt: " + failure.getMessage();
-      boolean safe = hasIds || numbered || !record.maybeAppended;
-      if (!safe || !mayPass(failure)) {
+    /** Fails the record, unless the error is transient and a retry cannot create a duplicate. */
+    private void failUnlessRetriable(PendingRecord record, OttlaException failure) {
+      lastFailure = " Last error: " + failure.getMessage();
+      boolean safeToRetry = hasIds || sequenced || !record.maybeAppended;
+      if (!safeToRetry || !isTransient(failure)) {
         record.fail(failure);
       }
     }
   }
 
-  private static void checkCount(long results, List<Pending> records) {
-    if (results != records.size()) {
-      throw OttlaException.noAnswer("bad_answer", "The answer does not fit the request.", null);
+  private static void checkCount(long resultCount, List<PendingRecord> records) {
+    if (resultCount != records.size()) {
+      throw OttlaException.noResponse(
+          "bad_answer", "The response does not match the request.", null);
     }
   }
 
-  private static boolean mayPass(OttlaException failure) {
+  private static boolean isTransient(OttlaException failure) {
     return failure.retriable()
         || failure.status() == 408
         || failure.status() == 429
@@ -290,7 +307,7 @@ final class TopicSender {
     try {
       NANOSECONDS.sleep(nanos);
     } catch (InterruptedException e) {
-      // The producer gives up, which the caller sees next.
+      // The producer is aborting, which the caller checks next.
     }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Publishing: {@link io.ottla.client.producer.OttlaProducer} queues records by topic. One thread
- * for each busy topic sends them, one request after the other.
+ * The producer client. {@link io.ottla.client.producer.OttlaProducer} buffers records per topic.
+ * Each topic with buffered records has a sender thread, with one request in flight at a time.
  */
 @NullMarked
 package io.ottla.client.producer;

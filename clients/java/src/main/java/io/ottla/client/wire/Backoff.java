@@ -5,36 +5,35 @@ import java.util.concurrent.ThreadLocalRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The time to wait before another attempt. It begins with the shortest time and doubles with each
- * failure, up to the longest. A random part of up to a fifth is subtracted, so that many clients do
- * not come at once. Immutable.
+ * Exponential retry backoff. The delay doubles with each failure, up to a maximum. Random jitter of
+ * up to 20% is subtracted so that clients do not retry in lockstep. Immutable.
  *
- * @param shortest the time before the second attempt
- * @param longest the longest time before any attempt
+ * @param initial the delay before the first retry
+ * @param max the maximum delay
  */
-public record Backoff(Duration shortest, Duration longest) {
+public record Backoff(Duration initial, Duration max) {
   public static final Backoff DEFAULT = new Backoff(Duration.ofMillis(100), Duration.ofSeconds(1));
 
-  /** Returns the time to wait after a number of failures, at least one. */
-  public long nanos(int failures) {
-    double doubled = (double) shortest.toNanos() * Math.pow(2, Math.min(failures - 1, 40));
-    double nanos = Math.min(doubled, (double) longest.toNanos());
+  /** Returns the delay after the given number of failures, which must be at least 1. */
+  public long delayNanos(int failures) {
+    double uncapped = (double) initial.toNanos() * Math.pow(2, Math.min(failures - 1, 40));
+    double nanos = Math.min(uncapped, (double) max.toNanos());
     return (long) (nanos * (1 - ThreadLocalRandom.current().nextDouble() / 5));
   }
 
-  /** Returns the time to wait, or a longer one if the server's answer asks for it. */
-  public long nanos(int failures, @Nullable Response answer) {
-    return Math.max(nanos(failures), answer == null ? 0 : retryAfterNanos(answer));
+  /** Returns the backoff delay or the response's {@code Retry-After}, whichever is longer. */
+  public long delayNanos(int failures, @Nullable Response response) {
+    return Math.max(delayNanos(failures), response == null ? 0 : retryAfterNanos(response));
   }
 
-  private static long retryAfterNanos(Response answer) {
+  private static long retryAfterNanos(Response response) {
     try {
-      return answer
+      return response
           .headers()
           .firstValue("Retry-After")
           .map(seconds -> (long) (Double.parseDouble(seconds.strip()) * 1e9))
           .orElse(0L);
-    } catch (NumberFormatException aDate) {
+    } catch (NumberFormatException httpDate) {
       return 0;
     }
   }

@@ -10,8 +10,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The members of a JSON object in the server's answer. A member that is missing or of another type
- * causes an {@link OttlaException}. Immutable.
+ * Typed access to the fields of a JSON object in a response. Accessors throw {@link OttlaException}
+ * if a required field is missing or a field has the wrong type. Immutable.
  */
 public record Fields(Map<String, Object> members) {
   public static Fields of(Response response) {
@@ -22,7 +22,7 @@ public record Fields(Map<String, Object> members) {
     return required(name, optionalText(name));
   }
 
-  /** Returns a text; null if there is none. */
+  /** Returns a string field, or null if it is absent. */
   public @Nullable String optionalText(String name) {
     return typed(name, String.class);
   }
@@ -35,12 +35,12 @@ public record Fields(Map<String, Object> members) {
     return required(name, optionalNumber(name));
   }
 
-  /** Returns a whole number; null if there is none. */
+  /** Returns an integer field, or null if it is absent. */
   public @Nullable Long optionalNumber(String name) {
     return typed(name, Long.class);
   }
 
-  /** Returns a number that may have a fraction. */
+  /** Returns a numeric field, which need not be an integer. */
   public double decimal(String name) {
     return required(name, typed(name, Number.class)).doubleValue();
   }
@@ -53,34 +53,36 @@ public record Fields(Map<String, Object> members) {
     return new Fields(object(name, required(name, members.get(name))));
   }
 
-  /** The objects of an array; empty if there is no such array. */
-  public <T> List<T> objects(String name, Function<Fields, T> read) {
-    return array(name).stream().map(one -> read.apply(new Fields(object(name, one)))).toList();
+  /** Maps each object of an array field. Returns an empty list if the field is absent. */
+  public <T> List<T> objects(String name, Function<Fields, T> mapper) {
+    return array(name).stream()
+        .map(element -> mapper.apply(new Fields(object(name, element))))
+        .toList();
   }
 
-  /** The texts of an array; empty if there is no such array. */
+  /** Returns a string array field, or an empty list if it is absent. */
   public List<String> texts(String name) {
     return elements(name, String.class).toList();
   }
 
-  /** The whole numbers of an array; empty if there is no such array. */
+  /** Returns an integer array field, or an empty list if it is absent. */
   public List<Integer> integers(String name) {
     return elements(name, Long.class).map(Math::toIntExact).toList();
   }
 
   private <T> Stream<T> elements(String name, Class<T> type) {
     if (!array(name).stream().allMatch(type::isInstance)) {
-      throw unexpected(name);
+      throw invalidField(name);
     }
     return array(name).stream().map(type::cast);
   }
 
-  /** The partition that the members name. */
+  /** Returns the partition identified by the {@code topic} and {@code partition} fields. */
   public TopicPartition partition() {
     return new TopicPartition(text("topic"), integer("partition"));
   }
 
-  /** Returns all members as a JSON document. */
+  /** Serializes the object as JSON. */
   public String json() {
     return new String(Json.write(members), StandardCharsets.UTF_8);
   }
@@ -90,31 +92,33 @@ public record Fields(Map<String, Object> members) {
     return elements == null ? List.of() : elements;
   }
 
-  @SuppressWarnings("unchecked") // the names of a JSON object's members are strings
+  @SuppressWarnings("unchecked") // JSON object keys are always strings
   private static Map<String, Object> object(String name, Object element) {
     if (element instanceof Map<?, ?> object) {
       return (Map<String, Object>) object;
     }
-    throw unexpected(name);
+    throw invalidField(name);
   }
 
   private <T> @Nullable T typed(String name, Class<T> type) {
     Object value = members.get(name);
     if (value != null && !type.isInstance(value)) {
-      throw unexpected(name);
+      throw invalidField(name);
     }
     return type.cast(value);
   }
 
   private static <T> T required(String name, @Nullable T value) {
     if (value == null) {
-      throw unexpected(name);
+      throw invalidField(name);
     }
     return value;
   }
 
-  private static OttlaException unexpected(String name) {
-    return OttlaException.noAnswer(
-        "bad_answer", "The answer's \"" + name + "\" is missing or of another type.", null);
+  private static OttlaException invalidField(String name) {
+    return OttlaException.noResponse(
+        "bad_answer",
+        "The response field \"" + name + "\" is missing or has the wrong type.",
+        null);
   }
 }

@@ -18,9 +18,8 @@ import tools.jackson.core.TokenStreamFactory;
 import tools.jackson.core.json.JsonFactory;
 
 /**
- * Converts JSON documents to maps, lists, strings, numbers, booleans and null, and back. A whole
- * number becomes a Long, or a BigInteger if it is too large; another number becomes a Double.
- * Thread-safe.
+ * Converts between JSON and maps, lists, strings, numbers, booleans and null. Integers are parsed
+ * as Long, or BigInteger if too large; other numbers as Double. Thread-safe.
  */
 public final class Json {
   private static final JsonFactory FACTORY =
@@ -38,38 +37,40 @@ public final class Json {
   private Json() {}
 
   /** Fails if Jackson is not on the class path. */
-  static void load() {
-    // Loading this class is all that is needed.
+  static void ensureLoaded() {
+    // Class initialization performs the check.
   }
 
   /**
-   * Returns a parser whose byte offsets count from the array's beginning. The parser has a factory
-   * of its own, since a factory keeps the names of everything it has parsed, however long they are.
+   * Returns a parser whose byte offsets are indexes into the array. Each parser gets its own
+   * factory, because a factory retains the property names it has parsed, regardless of their
+   * length.
    */
   public static JsonParser parser(byte[] bytes) {
     return FACTORY.copy().createParser(ObjectReadContext.empty(), bytes, 0, bytes.length);
   }
 
   /**
-   * Reads the first value in the bytes; null if there is none. Throws a {@link JacksonException} if
-   * the value is not valid JSON.
+   * Parses the first JSON value, or returns null for empty input.
+   *
+   * @throws JacksonException if the value is not valid JSON
    */
   static @Nullable Object read(byte[] bytes) {
     try (JsonParser parser = parser(bytes)) {
       parser.nextToken();
-      return value(parser);
+      return readValue(parser);
     }
   }
 
-  /** Returns the value at which the parser stands. The parser ends at the value's last token. */
-  public static @Nullable Object value(JsonParser parser) {
+  /** Reads the value at the current token, and leaves the parser on the value's last token. */
+  public static @Nullable Object readValue(JsonParser parser) {
     JsonToken token = parser.currentToken();
     if (token == null) {
       return null;
     }
     return switch (token) {
-      case START_OBJECT -> members(parser);
-      case START_ARRAY -> elements(parser);
+      case START_OBJECT -> readObject(parser);
+      case START_ARRAY -> readArray(parser);
       case VALUE_STRING -> parser.getString();
       case VALUE_NUMBER_INT ->
           parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER
@@ -82,25 +83,25 @@ public final class Json {
     };
   }
 
-  private static Map<String, Object> members(JsonParser parser) {
+  private static Map<String, Object> readObject(JsonParser parser) {
     Map<String, Object> members = new LinkedHashMap<>();
     while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String name = parser.currentName();
       parser.nextToken();
-      members.put(name, value(parser));
+      members.put(name, readValue(parser));
     }
     return members;
   }
 
-  private static List<Object> elements(JsonParser parser) {
+  private static List<Object> readArray(JsonParser parser) {
     List<Object> elements = new ArrayList<>();
     while (parser.nextToken() != JsonToken.END_ARRAY) {
-      elements.add(value(parser));
+      elements.add(readValue(parser));
     }
     return elements;
   }
 
-  /** Returns the value as a JSON document in UTF-8. */
+  /** Serializes the value as UTF-8 JSON. */
   public static byte[] write(Object value) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator generator = FACTORY.createGenerator(ObjectWriteContext.empty(), bytes)) {

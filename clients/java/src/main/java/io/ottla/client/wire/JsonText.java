@@ -12,29 +12,29 @@ import tools.jackson.core.TokenStreamFactory;
 import tools.jackson.core.json.JsonFactory;
 
 /**
- * Tells whether a text is exactly one JSON value (RFC 8259), by the rules of the server. The
- * parsers store no names, since a factory would keep the names of all values, however long they
- * are. Thread-safe.
+ * Checks whether text is exactly one JSON value (RFC 8259), using the server's rules. Property name
+ * canonicalization is disabled, because the factories would otherwise retain names of any length.
+ * Thread-safe.
  */
 public final class JsonText {
   /**
-   * Parses the values that are sent as JSON. Deeper values are sent as bytes, and are stored the
-   * same.
+   * Accepts the values that are sent as inline JSON. Values beyond these limits are sent as base64
+   * and stored identically.
    */
-  private static final JsonFactory USUAL = factory(64, 500);
+  private static final JsonFactory INLINE_LIMITS = factory(64, 500);
 
-  /** Parses the values that the server shows as JSON. */
-  private static final JsonFactory ANY = factory(500, Integer.MAX_VALUE);
+  /** Accepts every value that the server returns as JSON. */
+  private static final JsonFactory SERVER_LIMITS = factory(500, Integer.MAX_VALUE);
 
   private JsonText() {}
 
-  private static JsonFactory factory(int depth, int numberSize) {
+  private static JsonFactory factory(int maxDepth, int maxNumberLength) {
     return JsonFactory.builder()
         .disable(TokenStreamFactory.Feature.CANONICALIZE_PROPERTY_NAMES)
         .streamReadConstraints(
             StreamReadConstraints.builder()
-                .maxNestingDepth(depth)
-                .maxNumberLength(numberSize)
+                .maxNestingDepth(maxDepth)
+                .maxNumberLength(maxNumberLength)
                 .maxStringLength(Integer.MAX_VALUE)
                 .maxNameLength(Integer.MAX_VALUE)
                 .build())
@@ -42,16 +42,15 @@ public final class JsonText {
   }
 
   /**
-   * Returns whether the bytes are one JSON value in UTF-8, but not {@code null}, without space
-   * around it. Such a value may be sent as JSON, and is stored as the bytes that it is. Returns
-   * false for unusual values (deep nesting, very long numbers), which are sent as base64 and stored
-   * the same.
+   * Returns whether the bytes can be sent as inline JSON and stored verbatim. They must be a single
+   * UTF-8 JSON value other than {@code null}, without surrounding whitespace. Deeply nested values
+   * and very long numbers return false; they are sent as base64 and stored identically.
    */
-  public static boolean isOneValue(byte[] bytes) {
+  public static boolean isSingleValue(byte[] bytes) {
     if (bytes.length == 0
         || bytes[0] == 'n'
-        || isSpace(bytes[0])
-        || isSpace(bytes[bytes.length - 1])) {
+        || isWhitespace(bytes[0])
+        || isWhitespace(bytes[bytes.length - 1])) {
       return false;
     }
     CharBuffer text = CharBuffer.allocate(bytes.length);
@@ -59,42 +58,44 @@ public final class JsonText {
       return false;
     }
     try {
-      return isOneValue(USUAL, text.array(), text.position());
+      return isSingleValue(INLINE_LIMITS, text.array(), text.position());
     } catch (JacksonException e) {
       return false;
     }
   }
 
-  private static boolean isSpace(byte b) {
+  private static boolean isWhitespace(byte b) {
     return b == ' ' || b == '\n' || b == '\r' || b == '\t';
   }
 
   /**
-   * Returns the text without the space around it.
+   * Validates the text and returns it without surrounding whitespace.
    *
-   * @throws IllegalArgumentException if the text is not one JSON value, or is {@code null}
+   * @throws IllegalArgumentException if it is not a single JSON value, or is the literal {@code
+   *     null}
    */
-  public static String checked(String text) {
+  public static String validate(String text) {
     String value = text.strip();
-    String problem = "it is not exactly one value";
+    String problem = "expected exactly one value";
     try {
       if (value.equals("null")) {
-        problem = "null deletes a key: say so with a tombstone";
-      } else if (isOneValue(ANY, value.toCharArray(), value.length())) {
+        problem = "null is not allowed; send a tombstone to delete a key";
+      } else if (isSingleValue(SERVER_LIMITS, value.toCharArray(), value.length())) {
         return value;
       }
     } catch (JacksonException e) {
       problem = e.getOriginalMessage();
     }
-    throw new IllegalArgumentException("The value is not JSON: " + problem);
+    throw new IllegalArgumentException("Invalid JSON value: " + problem);
   }
 
-  private static boolean isOneValue(JsonFactory factory, char[] text, int size) {
+  private static boolean isSingleValue(JsonFactory factory, char[] text, int size) {
     try (JsonParser parser = factory.createParser(ObjectReadContext.empty(), text, 0, size)) {
       int depth = 0;
       do {
         JsonToken token = parser.nextToken();
-        if (token == null || (token == JsonToken.PROPERTY_NAME && isBroken(parser.currentName()))) {
+        if (token == null
+            || (token == JsonToken.PROPERTY_NAME && hasUnpairedSurrogate(parser.currentName()))) {
           return false;
         }
         depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
@@ -104,8 +105,9 @@ public final class JsonText {
     }
   }
 
-  /** Returns whether a name has half a surrogate pair, which parsers may refuse. */
-  private static boolean isBroken(String name) {
-    return name.codePoints().anyMatch(one -> Character.getType(one) == Character.SURROGATE);
+  /** Returns whether a property name contains an unpaired surrogate, which parsers may reject. */
+  private static boolean hasUnpairedSurrogate(String name) {
+    return name.codePoints()
+        .anyMatch(codePoint -> Character.getType(codePoint) == Character.SURROGATE);
   }
 }

@@ -11,7 +11,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A request that may be sent any number of times. Built by one owner, then not changed. */
+/**
+ * An HTTP request that can be sent repeatedly. Built by one thread, and not modified afterwards.
+ */
 public final class Request {
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(30);
 
@@ -25,7 +27,7 @@ public final class Request {
 
   private Request(String method, String... segments) {
     this.method = method;
-    this.path = "/" + String.join("/", Stream.of(segments).map(Request::encoded).toList());
+    this.path = "/" + String.join("/", Stream.of(segments).map(Request::urlEncode).toList());
   }
 
   public static Request get(String... segments) {
@@ -47,7 +49,7 @@ public final class Request {
   /** Adds a query parameter, unless its value is null. */
   public Request query(String name, @Nullable Object value) {
     if (value != null) {
-      query.add(encoded(name) + "=" + encoded(value.toString()));
+      query.add(urlEncode(name) + "=" + urlEncode(value.toString()));
     }
     return this;
   }
@@ -57,7 +59,7 @@ public final class Request {
     return this;
   }
 
-  /** Adds a member to the JSON object in the body, unless its value is null. */
+  /** Adds a field to the JSON body, unless its value is null. */
   public Request field(String name, @Nullable Object value) {
     if (value != null) {
       fields.put(name, value);
@@ -65,7 +67,7 @@ public final class Request {
     return header("Content-Type", "application/json");
   }
 
-  /** Adds the member {@code offsets}, as commits and seeks have it. */
+  /** Adds the {@code offsets} field used by commit and seek requests. */
   public Request offsets(Map<TopicPartition, Long> offsets) {
     List<Object> rows = new ArrayList<>();
     for (TopicPartition partition : offsets.keySet()) {
@@ -78,15 +80,18 @@ public final class Request {
     return field("offsets", rows);
   }
 
-  /** Sets the whole body to a JSON document, which is not copied. */
+  /** Sets the body to a serialized JSON document. The array is not copied. */
   public Request json(byte[] document) {
     this.body = document;
     return header("Content-Type", "application/json");
   }
 
-  /** Sets the time to wait for the whole answer, or for a stream's first bytes. */
-  public Request timeout(Duration within) {
-    this.timeout = within;
+  /**
+   * Sets the timeout for the complete response or, if the response is streamed, for its first
+   * bytes.
+   */
+  public Request timeout(Duration duration) {
+    this.timeout = duration;
     return this;
   }
 
@@ -107,12 +112,12 @@ public final class Request {
     return timeout;
   }
 
-  /** Returns the escaped path and query. */
+  /** Returns the percent-encoded path and query. */
   String target() {
     return query.isEmpty() ? path : path + "?" + String.join("&", query);
   }
 
-  private static String encoded(String text) {
+  private static String urlEncode(String text) {
     return URLEncoder.encode(text, StandardCharsets.UTF_8).replace("+", "%20");
   }
 }

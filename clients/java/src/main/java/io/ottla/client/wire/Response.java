@@ -6,22 +6,26 @@ import java.util.Map;
 import tools.jackson.core.JacksonException;
 
 /**
- * An answer of the server.
+ * A fully buffered HTTP response.
  *
- * @param body the bytes of the body, which are not copied
+ * @param body the body, which is not copied
  */
 @SuppressWarnings("ArrayRecordComponent")
 public record Response(int status, HttpHeaders headers, byte[] body) {
-  /** Returns this answer if its status is below 300; otherwise throws its failure. */
+  /**
+   * Returns this response if it is successful.
+   *
+   * @throws OttlaException if the status is 300 or higher
+   */
   public Response orThrow() {
     if (status < 300) {
       return this;
     }
-    throw failure();
+    throw toException();
   }
 
-  /** Returns the failure that the answer reports. */
-  public OttlaException failure() {
+  /** Converts this error response to an exception. */
+  public OttlaException toException() {
     try {
       return OttlaException.of(status, json());
     } catch (OttlaException notJson) {
@@ -29,7 +33,7 @@ public record Response(int status, HttpHeaders headers, byte[] body) {
     }
   }
 
-  /** Returns the members of the body's JSON object; empty if there is no body. */
+  /** Parses the body as a JSON object. An empty body yields an empty map. */
   @SuppressWarnings("unchecked")
   public Map<String, Object> json() {
     if (body.length == 0) {
@@ -40,8 +44,8 @@ public record Response(int status, HttpHeaders headers, byte[] body) {
         return (Map<String, Object>) members;
       }
     } catch (JacksonException e) {
-      throw OttlaException.noAnswer("bad_answer", "The answer is not valid JSON.", e);
+      throw OttlaException.noResponse("bad_answer", "The response is not valid JSON.", e);
     }
-    throw OttlaException.noAnswer("bad_answer", "The answer is not a JSON object.", null);
+    throw OttlaException.noResponse("bad_answer", "The response is not a JSON object.", null);
   }
 }

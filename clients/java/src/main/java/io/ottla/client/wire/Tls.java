@@ -32,22 +32,25 @@ import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** The certificates that a client shows and trusts, and its reasons to refuse one. Stateless. */
+/** Builds the client's TLS contexts and describes certificate validation failures. Stateless. */
 final class Tls {
-  private static final List<String> TYPES = List.of("EC", "RSA", "EdDSA");
-  private static final Pattern KEY =
+  private static final List<String> KEY_ALGORITHMS = List.of("EC", "RSA", "EdDSA");
+  private static final Pattern PEM_PRIVATE_KEY =
       Pattern.compile("-----BEGIN PRIVATE KEY-----([^-]+)-----END PRIVATE KEY-----");
   private static final char[] NO_PASSWORD = {};
 
   private Tls() {}
 
-  /** Returns a context with the address's own certificates; where it has none, the usual ones. */
+  /**
+   * Returns a context with the address's client and CA certificates, using the JVM's defaults where
+   * they are not set.
+   */
   static SSLContext context(ServerAddress server) {
-    Path shown = server.clientCertificate();
+    Path certificate = server.clientCertificate();
     Path key = server.clientKey();
     return context(
-        shown == null ? null : keys(shown, key == null ? shown : key),
-        server.certificates() == null ? null : trusting(server.certificates()));
+        certificate == null ? null : keyManagers(certificate, key == null ? certificate : key),
+        server.certificates() == null ? null : trustManagers(server.certificates()));
   }
 
   private static SSLContext context(KeyManager @Nullable [] keys, TrustManager @Nullable [] trust) {
@@ -56,38 +59,42 @@ final class Tls {
       context.init(keys, trust, null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException(e); // every Java has it
-    }
-  }
-
-  /** Returns a context for plain HTTP. The usual one reads all certificates, which takes 100 ms. */
-  static SSLContext trustingNobody() {
-    return context(new KeyManager[0], new TrustManager[0]);
-  }
-
-  private static Certificate[] certificates(Path file) throws IOException, CertificateException {
-    try (InputStream in = Files.newInputStream(file)) {
-      var all = CertificateFactory.getInstance("X.509").generateCertificates(in);
-      if (all.isEmpty()) {
-        throw unusable("There is no certificate in " + file + ".");
-      }
-      return all.toArray(new Certificate[0]);
+      throw new IllegalStateException(e); // every JVM supports TLS
     }
   }
 
   /**
-   * Returns what shows a certificate to servers that ask for one. Throws an {@link OttlaException}
-   * if a file is not right.
-   *
-   * @param certificate a file with the certificate, followed by those that vouch for it (PEM)
-   * @param key a file with its private key (PEM, PKCS #8); it may be the same file
+   * Returns a context without keys or trust anchors, for plain HTTP. It avoids loading the default
+   * trust store, which takes 100 ms.
    */
-  private static KeyManager[] keys(Path certificate, Path key) {
+  static SSLContext emptyContext() {
+    return context(new KeyManager[0], new TrustManager[0]);
+  }
+
+  private static Certificate[] readCertificates(Path file)
+      throws IOException, CertificateException {
+    try (InputStream in = Files.newInputStream(file)) {
+      var certificates = CertificateFactory.getInstance("X.509").generateCertificates(in);
+      if (certificates.isEmpty()) {
+        throw unusable("No certificate found in " + file + ".");
+      }
+      return certificates.toArray(new Certificate[0]);
+    }
+  }
+
+  /**
+   * Returns key managers that present the client certificate.
+   *
+   * @param certificate a PEM file with the certificate chain, leaf first
+   * @param key a PEM file with the PKCS #8 private key; may be the same file
+   * @throws OttlaException if a file is unreadable or invalid
+   */
+  private static KeyManager[] keyManagers(Path certificate, Path key) {
     try {
-      Certificate[] chain = certificates(certificate);
+      Certificate[] chain = readCertificates(certificate);
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      store.setKeyEntry("client", read(key), NO_PASSWORD, chain);
+      store.setKeyEntry("client", readPrivateKey(key), NO_PASSWORD, chain);
       KeyManagerFactory factory =
           KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
       factory.init(store, NO_PASSWORD);
@@ -98,24 +105,24 @@ final class Tls {
     }
   }
 
-  private static PrivateKey read(Path file) throws IOException, GeneralSecurityException {
-    Matcher block = KEY.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
+  private static PrivateKey readPrivateKey(Path file) throws IOException, GeneralSecurityException {
+    Matcher block = PEM_PRIVATE_KEY.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
     if (!block.find()) {
       throw unusable(
-          "There is no private key in "
+          "No PKCS #8 private key found in "
               + file
-              + ". It may be in a file of its own, or of an older form"
-              + " (openssl pkcs8 -topk8 -nocrypt -in OLD -out NEW).");
+              + ". Specify the key file if it is separate, or convert a legacy key (openssl"
+              + " pkcs8 -topk8 -nocrypt -in OLD -out NEW).");
     }
     byte[] encoded = Base64.getMimeDecoder().decode(block.group(1));
-    for (String type : TYPES) {
+    for (String algorithm : KEY_ALGORITHMS) {
       try {
-        return KeyFactory.getInstance(type).generatePrivate(new PKCS8EncodedKeySpec(encoded));
+        return KeyFactory.getInstance(algorithm).generatePrivate(new PKCS8EncodedKeySpec(encoded));
       } catch (InvalidKeySpecException e) {
-        // It is a key of another type.
+        // Try the next algorithm.
       }
     }
-    throw unusable("The key in " + file + " is neither EC, RSA nor EdDSA.");
+    throw unusable("The key in " + file + " is not an EC, RSA or EdDSA key.");
   }
 
   private static OttlaException unusable(String message) {
@@ -123,31 +130,32 @@ final class Tls {
   }
 
   /**
-   * Returns what trusts the certificates in a file (PEM), in addition to the usual ones. Throws an
-   * {@link OttlaException} if there are none.
+   * Returns trust managers for the certificates in a PEM file plus the JVM's default trust anchors.
+   *
+   * @throws OttlaException if the file is unreadable or contains no certificate
    */
-  static TrustManager[] trusting(Path file) {
+  static TrustManager[] trustManagers(Path file) {
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
-      for (Certificate certificate : certificates(file)) {
+      for (Certificate certificate : readCertificates(file)) {
         store.setCertificateEntry("named-" + store.size(), certificate);
       }
       for (X509Certificate certificate :
-          ((X509TrustManager) managers(null)[0]).getAcceptedIssuers()) {
+          ((X509TrustManager) trustManagersFor(null)[0]).getAcceptedIssuers()) {
         store.setCertificateEntry("usual-" + store.size(), certificate);
       }
-      return managers(store);
+      return trustManagersFor(store);
     } catch (IOException | GeneralSecurityException e) {
-      throw unusable("Certificates cannot be read from " + file + ": " + e.getMessage() + ".");
+      throw unusable("Cannot read certificates from " + file + ": " + e.getMessage() + ".");
     }
   }
 
   /**
-   * Returns Java's own trust managers for the certificates of a store, or for the usual ones if the
-   * store is null.
+   * Returns the JDK's trust managers for the store, or for the default trust store if it is null.
    */
-  private static TrustManager[] managers(@Nullable KeyStore store) throws GeneralSecurityException {
+  private static TrustManager[] trustManagersFor(@Nullable KeyStore store)
+      throws GeneralSecurityException {
     TrustManagerFactory factory =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     factory.init(store);
@@ -155,23 +163,23 @@ final class Tls {
   }
 
   /**
-   * Returns why a server's certificate was refused; empty if an exchange failed for something else.
+   * Returns why the server's certificate was rejected, or empty if the failure has another cause.
    */
-  static Optional<String> distrust(Throwable failure) {
-    if (cause(failure, CertificateExpiredException.class).isPresent()) {
+  static Optional<String> describeTrustFailure(Throwable failure) {
+    if (findCause(failure, CertificateExpiredException.class).isPresent()) {
       return Optional.of("its certificate has expired");
     }
-    if (cause(failure, CertPathBuilderException.class).isPresent()) {
+    if (findCause(failure, CertPathBuilderException.class).isPresent()) {
       return Optional.of(
-          "nobody known vouches for its certificate; ServerAddress.withCertificates names the file"
-              + " of an authority, such as ca.pem");
+          "its certificate is not signed by a trusted CA; specify a CA file, such as ca.pem,"
+              + " with ServerAddress.withCertificates");
     }
-    return cause(failure, CertificateException.class)
-        .map(refused -> "its certificate does not fit (" + refused.getMessage() + ")");
+    return findCause(failure, CertificateException.class)
+        .map(error -> "its certificate failed validation (" + error.getMessage() + ")");
   }
 
   /** Returns the deepest cause of this type. */
-  static <T extends Throwable> Optional<T> cause(Throwable failure, Class<T> type) {
+  static <T extends Throwable> Optional<T> findCause(Throwable failure, Class<T> type) {
     Optional<T> found = Optional.empty();
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (type.isInstance(cause)) {

@@ -47,103 +47,112 @@ import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends requests to a server over HTTP/1.1, or to one of several nodes that answer alike. Every
- * status is an answer. Every failure is an {@link OttlaException} with status 0. A request with a
- * body is never repeated here; others may be. Thread-safe.
+ * Sends HTTP/1.1 requests to a server, or to any of several equivalent nodes with failover.
+ * Thread-safe.
+ *
+ * <p>Responses are returned regardless of status, except by {@link #download}. Transport failures
+ * are thrown as {@link OttlaException} with status 0. A request with a body is never resent by this
+ * class; one without a body may be.
  */
 public final class Transport implements AutoCloseable {
 
   private static final Duration CLOSE_TIMEOUT = Duration.ofMillis(500);
-  private static final Duration WARY = Duration.ofMinutes(1);
+  private static final Duration HINT_COOLDOWN = Duration.ofMinutes(1);
 
-  /** The punctuation at the end of some of Java's own messages. */
-  private static final Pattern END_OF_SENTENCE = Pattern.compile("[.?!]+$");
+  /** Matches the punctuation at the end of some JDK exception messages. */
+  private static final Pattern TRAILING_PUNCTUATION = Pattern.compile("[.?!]+$");
 
-  /** Java's messages if the answer to a TLS handshake is something else. */
+  /** Matches the JDK's message for a non-TLS response to a TLS handshake. */
   private static final Pattern NO_TLS = Pattern.compile("(?i)unrecognized SSL message");
 
-  /** The URLs of the deployment's nodes; any of them can answer. */
+  /** The URLs of the deployment's nodes. Any node can serve any request. */
   private final List<String> urls;
 
   /** The {@code Authorization} header of every request; null if there are no credentials. */
   private final @Nullable String authorization;
 
-  private final ExecutorService threads;
+  private final ExecutorService executor;
 
-  // Java sets the time to connect for a whole client. With one server, these two are the same.
-  private final HttpClient patient;
-  private final HttpClient quick;
+  // The JDK sets the connect timeout per client, so there is one client for each timeout. With a
+  // single URL, both are the same instance.
+  private final HttpClient longTimeoutClient;
+  private final HttpClient shortTimeoutClient;
 
-  /** The index of the URL that answered last. */
-  private final AtomicInteger current = new AtomicInteger();
-
-  /** True if the patient client has reached the current node, and so has a connection to it. */
-  private volatile boolean isPatient;
+  /** The index of the URL to which the next request is sent. */
+  private final AtomicInteger currentNode = new AtomicInteger();
 
   /**
-   * Until then, no short way is taken. It may lead back to a node that only other nodes can reach.
+   * True if the current node was reached by the long-timeout client, which therefore holds the
+   * connection to it.
    */
-  private volatile long waryUntilNanos = System.nanoTime();
+  private volatile boolean useLongTimeout;
 
   /**
-   * Creates a transport to a server. The path of the server's URL, if it has one, stands before the
-   * path of every request.
+   * After a failover, {@code Ottla-Node} routing hints are ignored until this time. They could lead
+   * back to a node that its peers can reach but this client cannot.
    */
+  private volatile long ignoreHintsUntilNanos = System.nanoTime();
+
+  /** Creates a transport. Any path in the server URL is prepended to every request path. */
   public Transport(ServerAddress server) {
-    Json.load(); // if Jackson is missing, this fails here, not later as a missing answer
+    // Fail fast if Jackson is missing, rather than later with what looks like a lost response.
+    Json.ensureLoaded();
     URI url = server.url();
-    Stream.concat(Stream.of(url), server.others().stream()).forEach(Transport::checkName);
+    Stream.concat(Stream.of(url), server.otherUrls().stream()).forEach(Transport::checkHostName);
 
     this.urls =
         Arrays.stream(server.toString().split(",", -1))
             .map(text -> text.endsWith("/") ? text.substring(0, text.length() - 1) : text)
             .toList();
     this.authorization = authorization(server);
-    this.threads = Executors.newCachedThreadPool(daemons("ottla-http"));
+    this.executor = Executors.newCachedThreadPool(daemonThreadFactory("ottla-http"));
     HttpClient.Builder builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(threads);
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).executor(executor);
     if (!"https".equalsIgnoreCase(url.getScheme())) {
-      builder.sslContext(Tls.trustingNobody()).sslParameters(new SSLParameters());
+      builder.sslContext(Tls.emptyContext()).sslParameters(new SSLParameters());
     } else if (server.certificates() != null || server.clientCertificate() != null) {
       builder.sslContext(Tls.context(server));
     }
-    this.patient = builder.connectTimeout(Duration.ofSeconds(10)).build();
-    this.quick = urls.size() == 1 ? patient : builder.connectTimeout(Duration.ofSeconds(2)).build();
+    this.longTimeoutClient = builder.connectTimeout(Duration.ofSeconds(10)).build();
+    this.shortTimeoutClient =
+        urls.size() == 1
+            ? longTimeoutClient
+            : builder.connectTimeout(Duration.ofSeconds(2)).build();
   }
 
-  private static void checkName(URI url) {
+  private static void checkHostName(URI url) {
     if (url.getHost() == null && "https".equals(url.getScheme())) {
       throw OttlaException.of(
           "untrusted_server",
-          "Java checks no certificate for a name such as "
-              + nameOf(url)
-              + ". Give the server another name, of letters, digits and hyphens.");
+          "Java cannot verify a certificate for the host name "
+              + rawHost(url)
+              + ". Use a host name that contains only letters, digits and hyphens.");
     }
   }
 
-  /** Returns the host of a URL for which {@link URI#getHost} has none. */
-  private static String nameOf(URI url) {
+  /** Extracts the host from a URL for which {@link URI#getHost} returns null. */
+  private static String rawHost(URI url) {
     return url.getRawAuthority().replaceFirst(".*@", "").replaceFirst(":.*", "");
   }
 
   /**
-   * Returns the URI as Java's client takes it. That client refuses names such as {@code
-   * my_ottla_1}, so it gets the address that the name has now.
+   * Returns a URI that {@link HttpClient} accepts. It rejects host names such as {@code
+   * my_ottla_1}, so these are resolved to their current IP address.
    */
-  private static URI reachable(String text) throws ConnectException {
+  private static URI resolveUri(String text) throws ConnectException {
     URI uri = URI.create(text);
     if (uri.getHost() != null) {
       return uri;
     }
-    String name = nameOf(uri);
+    String name = rawHost(uri);
     try {
       String address = InetAddress.getByName(name).getHostAddress();
       String host = address.contains(":") ? "[" + address + "]" : address;
       return URI.create("http://" + host + text.substring(("http://" + name).length()));
     } catch (UnknownHostException e) {
-      ConnectException unsent = new ConnectException(e.getMessage());
-      unsent.initCause(new UnresolvedAddressException()); // as Java's client reports it
-      throw unsent;
+      ConnectException failure = new ConnectException(e.getMessage());
+      failure.initCause(new UnresolvedAddressException()); // same cause as HttpClient's
+      throw failure;
     }
   }
 
@@ -160,8 +169,8 @@ public final class Transport implements AutoCloseable {
                 .encodeToString(authority.substring(0, end).getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Returns a factory of threads that keep no program alive. */
-  public static ThreadFactory daemons(String name) {
+  /** Returns a factory for daemon threads with the given name. */
+  public static ThreadFactory daemonThreadFactory(String name) {
     return task -> {
       Thread thread = new Thread(task, name);
       thread.setDaemon(true);
@@ -169,137 +178,142 @@ public final class Transport implements AutoCloseable {
     };
   }
 
-  /** Sets the thread's interrupt status again, and returns the failure to throw. */
+  /** Restores the thread's interrupt status and returns the exception to throw. */
   public static OttlaException interrupted(InterruptedException e) {
     Thread.currentThread().interrupt();
-    return OttlaException.noAnswer("interrupted", "Interrupted while waiting for an answer.", e);
+    return OttlaException.noResponse("interrupted", "Interrupted while waiting for a response.", e);
   }
 
-  /** Sends the request and waits for the whole answer. An interrupt ends the exchange. */
+  /** Sends the request and blocks for the complete response. An interrupt aborts the exchange. */
   public Response send(Request request) {
     byte[] bytes = request.body();
     BodyPublisher body =
         bytes == null
             ? null
-            : BodyPublishers.fromPublisher(once(new ByteArrayInputStream(bytes)), bytes.length);
+            : BodyPublishers.fromPublisher(
+                oneShotPublisher(new ByteArrayInputStream(bytes)), bytes.length);
     HttpResponse<byte[]> response = exchange(request, body, BodyHandlers.ofByteArray());
     return new Response(response.statusCode(), response.headers(), response.body());
   }
 
   /**
-   * Sends the request, and returns the body of the answer while it arrives. The caller closes it.
-   * An answer of status 300 or more is thrown as its failure.
+   * Sends the request and returns the response body as a stream, which the caller must close.
+   *
+   * @throws OttlaException if the exchange fails or the status is 300 or higher
    */
   public InputStream download(Request request) {
     HttpResponse<InputStream> response = exchange(request, null, BodyHandlers.ofInputStream());
     if (response.statusCode() >= 300) {
-      throw whole(request, response).failure();
+      throw readFully(request, response).toException();
     }
     return response.body();
   }
 
   /**
-   * Sends the request with a body of any size, and waits for the answer however long it takes.
+   * Streams a request body of any size, and blocks for the response without a timeout.
    *
    * @param body the body, which is read once and closed
    */
   public Response upload(Request request, InputStream body) {
     request.timeout(ChronoUnit.FOREVER.getDuration());
-    return whole(request, exchange(request, once(body), BodyHandlers.ofInputStream()));
+    return readFully(
+        request, exchange(request, oneShotPublisher(body), BodyHandlers.ofInputStream()));
   }
 
   /**
-   * Returns a body that is given only once. Java's client repeats a GET by itself when its
-   * connection ends. That repeat fails here, before it reaches the server.
+   * Returns a publisher that supplies the body only once. {@link HttpClient} automatically retries
+   * a GET when the connection closes; this makes that retry fail before it reaches the server.
    */
-  private static BodyPublisher once(InputStream body) {
-    AtomicBoolean given = new AtomicBoolean();
-    @SuppressWarnings("InputStreamSlowMultibyteRead") // it has no bytes
-    InputStream ended =
+  private static BodyPublisher oneShotPublisher(InputStream body) {
+    AtomicBoolean consumed = new AtomicBoolean();
+    @SuppressWarnings("InputStreamSlowMultibyteRead") // read() always throws
+    InputStream failingStream =
         new InputStream() {
           @Override
           public int read() throws IOException {
-            throw new IOException("the connection ended before the answer");
+            throw new IOException("the connection was closed before the response");
           }
         };
-    return BodyPublishers.ofInputStream(() -> given.getAndSet(true) ? ended : body);
+    return BodyPublishers.ofInputStream(() -> consumed.getAndSet(true) ? failingStream : body);
   }
 
   /**
-   * Tries one node after the other, for as long as nothing could be sent. Each node first gets a
-   * short time to connect, so that a dead one costs little. A TLS handshake may need longer. So if
-   * none was reached and one was slow, each gets as long as a single server.
+   * Sends the request, failing over to the next node only if no connection could be established.
+   * The first pass uses the short connect timeout, to skip dead nodes quickly. Because a TLS
+   * handshake may need longer, a second pass uses the long timeout if all nodes failed and at least
+   * one timed out.
    */
   private <T> HttpResponse<T> exchange(
       Request request, @Nullable BodyPublisher body, BodyHandler<T> handler) {
-    long endNanos = System.nanoTime() + NANOSECONDS.convert(request.timeout());
-    HttpRequest.Builder head = HttpRequest.newBuilder();
-    head.method(request.method(), body == null ? BodyPublishers.noBody() : body);
-    request.headers().forEach(head::header);
+    long deadlineNanos = System.nanoTime() + NANOSECONDS.convert(request.timeout());
+    HttpRequest.Builder builder = HttpRequest.newBuilder();
+    builder.method(request.method(), body == null ? BodyPublishers.noBody() : body);
+    request.headers().forEach(builder::header);
     if (authorization != null) {
-      head.header("Authorization", authorization);
+      builder.header("Authorization", authorization);
     }
-    HttpClient client = isPatient ? patient : quick;
-    boolean anySlow = false;
-    for (int tried = 1; ; tried++) {
-      int node = current.get();
+    HttpClient client = useLongTimeout ? longTimeoutClient : shortTimeoutClient;
+    boolean anyTimedOut = false;
+    for (int attempts = 1; ; attempts++) {
+      int node = currentNode.get();
       try {
-        head.uri(reachable(urls.get(node) + request.target()));
-        HttpResponse<T> response = attempt(client, head.build(), handler, endNanos);
-        isPatient = client.equals(patient);
+        builder.uri(resolveUri(urls.get(node) + request.target()));
+        HttpResponse<T> response = attempt(client, builder.build(), handler, deadlineNanos);
+        useLongTimeout = client.equals(longTimeoutClient);
         if (response.statusCode() == 503) {
-          moveOnFrom(node);
+          failOverFrom(node);
         } else {
-          response.headers().firstValue("Ottla-Node").ifPresent(url -> follow(node, url));
+          response.headers().firstValue("Ottla-Node").ifPresent(url -> followHint(node, url));
         }
         return response;
       } catch (RejectedExecutionException e) {
-        throw failure(e, request);
+        throw translateFailure(e, request);
       } catch (ConnectException | ExecutionException | TimeoutException e) {
-        moveOnFrom(node);
-        boolean slow = e.getCause() instanceof HttpConnectTimeoutException;
-        boolean unsent = slow || Tls.cause(e, ConnectException.class).isPresent();
-        anySlow |= slow;
-        boolean allTried = tried % urls.size() == 0;
-        boolean hopeless = allTried && (!anySlow || client.equals(patient));
-        if (!unsent || hopeless || System.nanoTime() - endNanos >= 0) {
-          throw failure(e, request);
+        failOverFrom(node);
+        boolean connectTimedOut = e.getCause() instanceof HttpConnectTimeoutException;
+        boolean unsent = connectTimedOut || Tls.findCause(e, ConnectException.class).isPresent();
+        anyTimedOut |= connectTimedOut;
+        boolean allTried = attempts % urls.size() == 0;
+        boolean exhausted = allTried && (!anyTimedOut || client.equals(longTimeoutClient));
+        if (!unsent || exhausted || System.nanoTime() - deadlineNanos >= 0) {
+          throw translateFailure(e, request);
         }
-        client = allTried ? patient : client;
+        client = allTried ? longTimeoutClient : client;
       }
     }
   }
 
   /**
-   * Lets the next request go to the node that has answered, if it is a given one. No other address
-   * gets the credentials.
+   * Routes later requests directly to the node that served this one. Only configured URLs are
+   * accepted, so that credentials are never sent elsewhere.
    */
-  private void follow(int node, String url) {
+  private void followHint(int node, String url) {
     if (urls.contains(url)
-        && System.nanoTime() - waryUntilNanos >= 0
-        && current.compareAndSet(node, urls.indexOf(url))) {
-      isPatient = false;
+        && System.nanoTime() - ignoreHintsUntilNanos >= 0
+        && currentNode.compareAndSet(node, urls.indexOf(url))) {
+      useLongTimeout = false;
     }
   }
 
-  /** Lets the next request go to the next node, unless another thread has seen to it already. */
-  private void moveOnFrom(int node) {
-    waryUntilNanos = System.nanoTime() + WARY.toNanos();
-    if (current.compareAndSet(node, (node + 1) % urls.size())) {
-      isPatient = false;
+  /** Switches to the next node, unless another thread has already done so. */
+  private void failOverFrom(int node) {
+    ignoreHintsUntilNanos = System.nanoTime() + HINT_COOLDOWN.toNanos();
+    if (currentNode.compareAndSet(node, (node + 1) % urls.size())) {
+      useLongTimeout = false;
     }
   }
 
   /**
-   * Limits the whole exchange. Java's own time-out ends with the head, but a body may stall, too.
+   * Runs one exchange under a deadline. The JDK's request timeout covers only the response headers,
+   * but the body can stall too.
    */
   private <T> HttpResponse<T> attempt(
-      HttpClient client, HttpRequest request, BodyHandler<T> handler, long endNanos)
+      HttpClient client, HttpRequest request, BodyHandler<T> handler, long deadlineNanos)
       throws ExecutionException, TimeoutException {
-    // Not sendAsync: it answers through the common pool, which the program may keep busy.
-    Future<HttpResponse<T>> exchange = threads.submit(() -> client.send(request, handler));
+    // Avoid sendAsync: it completes on the common pool, which the application may saturate.
+    Future<HttpResponse<T>> exchange = executor.submit(() -> client.send(request, handler));
     try {
-      return exchange.get(endNanos - System.nanoTime(), NANOSECONDS);
+      return exchange.get(deadlineNanos - System.nanoTime(), NANOSECONDS);
     } catch (InterruptedException e) {
       throw interrupted(e);
     } finally {
@@ -307,20 +321,23 @@ public final class Transport implements AutoCloseable {
     }
   }
 
-  private Response whole(Request request, HttpResponse<InputStream> response) {
+  private Response readFully(Request request, HttpResponse<InputStream> response) {
     try (InputStream body = response.body()) {
       return new Response(response.statusCode(), response.headers(), body.readAllBytes());
     } catch (IOException e) {
-      throw failure(e, request);
+      throw translateFailure(e, request);
     }
   }
 
-  private String shown() {
-    return urls.stream().map(url -> url + proxyOf(url)).collect(Collectors.joining(", "));
+  private String describeUrls() {
+    return urls.stream().map(url -> url + describeProxy(url)).collect(Collectors.joining(", "));
   }
 
-  /** Names the proxy that Java's settings choose for a URL; empty if they choose none. */
-  private static String proxyOf(String url) {
+  /**
+   * Returns a message suffix with the HTTP proxy that the JVM selects for the URL; empty if there
+   * is none.
+   */
+  private static String describeProxy(String url) {
     ProxySelector selector = ProxySelector.getDefault();
     List<Proxy> proxies = selector == null ? List.of() : selector.select(URI.create(url));
     return !proxies.isEmpty()
@@ -330,76 +347,85 @@ public final class Transport implements AutoCloseable {
         : "";
   }
 
-  /** Describes the failure of an exchange, or of the wait for it. */
-  public OttlaException failure(Throwable failure, @Nullable Request request) {
+  /** Converts the failure of an exchange, or of waiting for one, to an {@link OttlaException}. */
+  public OttlaException translateFailure(Throwable failure, @Nullable Request request) {
     Throwable cause = failure instanceof ExecutionException ? failure.getCause() : failure;
-    if (cause instanceof OttlaException known) {
-      return known;
+    if (cause instanceof OttlaException translated) {
+      return translated;
     }
     if (cause instanceof LinkageError) {
-      return OttlaException.of("class_missing", "The class path is not complete: " + cause + ".");
+      return OttlaException.of("class_missing", "The class path is incomplete: " + cause + ".");
     }
     if (cause instanceof TimeoutException || cause instanceof HttpConnectTimeoutException) {
-      return OttlaException.noAnswer(
-          "request_timeout", shown() + " gave no answer in time.", cause);
+      return OttlaException.noResponse(
+          "request_timeout",
+          "Timed out waiting for a response from " + describeUrls() + ".",
+          cause);
     }
     if (cause instanceof RejectedExecutionException) {
-      return OttlaException.of("closed", "The request was given up.");
+      return OttlaException.of("closed", "The request was aborted because the client is closed.");
     }
-    Optional<String> untrusted = Tls.distrust(cause);
-    if (untrusted.isPresent()) {
+    Optional<String> trustFailure = Tls.describeTrustFailure(cause);
+    if (trustFailure.isPresent()) {
       return OttlaException.of(
-          "untrusted_server", shown() + " is not trusted: " + untrusted.get() + ".", cause);
+          "untrusted_server",
+          describeUrls() + " is not trusted: " + trustFailure.get() + ".",
+          cause);
     }
-    String what = request == null ? "" : " (" + request.method() + " " + request.target() + ")";
-    return OttlaException.noAnswer(
+    String requestInfo =
+        request == null ? "" : " (" + request.method() + " " + request.target() + ")";
+    return OttlaException.noResponse(
         "connection_failed",
-        "No answer from " + shown() + what + ": " + reason(cause) + ".",
+        "No response from " + describeUrls() + requestInfo + ": " + describeCause(cause) + ".",
         cause);
   }
 
-  /** Describes a failure in words, since Java names a refused connection only by its class. */
-  private static String reason(Throwable cause) {
-    if (Tls.cause(cause, UnresolvedAddressException.class).isPresent()) {
-      return "no host of that name is known";
+  /**
+   * Returns a readable reason. The JDK reports connect failures by exception type only, without a
+   * message.
+   */
+  private static String describeCause(Throwable cause) {
+    if (Tls.findCause(cause, UnresolvedAddressException.class).isPresent()) {
+      return "unknown host";
     }
     if (cause instanceof ConnectException) {
-      return "nothing accepts connections there";
+      return "could not connect";
     }
     String message = cause.getMessage();
     if (cause instanceof SSLException && message != null && NO_TLS.matcher(message).find()) {
-      return "it speaks no TLS; write http:// in place of https://";
+      return "the server does not use TLS; use http:// instead of https://";
     }
     return message == null
         ? "the connection failed"
-        : END_OF_SENTENCE.matcher(message).replaceAll("");
+        : TRAILING_PUNCTUATION.matcher(message).replaceAll("");
   }
 
   /**
-   * Ends the client's own thread too, where Java can (from 21 on). A JVM that ends while this
-   * thread waits takes 300 ms longer. Waits at most 500 ms for exchanges that are still under way.
+   * Closes the transport, waiting up to 500 ms for in-flight exchanges. On Java 21 and later, this
+   * also stops the HTTP client's selector thread, which would otherwise delay JVM exit by 300 ms.
    */
   @Override
   public void close() {
-    List<HttpClient> clients = List.of(quick, patient);
-    if (patient instanceof AutoCloseable) {
-      Thread closing =
-          daemons("ottla-http-close").newThread(() -> clients.forEach(Transport::close));
-      closing.start();
+    List<HttpClient> clients = List.of(shortTimeoutClient, longTimeoutClient);
+    if (longTimeoutClient instanceof AutoCloseable) {
+      Thread closer =
+          daemonThreadFactory("ottla-http-close")
+              .newThread(() -> clients.forEach(Transport::close));
+      closer.start();
       try {
-        closing.join(CLOSE_TIMEOUT.toMillis());
+        closer.join(CLOSE_TIMEOUT.toMillis());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
       }
     }
-    threads.shutdown();
+    executor.shutdown();
   }
 
   private static void close(HttpClient client) {
     try {
       ((AutoCloseable) client).close();
     } catch (Exception e) {
-      throw new IllegalStateException(e); // it declares none
+      throw new IllegalStateException(e); // HttpClient.close() has no checked exceptions
     }
   }
 }

@@ -6,33 +6,33 @@ import java.nio.charset.CharsetDecoder;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Converts and checks bytes that may be UTF-8. */
+/** UTF-8 encoding, validation and display helpers. */
 public final class Utf8 {
 
-  private static final int SHOWN_BYTES = 200;
+  private static final int MAX_PREVIEW_BYTES = 200;
 
   private Utf8() {}
 
   /**
-   * Returns the bytes in a form for people: the text, the beginning of a long text, or the number
-   * of bytes.
+   * Formats bytes for display: as text, truncated if long, or as a byte count if they are not valid
+   * UTF-8.
    */
-  public static String shown(byte @Nullable [] bytes) {
+  public static String preview(byte @Nullable [] bytes) {
     if (bytes == null) {
       return "null";
     }
     if (!isValid(bytes)) {
       return bytes.length + " bytes";
     }
-    return bytes.length <= SHOWN_BYTES
+    return bytes.length <= MAX_PREVIEW_BYTES
         ? new String(bytes, StandardCharsets.UTF_8)
-        : new String(bytes, 0, SHOWN_BYTES, StandardCharsets.UTF_8).replace("\ufffd", "")
+        : new String(bytes, 0, MAX_PREVIEW_BYTES, StandardCharsets.UTF_8).replace("\ufffd", "")
             + "… ("
             + bytes.length
             + " bytes)";
   }
 
-  /** Returns the bytes of the text; null for null. */
+  /** Encodes the text as UTF-8, or returns null if it is null. */
   public static byte @Nullable [] bytes(@Nullable String text) {
     return text == null ? null : text.getBytes(StandardCharsets.UTF_8);
   }

@@ -1,6 +1,6 @@
 /**
- * Requests and answers over HTTP, and the repetition of requests after failures that may pass. This
- * package is for the library itself: programs have no use for it, and it may change.
+ * The HTTP transport, JSON encoding and retry backoff of the client. This package is internal to
+ * the library and may change without notice.
  */
 @NullMarked
 package io.ottla.client.wire;

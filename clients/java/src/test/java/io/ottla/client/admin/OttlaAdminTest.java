@@ -59,55 +59,60 @@ class OttlaAdminTest {
   }
 
   @Test
-  void ofSeveralNodesTheNextOneIsAskedIfOneIsGone() throws IOException {
-    FakeServer gone = FakeServer.start();
-    gone.close();
+  void failsOverToNextNodeWhenUnreachable() throws IOException {
+    FakeServer stoppedServer = FakeServer.start();
+    stoppedServer.close();
     server.answer("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
 
-    try (OttlaAdmin both = new OttlaAdmin(gone.url() + "," + server.url())) {
-      assertThat(both.listClusters()).hasSize(1);
+    try (OttlaAdmin twoNodeAdmin = new OttlaAdmin(stoppedServer.url() + "," + server.url())) {
+      assertThat(twoNodeAdmin.listClusters()).hasSize(1);
     }
   }
 
   @Test
-  void aRequestThatWasSentIsNotSentToAnotherNode() throws IOException {
-    try (FakeServer other = FakeServer.start();
-        OttlaAdmin both = new OttlaAdmin(server.url() + "," + other.url())) {
+  void doesNotRetrySentRequestOnAnotherNode() throws IOException {
+    try (FakeServer otherServer = FakeServer.start();
+        OttlaAdmin twoNodeAdmin = new OttlaAdmin(server.url() + "," + otherServer.url())) {
       server.answer("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
-      other.answer("GET /cluster", 200, "{\"clusters\":[]}");
+      otherServer.answer("GET /cluster", 200, "{\"clusters\":[]}");
 
-      assertThatThrownBy(() -> both.createCluster("c1", Settings.NONE))
+      assertThatThrownBy(() -> twoNodeAdmin.createCluster("c1", Settings.NONE))
           .isInstanceOf(OttlaException.class);
-      assertThat(other.requests()).isEmpty();
+      assertThat(otherServer.requests()).isEmpty();
 
-      assertThat(both.listClusters()).as("the next request goes to the next node").isEmpty();
-      assertThat(other.requests()).hasSize(1);
+      assertThat(twoNodeAdmin.listClusters())
+          .as("the next request goes to the next node")
+          .isEmpty();
+      assertThat(otherServer.requests()).hasSize(1);
     }
   }
 
   @Test
-  void theShortWayIsTakenOnlyToAGivenNodeAndNotAfterAFailure() throws IOException {
-    try (FakeServer other = FakeServer.start();
-        OttlaAdmin one = new OttlaAdmin(server.url().toString());
-        OttlaAdmin both = new OttlaAdmin(server.url() + "," + other.url())) {
+  void followsNodeHintOnlyToConfiguredNodeThatHasNotFailed() throws IOException {
+    try (FakeServer otherServer = FakeServer.start();
+        OttlaAdmin oneNodeAdmin = new OttlaAdmin(server.url().toString());
+        OttlaAdmin twoNodeAdmin = new OttlaAdmin(server.url() + "," + otherServer.url())) {
       server.answer(
-          "GET /cluster", 200, "{\"clusters\":[]}", Map.of("Ottla-Node", other.url().toString()));
-      other.answer("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
+          "GET /cluster",
+          200,
+          "{\"clusters\":[]}",
+          Map.of("Ottla-Node", otherServer.url().toString()));
+      otherServer.answer("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
 
-      one.listClusters();
-      one.listClusters();
-      both.listClusters();
-      assertThatThrownBy(() -> both.createCluster("c1", Settings.NONE))
+      oneNodeAdmin.listClusters();
+      oneNodeAdmin.listClusters();
+      twoNodeAdmin.listClusters();
+      assertThatThrownBy(() -> twoNodeAdmin.createCluster("c1", Settings.NONE))
           .isInstanceOf(OttlaException.class);
-      both.listClusters();
-      both.listClusters();
+      twoNodeAdmin.listClusters();
+      twoNodeAdmin.listClusters();
 
-      assertThat(other.requests()).containsExactly("POST /cluster");
+      assertThat(otherServer.requests()).containsExactly("POST /cluster");
     }
   }
 
   @Test
-  void nodesAreListed() {
+  void listsNodes() {
     String node =
         "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"leading\":true,"
             + "\"voter\":true,\"draining\":false,\"brokers\":[{\"id\":2}]}";
@@ -118,7 +123,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aClusterIsMadeWithWhatIsGivenOnly() {
+  void createClusterSendsOnlySpecifiedSettings() {
     server.answer("POST /cluster", 201, CLUSTER);
 
     ClusterDescription cluster =
@@ -129,7 +134,8 @@ class OttlaAdminTest {
                 .with("partitions", null)
                 .with("retention_policies", 0.5));
 
-    assertThat(body()).isEqualTo("{\"name\":\"c1\",\"num_brokers\":1,\"retention_policies\":0.5}");
+    assertThat(onlyRequestBody())
+        .isEqualTo("{\"name\":\"c1\",\"num_brokers\":1,\"retention_policies\":0.5}");
     assertThat(cluster.clusterId()).isEqualTo("id1");
     assertThat(cluster.retentionHours()).isEqualTo(0.5);
     assertThat(cluster.brokers())
@@ -137,14 +143,14 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aDescriptionKeepsTheServersDocumentWithFieldsThatItDoesNotKnow() {
+  void descriptionPreservesRawJsonWithUnknownFields() {
     server.answer("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
 
     assertThat(admin.listClusters()).singleElement().extracting("json").isEqualTo(CLUSTER);
   }
 
   @Test
-  void aClusterIsDescribedWithItsTopics() {
+  void describesClusterWithTopics() {
     String topics =
         ",\"topics\":[{\"name\":\"liked\",\"partitions\":[{\"partition\":0,\"leader\":2,"
             + "\"replicas\":[2],\"start_offset\":0,\"end_offset\":1}]}]}";
@@ -159,7 +165,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aClusterIsDeleted() {
+  void deletesCluster() {
     server.answer("DELETE /cluster/c1", 204, "");
 
     admin.deleteCluster("c1");
@@ -168,7 +174,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void brokersAreStoppedCleanlyOrNotAndStarted() {
+  void stopsCrashesAndStartsBroker() {
     server.answer("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
     server.answer("POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
 
@@ -184,16 +190,17 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aTopicIsMadeWithEverythingThatIsGiven() {
+  void createTopicSendsSpecifiedSettings() {
     server.answer("POST /topic", 201, TOPIC);
 
     admin.createTopic("c1", "liked", Settings.NONE.with("partitions", 3));
 
-    assertThat(body()).isEqualTo("{\"name\":\"liked\",\"cluster\":\"c1\",\"partitions\":3}");
+    assertThat(onlyRequestBody())
+        .isEqualTo("{\"name\":\"liked\",\"cluster\":\"c1\",\"partitions\":3}");
   }
 
   @Test
-  void topicsAreListed() {
+  void listsTopics() {
     server.answer("GET /topic", 200, "{\"topics\":[" + TOPIC + "]}");
     server.answer("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
 
@@ -202,7 +209,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aTopicIsDescribedWithPartitionsThatMayLackALeader() {
+  void describesTopicWithLeaderlessPartition() {
     server.answer("GET /topic/liked?cluster=c%201", 200, TOPIC);
 
     TopicDescription topic = admin.describeTopic("c 1", "liked");
@@ -220,16 +227,16 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aTopicIsAltered() {
+  void altersTopic() {
     server.answer("PATCH /topic/liked", 200, TOPIC);
 
     admin.alterTopic("c1", "liked", Settings.NONE.with("compression", "none"));
 
-    assertThat(body()).isEqualTo("{\"cluster\":\"c1\",\"compression\":\"none\"}");
+    assertThat(onlyRequestBody()).isEqualTo("{\"cluster\":\"c1\",\"compression\":\"none\"}");
   }
 
   @Test
-  void aTopicIsDeleted() {
+  void deletesTopic() {
     server.answer("DELETE /topic/liked?cluster=c1", 204, "");
 
     admin.deleteTopic("c1", "liked");
@@ -238,7 +245,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void groupsAreListedDescribedAndDeleted() {
+  void listsDescribesAndDeletesGroups() {
     server.answer(
         "GET /group",
         200,
@@ -260,22 +267,22 @@ class OttlaAdminTest {
   }
 
   @Test
-  void offsetsAreShownOfAGroupAndOfAConsumer() {
-    String document =
+  void fetchesGroupAndConsumerOffsets() {
+    String response =
         "{\"group\":\"g1\",\"partitions\":[{\"topic\":\"liked\",\"partition\":0,"
             + "\"position\":null,\"committed\":5,\"end_offset\":9,\"lag\":4}]}";
-    server.answer("GET /offset?cluster=c1&group=g1&topic=liked", 200, document);
-    server.answer("GET /offset?consumer_id=7", 200, document);
+    server.answer("GET /offset?cluster=c1&group=g1&topic=liked", 200, response);
+    server.answer("GET /offset?consumer_id=7", 200, response);
 
-    GroupOffsets ofGroup = admin.groupOffsets("c1", "g1", "liked");
+    GroupOffsets groupOffsets = admin.groupOffsets("c1", "g1", "liked");
 
-    assertThat(ofGroup.partitions())
+    assertThat(groupOffsets.partitions())
         .containsExactly(new PartitionProgress("liked", 0, null, null, 5L, 9L, 4L));
-    assertThat(admin.consumerOffsets(7)).isEqualTo(ofGroup);
+    assertThat(admin.consumerOffsets(7)).isEqualTo(groupOffsets);
   }
 
   @Test
-  void offsetsAreCommittedAsGivenOrExactly() {
+  void commitsCurrentPositionsOrExplicitOffsets() {
     server.answer("POST /offset", 200, COMMITTED);
 
     admin.commitOffsets(7);
@@ -289,7 +296,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aGroupIsResetToAPlaceOrToExactOffsets() {
+  void resetsGroupToEarliestOrExplicitOffsets() {
     server.answer("POST /offset", 200, COMMITTED);
 
     admin.resetOffsets(null, "g1", "liked", "earliest");
@@ -304,7 +311,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aServerThatIsNotReadySaysWhy() {
+  void readinessIncludesReasonsWhenNotReady() {
     server.answer("GET /health/live", 200, "{\"status\":\"live\"}");
     server.answer("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");
     server.answer("GET /health/ready", 200, "{\"status\":\"ready\"}");
@@ -315,7 +322,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void aProblemIsAnExceptionWithItsCode() {
+  void errorResponseThrowsExceptionWithCode() {
     server.answer(
         "GET /topic/nope",
         404,
@@ -329,7 +336,7 @@ class OttlaAdminTest {
   }
 
   @Test
-  void anAnswerThatLacksAFieldIsAnExceptionThatNamesIt() {
+  void missingResponseFieldIsNamedInException() {
     server.answer("POST /offset", 200, "{\"committed\":[]}");
 
     assertThatThrownBy(() -> admin.commitOffsets(7))
@@ -338,7 +345,7 @@ class OttlaAdminTest {
         .hasFieldOrPropertyWithValue("code", "bad_answer");
   }
 
-  private String body() {
+  private String onlyRequestBody() {
     assertThat(server.received()).hasSize(1);
     return server.received().getFirst().body();
   }

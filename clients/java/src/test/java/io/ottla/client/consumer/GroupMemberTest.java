@@ -18,9 +18,12 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A consumer that shares a topic of three partitions. Value 203 is offset 3 of partition 2. */
+/**
+ * Tests a group member that consumes a topic with three partitions. Each value encodes its
+ * position: 203 is partition 2, offset 3.
+ */
 class GroupMemberTest {
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private InMemoryServer server;
   private FakeGroup group;
@@ -42,7 +45,7 @@ class GroupMemberTest {
     return ConsumerConfig.builder(server.url().toString()).group("g").autoCommit(false);
   }
 
-  private void open(ConsumerConfig.Builder config) {
+  private void openConsumer(ConsumerConfig.Builder config) {
     consumer = new OttlaConsumer(config.build());
     consumer.subscribe("t");
   }
@@ -52,70 +55,72 @@ class GroupMemberTest {
   }
 
   private List<Integer> poll() {
-    return consumer.poll(SOON).stream().map(record -> Integer.valueOf(record.valueText())).toList();
+    return consumer.poll(TIMEOUT).stream()
+        .map(record -> Integer.valueOf(record.valueText()))
+        .toList();
   }
 
-  /** The server answers, but that is lost. */
-  private void loseAnswer(int which) {
-    server.script(
+  /** Makes the server process the given poll but drop its response. */
+  private void dropPollResponse(int pollNumber) {
+    server.stub(
         "GET /events",
         (request, number) -> {
-          Reply answer = group.poll(request);
-          return number == which ? Reply.cut() : answer;
+          Reply response = group.poll(request);
+          return number == pollNumber ? Reply.disconnect() : response;
         });
   }
 
   @Test
-  void whatCameBehindTheLatestOffsetIsGivenThoughTheFirstAnswerWasLost() {
+  void startingAtLatestSkipsNoRecordsWhenFirstResponseIsLost() {
     group.append(0, 5);
-    server.script(
+    server.stub(
         "GET /events",
         (request, number) -> {
           if (number == 1) {
-            group.poll(request); // it begins here, and ends with the next event
+            group.poll(request); // simulates a long poll that the next event completes
             group.append(0, 1);
             group.poll(request);
-            return Reply.cut();
+            return Reply.disconnect();
           }
           group.append(1, number == 2 ? 1 : 0);
           return group.poll(request);
         });
-    open(config().autoOffsetReset("latest"));
+    openConsumer(config().autoOffsetReset("latest"));
 
     assertThat(poll()).containsExactly(5, 100);
   }
 
   @Test
-  void aLostFirstAnswerComesAgainInAllPartitions() {
+  void redeliversLostFirstResponseForAllPartitions() {
     group.append(0, 2);
     group.append(2, 3);
     group.committed.put(2, 1L);
-    loseAnswer(1);
-    open(config());
+    dropPollResponse(1);
+    openConsumer(config());
 
     assertThat(poll()).containsExactly(0, 1, 201, 202);
   }
 
   @Test
-  void anOwnRequestThatCameLateDoesNotEndAMember() {
+  void retriesPollSupersededByOwnDelayedRequest() {
     group.append(0, 1);
-    server.script(
+    server.stub(
         "GET /events",
         (request, number) ->
             switch (number) {
-              case 1 -> Reply.cut();
+              case 1 -> Reply.disconnect();
               case 2 -> Reply.problem(409, "poll_superseded", false, null);
               default -> group.poll(request);
             });
-    open(config());
+    openConsumer(config());
 
     assertThat(poll()).containsExactly(0);
   }
 
   @Test
-  void aPollThatANodeGaveUpDoesNotEndAMember() {
+  void retriesPollSupersededAfterRetriableError() {
     group.append(0, 1);
-    server.script(
+    server.stub(
         "GET /events",
         (request, number) ->
             switch (number) {
@@ -123,16 +128,16 @@ class GroupMemberTest {
               case 2 -> Reply.problem(409, "poll_superseded", false, null);
               default -> group.poll(request);
             });
-    open(config());
+    openConsumer(config());
 
     assertThat(poll()).containsExactly(0);
   }
 
   @Test
-  void anotherProgramOfTheSameNumberEndsAMember() {
-    server.script(
+  void failsWhenAnotherClientUsesSameConsumerId() {
+    server.stub(
         "GET /events", (request, number) -> Reply.problem(409, "poll_superseded", false, null));
-    open(config());
+    openConsumer(config());
 
     assertThatThrownBy(this::poll)
         .isInstanceOfSatisfying(
@@ -140,23 +145,23 @@ class GroupMemberTest {
   }
 
   @Test
-  void commitsThatNobodyWaitsForAreFewerThanTheRecords() throws Exception {
+  void coalescesAsyncCommits() throws Exception {
     group.append(0, 500);
-    open(config());
-    CompletableFuture<Void> last = CompletableFuture.completedFuture(null);
-    for (ConsumerRecord _ : consumer.poll(SOON)) {
-      last = consumer.commitAsync();
+    openConsumer(config());
+    CompletableFuture<Void> lastCommit = CompletableFuture.completedFuture(null);
+    for (ConsumerRecord _ : consumer.poll(TIMEOUT)) {
+      lastCommit = consumer.commitAsync();
     }
-    last.get(20, TimeUnit.SECONDS);
+    lastCommit.get(20, TimeUnit.SECONDS);
 
     assertThat(group.committed).containsEntry(0, 500L);
     assertThat(server.received("POST /offset")).hasSizeLessThan(250);
   }
 
   @Test
-  void anInterruptedThreadStillCommitsAndLeaves() {
+  void closeCommitsAndLeavesGroupWhenInterrupted() {
     group.append(0, 2);
-    open(config().autoCommit(true));
+    openConsumer(config().autoCommit(true));
     poll();
 
     Thread.currentThread().interrupt();
@@ -168,29 +173,29 @@ class GroupMemberTest {
   }
 
   @Test
-  void closingLeavesThoughItsCommitIsRefusedAndCommitsWhatIsStillOwned() {
+  void closeCommitsOwnedPartitionsAndLeavesAfterRejectedCommit() {
     group.append(0, 2);
     group.append(1, 2);
-    open(config().autoCommit(true));
+    openConsumer(config().autoCommit(true));
     poll();
-    group.takeAway(1);
+    group.unassign(1);
 
-    consumer.close(SOON);
+    consumer.close(TIMEOUT);
 
     assertThat(group.committed).containsEntry(0, 2L).doesNotContainKey(1);
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
   }
 
   @Test
-  void closingEndsInTimeThoughNobodyAnswers() {
-    open(config().autoCommit(true));
+  void closeRespectsTimeoutWhenServerDoesNotRespond() {
+    openConsumer(config().autoCommit(true));
     consumer.poll(Duration.ZERO);
-    server.script("POST /offset", (request, number) -> Reply.cut());
-    server.script("DELETE /consumer/1", (request, number) -> Reply.cut());
+    server.stub("POST /offset", (request, number) -> Reply.disconnect());
+    server.stub("DELETE /consumer/1", (request, number) -> Reply.disconnect());
 
     consumer.close(Duration.ofMillis(100));
 
-    // Within the request's time-out there would be about thirty.
+    // Retrying until the request timeout would take about 30 attempts.
     assertThat(server.received("POST /offset")).hasSizeLessThan(5);
     assertThatThrownBy(this::poll)
         .isInstanceOfSatisfying(
@@ -198,25 +203,25 @@ class GroupMemberTest {
   }
 
   @Test
-  void pollsHaveACursorOfAnyLength() {
+  void pollSupportsVeryLongCursor() {
     group.append(0, 1);
     String cursor = "0:0," + "1:0,".repeat(10_000) + "2:0";
-    server.script(
+    server.stub(
         "GET /events",
         (request, number) ->
             number == 1
                 ? Reply.of(200, Map.of("consumer_id", 1, "events", List.of(), "cursor", cursor))
                 : group.poll(request));
-    open(config());
+    openConsumer(config());
 
     assertThat(poll()).containsExactly(0);
     assertThat(server.received("GET /events").get(1).json()).containsEntry("cursor", cursor);
   }
 
   @Test
-  void aPartitionThatMovesCanBeCommittedUntilTheNextPoll() {
+  void partitionBeingRevokedCanBeCommittedUntilNextPoll() {
     group.append(1, 2);
-    open(config());
+    openConsumer(config());
     poll();
     group.assigned.remove(1);
     group.revoking.add(1);
@@ -229,35 +234,35 @@ class GroupMemberTest {
   }
 
   @Test
-  void anAsynchronousCommitIsAnsweredBeforeLaterRequestsAndTellsItsRefusal() {
+  void asyncCommitCompletesBeforeLaterRequestsAndReportsErrors() {
     group.append(0, 9);
-    open(config());
+    openConsumer(config());
     poll();
 
-    var first = consumer.commitAsync();
+    var asyncCommit = consumer.commitAsync();
     consumer.commitSync(Map.of(partition(0), 3L));
-    assertThat(first).isCompleted();
-    group.takeAway(0);
+    assertThat(asyncCommit).isCompleted();
+    group.unassign(0);
 
     assertThat(consumer.commitAsync())
-        .failsWithin(SOON)
+        .failsWithin(TIMEOUT)
         .withThrowableThat()
         .withMessageContaining("not_assigned");
     assertThat(group.committed).containsEntry(0, 3L);
   }
 
   @Test
-  void aWakeupWhileTheAnswerIsUnderWayCostsNoRecord() {
+  void wakeupDuringInFlightPollLosesNoRecords() {
     group.append(0, 2);
-    open(config());
-    server.script(
+    openConsumer(config());
+    server.stub(
         "GET /events",
         (request, number) -> {
-          Reply answer = group.poll(request);
+          Reply response = group.poll(request);
           if (number == 1) {
             consumer.wakeup();
           }
-          return answer;
+          return response;
         });
 
     assertThatThrownBy(this::poll).hasFieldOrPropertyWithValue("code", "wakeup");

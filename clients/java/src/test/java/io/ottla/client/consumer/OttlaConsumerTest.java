@@ -8,7 +8,7 @@ import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.client.wire.FakeTopic;
 import io.ottla.client.wire.InMemoryServer;
-import io.ottla.client.wire.InMemoryServer.Received;
+import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import java.io.IOException;
 import java.time.Duration;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 class OttlaConsumerTest {
   private static final TopicPartition PARTITION = new TopicPartition("t", 0);
-  private static final Duration SOON = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private InMemoryServer server;
   private FakeTopic topic;
@@ -46,7 +46,7 @@ class OttlaConsumerTest {
     server.close();
   }
 
-  private void open(ConsumerConfig.Builder config) {
+  private void openConsumer(ConsumerConfig.Builder config) {
     consumer = new OttlaConsumer(config.build());
     consumer.subscribe("t");
   }
@@ -62,15 +62,15 @@ class OttlaConsumerTest {
   }
 
   private List<String> poll() {
-    return consumer.poll(SOON).stream().map(ConsumerRecord::valueText).toList();
+    return consumer.poll(TIMEOUT).stream().map(ConsumerRecord::valueText).toList();
   }
 
   @Test
-  void aPollMakesTheConsumerAndGivesRecords() {
-    open(config().autoOffsetReset("latest").sessionTimeout(Duration.ofSeconds(5)));
+  void firstPollRegistersConsumerAndReturnsRecords() {
+    openConsumer(config().autoOffsetReset("latest").sessionTimeout(Duration.ofSeconds(5)));
     addNumbers(1);
 
-    List<ConsumerRecord> records = consumer.poll(SOON);
+    List<ConsumerRecord> records = consumer.poll(TIMEOUT);
 
     assertThat(records)
         .singleElement()
@@ -92,7 +92,7 @@ class OttlaConsumerTest {
   }
 
   @Test
-  void valuesAreTheStoredBytes() {
+  void returnsValuesByteForByte() {
     List<String> values =
         List.of(
             "{ \"a\" :\t[1.0, 1e2 ,\"\\u00e9\"],\r\n \"b\":{} }",
@@ -103,22 +103,22 @@ class OttlaConsumerTest {
             "[]",
             "\"\"");
     values.forEach(value -> topic.add("\"key\":null,\"value\" : " + value + " "));
-    open(config());
+    openConsumer(config());
 
-    List<String> read = poll();
+    List<String> consumed = poll();
 
-    assertThat(read).isEqualTo(values);
+    assertThat(consumed).isEqualTo(values);
   }
 
   @Test
-  void bytesAndTombstonesAndHeadersAreRead() {
+  void decodesBinaryDataTombstonesAndHeaders() {
     topic.add("\"key_base64\":\"/wE=\",\"value_base64\":\"AP8=\",\"headers\":{\"a\":\"é\"}");
     topic.add(
         "\"key\":\"\",\"value\":null,\"header_list\":[{\"name\":\"a\",\"value\":\"1\"},"
             + "{\"name\":\"a\",\"value_base64\":\"/wE=\"},{\"name\":\"b\",\"value\":null}]");
-    open(config());
+    openConsumer(config());
 
-    List<ConsumerRecord> records = consumer.poll(SOON);
+    List<ConsumerRecord> records = consumer.poll(TIMEOUT);
 
     assertThat(records.get(0).key()).containsExactly(0xff, 1);
     assertThat(records.get(0).value()).containsExactly(0, 0xff);
@@ -133,9 +133,9 @@ class OttlaConsumerTest {
   }
 
   @Test
-  void pollsGoOnBehindTheLastAnswer() {
+  void pollResumesAfterPreviousResponse() {
     addNumbers(5);
-    open(config().maxPollRecords(2));
+    openConsumer(config().maxPollRecords(2));
 
     assertThat(poll()).containsExactly("0", "1");
     assertThat(poll()).containsExactly("2", "3");
@@ -143,64 +143,64 @@ class OttlaConsumerTest {
   }
 
   @Test
-  void lostAnswersComeAgain() {
+  void redeliversRecordsOfLostResponses() {
     addNumbers(5);
-    open(config().maxPollRecords(2));
-    server.script(
+    openConsumer(config().maxPollRecords(2));
+    server.stub(
         "GET /events",
         (request, number) -> {
           Reply reply = topic.poll(request);
-          return number % 2 == 1 ? Reply.cut() : reply;
+          return number % 2 == 1 ? Reply.disconnect() : reply;
         });
-    List<String> read = new ArrayList<>();
+    List<String> consumed = new ArrayList<>();
 
     for (int i = 0; i < 3; i++) {
-      read.addAll(poll());
+      consumed.addAll(poll());
     }
 
-    assertThat(read).containsExactly("0", "1", "2", "3", "4");
+    assertThat(consumed).containsExactly("0", "1", "2", "3", "4");
     assertThat(server.received("GET /events")).hasSizeGreaterThanOrEqualTo(6);
   }
 
   @Test
-  void aFailureThatMayPassGivesNoRecordsWhenTheTimeIsOver() {
+  void pollReturnsEmptyWhenRetriableErrorOutlastsTimeout() {
     addNumbers(1);
-    open(config());
-    server.script("GET /events", (request, number) -> Reply.problem(503, "no_leader", true, null));
+    openConsumer(config());
+    server.stub("GET /events", (request, number) -> Reply.problem(503, "no_leader", true, null));
 
     assertThat(consumer.poll(Duration.ofMillis(300))).isEmpty();
-    server.script("GET /events", (request, number) -> topic.poll(request));
+    server.stub("GET /events", (request, number) -> topic.poll(request));
 
     assertThat(poll()).containsExactly("0");
   }
 
   @Test
-  void aSecondThreadIsToldThatItMustNotUseTheConsumer() throws Exception {
+  void rejectsConcurrentAccess() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
-    server.script(
+    server.stub(
         "GET /events",
         (request, number) -> {
           release.await();
           return topic.poll(request);
         });
     addNumbers(1);
-    open(config());
-    CompletableFuture<List<String>> polled = CompletableFuture.supplyAsync(this::poll);
+    openConsumer(config());
+    CompletableFuture<List<String>> pendingPoll = CompletableFuture.supplyAsync(this::poll);
     Awaitility.await().until(() -> !server.received("GET /events").isEmpty());
 
     assertThatThrownBy(() -> consumer.commitSync())
         .isInstanceOf(ConcurrentModificationException.class);
     release.countDown();
 
-    assertThat(polled.get(20, TimeUnit.SECONDS)).containsExactly("0");
+    assertThat(pendingPoll.get(20, TimeUnit.SECONDS)).containsExactly("0");
     consumer.commitSync();
     assertThat(topic.committed).isEqualTo(1);
   }
 
   @Test
-  void workThatTakesLongerThanTheSessionKeepsItAlive() {
+  void heartbeatsKeepSessionAliveBetweenPolls() {
     addNumbers(1);
-    open(config().sessionTimeout(Duration.ofSeconds(1)));
+    openConsumer(config().sessionTimeout(Duration.ofSeconds(1)));
 
     poll();
 
@@ -208,21 +208,21 @@ class OttlaConsumerTest {
   }
 
   @Test
-  void aFailureForGoodIsThrownAtOnce() {
-    open(config());
-    server.script(
+  void throwsNonRetriableErrorImmediately() {
+    openConsumer(config());
+    server.stub(
         "GET /events", (request, number) -> Reply.problem(404, "consumer_not_found", false, null));
 
-    assertThatThrownBy(() -> consumer.poll(SOON))
+    assertThatThrownBy(() -> consumer.poll(TIMEOUT))
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("consumer_not_found"));
     assertThat(server.received("GET /events")).hasSize(1);
   }
 
   @Test
-  void committingCommitsWhatPollsGave() {
+  void commitSyncCommitsPolledPositions() {
     addNumbers(5);
-    open(config().maxPollRecords(3));
+    openConsumer(config().maxPollRecords(3));
     poll();
 
     consumer.commitSync();
@@ -231,9 +231,9 @@ class OttlaConsumerTest {
   }
 
   @Test
-  void committingOffsetsCommitsThose() {
+  void commitSyncCommitsExplicitOffsets() {
     addNumbers(5);
-    open(config());
+    openConsumer(config());
     poll();
 
     consumer.commitSync(Map.of(PARTITION, 2L));
@@ -242,15 +242,15 @@ class OttlaConsumerTest {
   }
 
   @Test
-  void aWakeupEndsAPollThatWaits() throws Exception {
-    CountDownLatch never = new CountDownLatch(1);
-    server.script(
+  void wakeupAbortsBlockedPoll() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    server.stub(
         "GET /events",
         (request, number) -> {
-          never.await();
-          return Reply.cut();
+          release.await();
+          return Reply.disconnect();
         });
-    open(config());
+    openConsumer(config());
     Thread waker =
         new Thread(
             () -> {
@@ -263,13 +263,13 @@ class OttlaConsumerTest {
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("wakeup"));
     waker.join();
-    never.countDown();
+    release.countDown();
   }
 
   @Test
-  void closingCommitsAndLeaves() {
+  void closeCommitsAndLeavesGroup() {
     addNumbers(2);
-    open(config().autoCommit(true));
+    openConsumer(config().autoCommit(true));
     poll();
     consumer.wakeup();
 
@@ -277,20 +277,20 @@ class OttlaConsumerTest {
 
     assertThat(topic.committed).isEqualTo(2);
     assertThat(server.received("DELETE /consumer/1")).hasSize(1);
-    assertThatThrownBy(() -> consumer.poll(SOON))
+    assertThatThrownBy(() -> consumer.poll(TIMEOUT))
         .isInstanceOfSatisfying(
             OttlaException.class, e -> assertThat(e.code()).isEqualTo("closed"));
   }
 
   @Test
-  void pollsSayHowTheyWantIt() {
+  void pollRequestIncludesConfiguredOptions() {
     addNumbers(1);
-    open(config().autoCommit(true).maxPollRecords(7));
+    openConsumer(config().autoCommit(true).maxPollRecords(7));
 
     poll();
 
-    Received poll = server.received("GET /events").get(0);
-    assertThat(FakeTopic.query(poll))
+    RecordedRequest pollRequest = server.received("GET /events").get(0);
+    assertThat(FakeTopic.parameters(pollRequest))
         .containsEntry("auto_commit", "true")
         .containsEntry("max_events", "7");
   }

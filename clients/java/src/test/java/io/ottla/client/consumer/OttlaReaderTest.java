@@ -36,7 +36,7 @@ class OttlaReaderTest {
   }
 
   @Test
-  void aPartitionIsReadFromAnOffsetOrATimeOn() {
+  void readsPartitionFromOffsetOrLatest() {
     List<String> events =
         List.of(
             "{\"topic\":\"liked\",\"partition\":2,\"timestamp\":1,\"offset\":7,\"value\":[1,\n\r"
@@ -62,12 +62,12 @@ class OttlaReaderTest {
   }
 
   @Test
-  void aMemberGoesOnFromWhatItWasGivenAndLeaves() {
-    String answer = "{\"consumer_id\":4,\"events\":[],\"cursor\":\"%s\"}";
+  void memberResumesFromCursorAndLeavesGroup() {
+    String response = "{\"consumer_id\":4,\"events\":[],\"cursor\":\"%s\"}";
     server.answer(
-        QUERY + "&group=g1&from=earliest&auto_commit=false", 200, answer.replace("%s", "abc"));
+        QUERY + "&group=g1&from=earliest&auto_commit=false", 200, response.replace("%s", "abc"));
     server.answer(
-        QUERY + "&consumer_id=4&cursor=abc&auto_commit=false", 200, answer.replace("%s", "def"));
+        QUERY + "&consumer_id=4&cursor=abc&auto_commit=false", 200, response.replace("%s", "def"));
     server.answer("DELETE /consumer/4", 204, "");
 
     Page next = reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
@@ -78,7 +78,7 @@ class OttlaReaderTest {
   }
 
   @Test
-  void anAnswerThatIsNoDocumentIsABadOne() {
+  void rejectsMalformedResponse() {
     server.answer(QUERY + "&partition=2&offset=7", 200, "{\"events\":[");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 2, 7))
@@ -87,7 +87,7 @@ class OttlaReaderTest {
   }
 
   @Test
-  void anEmptyAnswerMustComeFromALeaderAndSayWhereToContinue() {
+  void emptyResponseRequiresLeaderAndNextOffset() {
     server.answer(QUERY + "&partition=1&offset=7", 200, "{\"events\":[]}");
     server.answer(
         QUERY + "&partition=2&offset=7", 200, "{\"events\":[],\"next_offset\":7,\"leader\":false}");

@@ -14,25 +14,25 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RecordsTest {
   @ParameterizedTest
   @ValueSource(strings = {"{bad", "", " ", "{} {}", "hello", "null", " null\n", "{\"a\":}"})
-  void whatIsNotJsonIsNoJsonRecord(String text) {
+  void ofJsonRejectsInvalidJson(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> ProducerRecord.ofJson("t", "k", text))
         .withMessageStartingWith("The value is not JSON: ");
   }
 
   @Test
-  void aJsonRecordHasTheTextWithoutTheSpaceAround() {
+  void ofJsonStripsSurroundingWhitespace() {
     byte[] value = ProducerRecord.ofJson("t", "k", "\n {\"a\" : 1.00}\n").value();
 
     assertThat(value).asString(StandardCharsets.UTF_8).isEqualTo("{\"a\" : 1.00}");
   }
 
   @Test
-  void recordsShowTheirTexts() {
-    byte[] long1 = "é".repeat(300).getBytes(StandardCharsets.UTF_8);
+  void toStringShowsAbbreviatedKeyAndValue() {
+    byte[] longValue = "é".repeat(300).getBytes(StandardCharsets.UTF_8);
     ConsumerRecord record =
         new ConsumerRecord(
-            "t", 1, 17, 5, new byte[] {(byte) 0xff, 0}, long1, List.of(Header.of("a", "b")));
+            "t", 1, 17, 5, new byte[] {(byte) 0xff, 0}, longValue, List.of(Header.of("a", "b")));
 
     assertThat(record)
         .hasToString(

@@ -10,68 +10,68 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EventJsonTest {
-  private static final byte[] NOT_UTF8 = {(byte) 0xff, 1};
+  private static final byte[] INVALID_UTF8 = {(byte) 0xff, 1};
 
   @Test
-  void jsonTravelsAsItIs() {
-    assertThat(text(ProducerRecord.ofJson("t", "k", "{ \"a\" : 1.0 }")))
+  void embedsJsonValueVerbatim() {
+    assertThat(encode(ProducerRecord.ofJson("t", "k", "{ \"a\" : 1.0 }")))
         .isEqualTo("\"timestamp\":7,\"key\":\"k\",\"value\":{ \"a\" : 1.0 }}");
   }
 
   @Test
-  void whatIsNotJsonTravelsAsBase64() {
-    assertThat(text(record(null, utf8("hello")))).contains("\"value_base64\":\"aGVsbG8=\"");
-    assertThat(text(record(null, utf8("null")))).contains("\"value_base64\":\"bnVsbA==\"");
-    assertThat(text(record(null, new byte[0]))).contains("\"value_base64\":\"\"");
-    assertThat(text(record(NOT_UTF8, NOT_UTF8)))
+  void encodesNonJsonAsBase64() {
+    assertThat(encode(record(null, utf8("hello")))).contains("\"value_base64\":\"aGVsbG8=\"");
+    assertThat(encode(record(null, utf8("null")))).contains("\"value_base64\":\"bnVsbA==\"");
+    assertThat(encode(record(null, new byte[0]))).contains("\"value_base64\":\"\"");
+    assertThat(encode(record(INVALID_UTF8, INVALID_UTF8)))
         .isEqualTo("\"timestamp\":7,\"key_base64\":\"/wE=\",\"value_base64\":\"/wE=\"}");
   }
 
   @Test
-  void aTombstoneHasNoValue() {
-    assertThat(text(record(utf8("k"), null))).isEqualTo("\"timestamp\":7,\"key\":\"k\"}");
+  void omitsValueOfTombstone() {
+    assertThat(encode(record(utf8("k"), null))).isEqualTo("\"timestamp\":7,\"key\":\"k\"}");
   }
 
   @Test
-  void keysAreEscaped() {
-    assertThat(text(record(utf8("\"\\\u0001é"), null))).contains("\"key\":\"\\\"\\\\\\u0001é\"");
+  void escapesKeys() {
+    assertThat(encode(record(utf8("\"\\\u0001é"), null))).contains("\"key\":\"\\\"\\\\\\u0001é\"");
   }
 
   @Test
-  void textHeadersWithNamesOfTheirOwnAreAnObject() {
+  void encodesTextHeadersWithUniqueNamesAsObject() {
     ProducerRecord record =
         record(null, null).withHeader(Header.of("a", "1")).withHeader(Header.of("b", "é"));
 
-    assertThat(text(record)).endsWith(",\"headers\":{\"a\":\"1\",\"b\":\"é\"}}");
+    assertThat(encode(record)).endsWith(",\"headers\":{\"a\":\"1\",\"b\":\"é\"}}");
   }
 
   @Test
-  void otherHeadersAreAList() {
+  void encodesDuplicateBinaryOrNullHeadersAsList() {
     ProducerRecord record =
         record(null, null)
             .withHeader(Header.of("a", "1"))
-            .withHeader(new Header("a", NOT_UTF8))
+            .withHeader(new Header("a", INVALID_UTF8))
             .withHeader(new Header("a", null));
 
-    assertThat(text(record))
+    assertThat(encode(record))
         .endsWith(
             ",\"header_list\":[{\"name\":\"a\",\"value\":\"1\"},"
                 + "{\"name\":\"a\",\"value_base64\":\"/wE=\"},{\"name\":\"a\",\"value\":null}]}");
   }
 
   @Test
-  void aRecordsOwnTimestampIsKept() {
-    assertThat(text(record(null, null).withTimestamp(0))).isEqualTo("\"timestamp\":0}");
-    assertThatThrownBy(() -> text(record(null, null).withTimestamp(-1)))
+  void preservesExplicitTimestampAndRejectsNegative() {
+    assertThat(encode(record(null, null).withTimestamp(0))).isEqualTo("\"timestamp\":0}");
+    assertThatThrownBy(() -> encode(record(null, null).withTimestamp(-1)))
         .isInstanceOf(OttlaException.class)
         .hasMessageContaining("timestamp");
   }
 
   @Test
-  void anIdHasOneTo256BytesOfWellFormedText() {
-    assertThat(text(record(null, null).withId("é".repeat(128)))).contains("\"id\":\"éé");
+  void idMustBe1To256BytesOfValidUtf8() {
+    assertThat(encode(record(null, null).withId("é".repeat(128)))).contains("\"id\":\"éé");
     for (String id : List.of("", "é".repeat(129), "\ud83d")) {
-      assertThatThrownBy(() -> text(record(null, null).withId(id)))
+      assertThatThrownBy(() -> encode(record(null, null).withId(id)))
           .hasFieldOrPropertyWithValue("code", "invalid_record");
     }
   }
@@ -84,10 +84,11 @@ class EventJsonTest {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static String text(ProducerRecord record) {
+  private static String encode(ProducerRecord record) {
     return new String(
-        new Pending(record.timestamp() == null ? record.withTimestamp(7) : record, (_, _) -> {})
-            .members,
+        new PendingRecord(
+                record.timestamp() == null ? record.withTimestamp(7) : record, (_, _) -> {})
+            .encodedFields,
         StandardCharsets.UTF_8);
   }
 }

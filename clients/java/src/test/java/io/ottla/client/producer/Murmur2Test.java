@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class Murmur2Test {
   @Test
-  void hashesAreThoseOfKafkasClient() {
+  void hashMatchesKafkaClient() {
     Random random = new Random(1);
 
     for (int size = 0; size < 500; size++) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.client.OttlaException;
 import io.ottla.client.OttlaException.Appended;
 import io.ottla.client.wire.InMemoryServer;
-import io.ottla.client.wire.InMemoryServer.Received;
+import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -27,16 +27,16 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-@SuppressWarnings("FutureReturnValueIgnored") // a flush tells as well
+@SuppressWarnings("FutureReturnValueIgnored") // tests wait with flush() instead
 class OttlaProducerTest {
   /**
-   * A time limit that tests wait out. Their first attempt must begin within it, also on a busy
-   * machine.
+   * A delivery timeout that tests let expire. It must be long enough for the first attempt to
+   * start, even on a loaded machine.
    */
-  private static final Duration WAITED_OUT = Duration.ofSeconds(2);
+  private static final Duration SHORT_TIMEOUT = Duration.ofSeconds(2);
 
-  private static final Duration LONG = Duration.ofSeconds(30);
-  private static final String EVENTS = "POST /events";
+  private static final Duration LONG_WAIT = Duration.ofSeconds(30);
+  private static final String POST_EVENTS = "POST /events";
 
   private InMemoryServer server;
   private OttlaProducer producer;
@@ -59,7 +59,7 @@ class OttlaProducerTest {
     return ProducerConfig.builder(server.url().toString()).retryBackoff(Duration.ofMillis(1));
   }
 
-  private void open(ProducerConfig.Builder config) {
+  private void openProducer(ProducerConfig.Builder config) {
     producer = new OttlaProducer(config.build());
   }
 
@@ -67,97 +67,98 @@ class OttlaProducerTest {
     return producer.send(ProducerRecord.ofJson("t", "k", value).withPartition(partition));
   }
 
-  private static RecordMetadata get(CompletableFuture<RecordMetadata> future) throws Exception {
-    return future.get(LONG.toSeconds(), TimeUnit.SECONDS);
+  private static RecordMetadata await(CompletableFuture<RecordMetadata> future) throws Exception {
+    return future.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
   }
 
-  private static OttlaException failure(CompletableFuture<RecordMetadata> future) throws Exception {
+  private static OttlaException awaitFailure(CompletableFuture<RecordMetadata> future)
+      throws Exception {
     try {
-      future.get(LONG.toSeconds(), TimeUnit.SECONDS);
-      throw new AssertionError("did not fail");
+      future.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
+      throw new AssertionError("expected the send to fail");
     } catch (ExecutionException e) {
       return (OttlaException) e.getCause();
     }
   }
 
-  private static void assertGivenUp(
+  private static void assertFailed(
       CompletableFuture<RecordMetadata> future, String code, Appended appended) throws Exception {
-    OttlaException failure = failure(future);
+    OttlaException failure = awaitFailure(future);
     assertThat(failure.code()).as(failure.toString()).isEqualTo(code);
     assertThat(failure.appended()).contains(appended);
   }
 
   @Test
-  void manyRecordsTravelInOneRequestAndEachLearnsItsOffset() throws Exception {
-    open(config().linger(LONG));
-    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+  void batchesRecordsIntoOneRequestAndReturnsEachOffset() throws Exception {
+    openProducer(config().linger(LONG_WAIT));
+    List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
 
     for (int i = 0; i < 30; i++) {
-      sent.add(send(i % 3, "" + i));
+      futures.add(send(i % 3, "" + i));
     }
     producer.flush();
 
-    assertThat(server.received(EVENTS)).hasSize(1);
+    assertThat(server.received(POST_EVENTS)).hasSize(1);
     for (int i = 0; i < 30; i++) {
-      RecordMetadata metadata = get(sent.get(i));
+      RecordMetadata metadata = await(futures.get(i));
       assertThat(metadata.partition()).isEqualTo(i % 3);
       assertThat(metadata.offset()).isEqualTo(i / 3);
-      assertThat(server.log(i % 3, "value").get(i / 3)).isEqualTo((long) i);
-      assertThat(server.log(i % 3, "timestamp").get(i / 3)).isEqualTo(metadata.timestamp());
+      assertThat(server.readField(i % 3, "value").get(i / 3)).isEqualTo((long) i);
+      assertThat(server.readField(i % 3, "timestamp").get(i / 3)).isEqualTo(metadata.timestamp());
     }
   }
 
   @Test
-  void requestsAreNumberedUnderOneRegistration() throws Exception {
-    open(config().clientId("web-1"));
+  void registersOnceAndIncrementsSequence() throws Exception {
+    openProducer(config().clientId("web-1"));
 
-    get(send(0, "1"));
-    get(send(0, "2"));
+    await(send(0, "1"));
+    await(send(0, "2"));
 
     assertThat(server.received("POST /producer"))
         .singleElement()
-        .extracting(Received::json)
+        .extracting(RecordedRequest::json)
         .isEqualTo(Map.of("name", "web-1", "cluster", "c1"));
-    assertThat(server.received(EVENTS))
+    assertThat(server.received(POST_EVENTS))
         .extracting(request -> request.json().get("producer_id"))
         .containsExactly(1L, 1L);
-    assertThat(server.received(EVENTS))
+    assertThat(server.received(POST_EVENTS))
         .extracting(request -> request.json().get("sequence"))
         .containsExactly(1L, 2L);
-    assertThat(server.received(EVENTS))
+    assertThat(server.received(POST_EVENTS))
         .extracting(request -> request.json().get("results"))
         .containsOnly("partitions");
   }
 
   @Test
-  void aRecordWaitsNoLongerThanTheLinger() throws Exception {
-    open(config().linger(Duration.ofMillis(20)));
+  void sendsRecordWhenLingerExpires() throws Exception {
+    openProducer(config().linger(Duration.ofMillis(20)));
 
-    CompletableFuture<RecordMetadata> sent = send(0, "1");
+    CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertThat(get(sent).offset()).isZero();
+    assertThat(await(future).offset()).isZero();
   }
 
   @Test
-  void aFullBatchDoesNotLinger() throws Exception {
-    open(config().linger(LONG).maxRequestSize(300));
+  void fullBatchDoesNotLinger() throws Exception {
+    openProducer(config().linger(LONG_WAIT).maxRequestSize(300));
 
-    CompletableFuture<RecordMetadata> sent = send(0, "\"" + "x".repeat(100) + "\"");
+    CompletableFuture<RecordMetadata> future = send(0, "\"" + "x".repeat(100) + "\"");
     send(0, "2");
 
-    assertThat(get(sent).offset()).isZero();
+    assertThat(await(future).offset()).isZero();
   }
 
   @Test
-  void everyKindOfFailureIsRepeatedWithTheSameBytesAndAppendedOnce() throws Exception {
-    server.script(
-        EVENTS,
+  void retriesSendIdenticalBytesAndAppendOnce() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) ->
             switch (number) {
-              case 1 -> Reply.cut();
+              case 1 -> Reply.disconnect();
               case 2 -> {
                 server.append(request);
-                yield Reply.cut();
+                yield Reply.disconnect();
               }
               case 3 -> Reply.problem(503, "not_committed", true, "unknown");
               case 4 -> Reply.problem(429, "overloaded", true, false);
@@ -165,24 +166,25 @@ class OttlaProducerTest {
               case 6 -> Reply.of(201, "not json {".getBytes(StandardCharsets.UTF_8));
               default -> server.append(request);
             });
-    open(config());
+    openProducer(config());
 
-    RecordMetadata metadata = get(send(1, "{\"a\":1}"));
+    RecordMetadata metadata = await(send(1, "{\"a\":1}"));
 
     assertThat(metadata.offset()).isZero();
-    assertThat(server.log(1, "key")).containsExactly("k");
+    assertThat(server.readField(1, "key")).containsExactly("k");
     assertThat(producer.requests()).isEqualTo(7);
-    assertThat(server.received(EVENTS))
+    assertThat(server.received(POST_EVENTS))
         .hasSize(7)
-        .extracting(Received::raw)
-        .containsOnly(server.received(EVENTS).get(0).raw());
+        .extracting(RecordedRequest::rawBody)
+        .containsOnly(server.received(POST_EVENTS).get(0).rawBody());
   }
 
   @Test
-  void orderWithinAPartitionIsKeptThroughFailures() throws Exception {
-    server.script(
-        EVENTS, (request, number) -> number % 3 == 0 ? server.append(request) : Reply.cut());
-    open(config().linger(Duration.ZERO).maxRequestSize(1_000));
+  void preservesPartitionOrderAcrossRetries() throws Exception {
+    server.stub(
+        POST_EVENTS,
+        (request, number) -> number % 3 == 0 ? server.append(request) : Reply.disconnect());
+    openProducer(config().linger(Duration.ZERO).maxRequestSize(1_000));
     List<Object> values = new ArrayList<>();
 
     for (long i = 0; i < 200; i++) {
@@ -191,119 +193,119 @@ class OttlaProducerTest {
     }
     producer.flush();
 
-    assertThat(server.log(0, "value")).isEqualTo(values);
+    assertThat(server.readField(0, "value")).isEqualTo(values);
   }
 
   @Test
-  void aTopicWaitsForItsRequestWhileOthersGoOn() throws Exception {
+  void inFlightRequestBlocksOnlyItsOwnTopic() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           if (number == 1) {
             release.await();
           }
           return server.append(request);
         });
-    open(config().linger(Duration.ZERO));
+    openProducer(config().linger(Duration.ZERO));
 
     CompletableFuture<RecordMetadata> first = send(0, "1");
-    Awaitility.await().until(() -> server.received(EVENTS).size() == 1);
+    Awaitility.await().until(() -> server.received(POST_EVENTS).size() == 1);
     CompletableFuture<RecordMetadata> second = send(0, "2");
     server.topics.put("other", 2);
-    get(producer.send(ProducerRecord.ofJson("other", "k", "3").withPartition(1)));
+    await(producer.send(ProducerRecord.ofJson("other", "k", "3").withPartition(1)));
 
     assertThat(first).isNotDone();
     assertThat(second).isNotDone();
-    assertThat(server.received(EVENTS)).hasSize(2);
+    assertThat(server.received(POST_EVENTS)).hasSize(2);
     release.countDown();
-    assertThat(get(second).offset()).isEqualTo(1);
+    assertThat(await(second).offset()).isEqualTo(1);
   }
 
   @Test
-  void recordsGatherWhileTheirTopicsRequestIsUnderWay() throws Exception {
+  void accumulatesRecordsWhileRequestIsInFlight() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           release.await();
           return server.append(request);
         });
-    open(config().linger(Duration.ZERO));
+    openProducer(config().linger(Duration.ZERO));
 
     send(0, "1");
-    Awaitility.await().until(() -> server.received(EVENTS).size() == 1);
+    Awaitility.await().until(() -> server.received(POST_EVENTS).size() == 1);
     CompletableFuture<RecordMetadata> second = send(1, "2");
     CompletableFuture<RecordMetadata> third = send(2, "3");
     release.countDown();
-    get(second);
-    get(third);
+    await(second);
+    await(third);
 
-    assertThat(server.received(EVENTS)).hasSize(2);
+    assertThat(server.received(POST_EVENTS)).hasSize(2);
   }
 
   @Test
-  void aFullBufferBlocksAndThenRefuses() throws Exception {
+  void sendBlocksAndThenFailsWhenBufferIsFull() throws Exception {
     CountDownLatch release = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           release.await();
           return server.append(request);
         });
-    open(config().bufferMemory(1_000).maxBlock(Duration.ofMillis(50)));
+    openProducer(config().bufferMemory(1_000).maxBlock(Duration.ofMillis(50)));
 
     String value = "\"" + "x".repeat(600) + "\"";
 
     CompletableFuture<RecordMetadata> first = send(0, value);
     CompletableFuture<RecordMetadata> second = send(0, value);
 
-    assertGivenUp(second, "buffer_full", Appended.NO);
+    assertFailed(second, "buffer_full", Appended.NO);
     release.countDown();
-    get(first);
-    assertThat(get(send(0, value)).offset()).isEqualTo(1);
+    await(first);
+    assertThat(await(send(0, value)).offset()).isEqualTo(1);
   }
 
   @Test
-  void aSendGoesOnWhenMemoryIsFreed() throws Exception {
-    open(config().linger(LONG).bufferMemory(1_000));
+  void blockedSendResumesWhenMemoryIsFreed() throws Exception {
+    openProducer(config().linger(LONG_WAIT).bufferMemory(1_000));
     String value = "\"" + "x".repeat(600) + "\"";
 
     send(0, value);
     CompletableFuture<RecordMetadata> second = send(0, value);
     producer.flush();
 
-    assertThat(get(second).offset()).isEqualTo(1);
+    assertThat(await(second).offset()).isEqualTo(1);
   }
 
   @Test
-  void aRecordThatCannotFitIsRefused() throws Exception {
-    open(config().maxRequestSize(10_000));
+  void rejectsOversizedRecord() throws Exception {
+    openProducer(config().maxRequestSize(10_000));
 
-    CompletableFuture<RecordMetadata> sent = send(0, "\"" + "x".repeat(10_000) + "\"");
+    CompletableFuture<RecordMetadata> future = send(0, "\"" + "x".repeat(10_000) + "\"");
 
-    assertGivenUp(sent, "record_too_large", Appended.NO);
+    assertFailed(future, "record_too_large", Appended.NO);
   }
 
   @Test
-  void aRequestIsNoLargerThanAllowed() throws Exception {
-    open(config().linger(LONG).maxRequestSize(10_000));
+  void respectsMaxRequestSize() throws Exception {
+    openProducer(config().linger(LONG_WAIT).maxRequestSize(10_000));
 
     for (int i = 0; i < 100; i++) {
       send(i % 3, "\"" + "x".repeat(500) + "\"");
     }
     producer.flush();
 
-    assertThat(server.received(EVENTS))
+    assertThat(server.received(POST_EVENTS))
         .hasSizeGreaterThan(5)
         .allMatch(request -> request.body().length() <= 10_000);
-    assertThat(server.log(0, "key")).hasSize(34);
+    assertThat(server.readField(0, "key")).hasSize(34);
   }
 
   @Test
-  void ofAPartlyFailedRequestTheFailedSharesGoOnWithTheSameBytes() throws Exception {
-    server.script(
-        EVENTS,
+  void retriesPartiallyFailedRequestWithIdenticalBytes() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           Map<String, Object> results = new LinkedHashMap<>();
           server.append(request, 0, results);
@@ -316,25 +318,25 @@ class OttlaProducerTest {
           }
           return Reply.of(207, Map.of("committed", false, "partitions", results));
         });
-    open(config().linger(LONG));
+    openProducer(config().linger(LONG_WAIT));
 
     CompletableFuture<RecordMetadata> appended = send(0, "1");
-    CompletableFuture<RecordMetadata> refused = send(1, "2");
-    CompletableFuture<RecordMetadata> repeated = send(2, "3");
+    CompletableFuture<RecordMetadata> rejected = send(1, "2");
+    CompletableFuture<RecordMetadata> retried = send(2, "3");
     producer.flush();
 
-    assertThat(get(appended).offset()).isZero();
-    assertGivenUp(refused, "batch_too_large", Appended.NO);
-    assertThat(get(repeated).offset()).isZero();
-    assertThat(server.received(EVENTS)).hasSize(2);
-    assertThat(server.received(EVENTS).get(1).raw())
-        .isEqualTo(server.received(EVENTS).get(0).raw());
+    assertThat(await(appended).offset()).isZero();
+    assertFailed(rejected, "batch_too_large", Appended.NO);
+    assertThat(await(retried).offset()).isZero();
+    assertThat(server.received(POST_EVENTS)).hasSize(2);
+    assertThat(server.received(POST_EVENTS).get(1).rawBody())
+        .isEqualTo(server.received(POST_EVENTS).get(0).rawBody());
   }
 
   @Test
-  void anInvalidRecordIsGivenUpAloneAndTheOthersGoOn() throws Exception {
-    server.script(
-        EVENTS,
+  void invalidRecordDoesNotFailRestOfBatch() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           if (number > 1) {
             return server.append(request);
@@ -343,226 +345,229 @@ class OttlaProducerTest {
           problem.put("index", 1);
           return Reply.of(413, problem);
         });
-    open(config().linger(LONG));
+    openProducer(config().linger(LONG_WAIT));
 
     CompletableFuture<RecordMetadata> first = send(0, "1");
     CompletableFuture<RecordMetadata> second = send(0, "2");
     CompletableFuture<RecordMetadata> third = send(0, "3");
     producer.flush();
 
-    assertThat(get(first).offset()).isZero();
-    assertGivenUp(second, "record_too_large", Appended.NO);
-    assertThat(get(third).offset()).isEqualTo(1);
-    assertThat(server.log(0, "value")).containsExactly(1L, 3L);
+    assertThat(await(first).offset()).isZero();
+    assertFailed(second, "record_too_large", Appended.NO);
+    assertThat(await(third).offset()).isEqualTo(1);
+    assertThat(server.readField(0, "value")).containsExactly(1L, 3L);
   }
 
   @Test
-  void aCallbackSeesCodeAndAppended() throws Exception {
-    server.script(
-        EVENTS, (request, number) -> Reply.problem(409, "sequence_too_old", false, "unknown"));
-    open(config());
+  void callbackReceivesErrorCodeAndAppendStatus() throws Exception {
+    server.stub(
+        POST_EVENTS, (request, number) -> Reply.problem(409, "sequence_too_old", false, "unknown"));
+    openProducer(config());
     List<OttlaException> failures = new CopyOnWriteArrayList<>();
 
-    CompletableFuture<RecordMetadata> sent =
+    CompletableFuture<RecordMetadata> future =
         producer.send(
             ProducerRecord.ofJson("t", "k", "1"), (metadata, failure) -> failures.add(failure));
 
-    assertGivenUp(sent, "sequence_too_old", Appended.UNKNOWN);
+    assertFailed(future, "sequence_too_old", Appended.UNKNOWN);
     assertThat(failures).hasSize(1);
     assertThat(failures.get(0).status()).isEqualTo(409);
     assertThat(failures.get(0).appended()).contains(Appended.UNKNOWN);
-    assertThat(failures.get(0)).hasMessage("It is sequence_too_old.");
+    assertThat(failures.get(0)).hasMessage("Injected error: sequence_too_old.");
   }
 
   @Test
-  void aFailingCallbackHurtsNobody() throws Exception {
-    open(config().linger(LONG));
+  void callbackExceptionDoesNotAffectSends() throws Exception {
+    openProducer(config().linger(LONG_WAIT));
 
-    CompletableFuture<RecordMetadata> sent =
+    CompletableFuture<RecordMetadata> future =
         producer.send(
             ProducerRecord.ofJson("t", "k", "1"),
             (metadata, failure) -> {
-              throw new IllegalStateException("on purpose");
+              throw new IllegalStateException("injected callback failure");
             });
     producer.flush();
 
-    assertThat(get(sent).offset()).isZero();
+    assertThat(await(future).offset()).isZero();
     CompletableFuture<RecordMetadata> next = send(0, "2");
     producer.flush();
-    get(next);
+    await(next);
   }
 
   @Test
-  void aCallbackMaySendButNotFlush() throws Exception {
-    open(config());
+  void callbackMaySendButNotFlush() throws Exception {
+    openProducer(config());
     CompletableFuture<RecordMetadata> second = new CompletableFuture<>();
-    CompletableFuture<Throwable> refused = new CompletableFuture<>();
+    CompletableFuture<Throwable> flushError = new CompletableFuture<>();
 
-    get(
+    await(
         producer.send(
             ProducerRecord.ofJson("t", "k", "1"),
             (metadata, failure) -> {
               try {
                 producer.flush();
               } catch (IllegalStateException e) {
-                refused.complete(e);
+                flushError.complete(e);
               }
               send(0, "2").thenAccept(second::complete);
             }));
 
-    get(second);
-    assertThat(refused).isCompletedWithValueMatching(e -> e instanceof IllegalStateException);
+    await(second);
+    assertThat(flushError).isCompletedWithValueMatching(e -> e instanceof IllegalStateException);
   }
 
   @Test
-  void whatIsNotDeliveredInTimeIsGivenUp() throws Exception {
-    server.script(EVENTS, (request, number) -> Reply.problem(503, "no_leader", true, false));
-    open(config().deliveryTimeout(WAITED_OUT).retryBackoff(LONG));
+  void failsRecordAfterDeliveryTimeout() throws Exception {
+    server.stub(POST_EVENTS, (request, number) -> Reply.problem(503, "no_leader", true, false));
+    openProducer(config().deliveryTimeout(SHORT_TIMEOUT).retryBackoff(LONG_WAIT));
 
-    CompletableFuture<RecordMetadata> sent = send(0, "1");
+    CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertGivenUp(sent, "delivery_timeout", Appended.NO);
+    assertFailed(future, "delivery_timeout", Appended.NO);
   }
 
   @Test
-  void whatMayBeAppendedSaysSoWhenItIsGivenUp() throws Exception {
-    server.script(
-        EVENTS,
+  void deliveryTimeoutAfterLostResponseReportsUnknownOutcome() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) ->
-            number == 1 ? Reply.cut() : Reply.problem(503, "no_leader", true, false));
-    open(config().deliveryTimeout(WAITED_OUT));
+            number == 1 ? Reply.disconnect() : Reply.problem(503, "no_leader", true, false));
+    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
 
-    CompletableFuture<RecordMetadata> sent = send(0, "1");
+    CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertGivenUp(sent, "delivery_timeout", Appended.UNKNOWN);
+    assertFailed(future, "delivery_timeout", Appended.UNKNOWN);
   }
 
   @Test
-  void anAttemptThatIsNeverAnsweredEndsWithTheDeliveryTimeout() throws Exception {
-    CountDownLatch never = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+  void deliveryTimeoutAbortsHangingRequest() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
-          never.await();
-          return Reply.cut();
+          release.await();
+          return Reply.disconnect();
         });
-    open(config().deliveryTimeout(WAITED_OUT));
+    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
 
-    CompletableFuture<RecordMetadata> sent = send(0, "1");
+    CompletableFuture<RecordMetadata> future = send(0, "1");
 
-    assertGivenUp(sent, "delivery_timeout", Appended.UNKNOWN);
-    never.countDown();
+    assertFailed(future, "delivery_timeout", Appended.UNKNOWN);
+    release.countDown();
   }
 
   @Test
-  void aServerThatIsNotThereHasAppendedNothing() throws Exception {
-    open(config().deliveryTimeout(WAITED_OUT));
-    get(send(0, "1"));
+  void unreachableServerCausesDeliveryTimeout() throws Exception {
+    openProducer(config().deliveryTimeout(SHORT_TIMEOUT));
+    await(send(0, "1"));
     server.close();
 
-    CompletableFuture<RecordMetadata> sent = send(0, "2");
+    CompletableFuture<RecordMetadata> future = send(0, "2");
 
-    OttlaException failure = failure(sent);
+    OttlaException failure = awaitFailure(future);
     assertThat(failure.code()).isEqualTo("delivery_timeout");
     assertThat(failure.getMessage()).contains("No answer from");
   }
 
   @Test
-  void aForgottenProducerRegistersAnewAndUnsentRecordsGoOn() throws Exception {
-    server.script(
-        EVENTS,
+  void expiredProducerRegistersAgainAndResendsRecords() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) ->
             number == 2
                 ? Reply.problem(409, "producer_expired", false, "unknown")
                 : server.append(request));
-    open(config());
-    get(send(0, "1"));
+    openProducer(config());
+    await(send(0, "1"));
 
-    RecordMetadata second = get(send(0, "2"));
+    RecordMetadata second = await(send(0, "2"));
 
     assertThat(second.offset()).isEqualTo(1);
-    assertThat(server.received(EVENTS))
+    assertThat(server.received(POST_EVENTS))
         .extracting(request -> request.json().get("producer_id"))
         .containsExactly(1L, 1L, 2L);
-    assertThat(server.log(0, "value")).containsExactly(1L, 2L);
+    assertThat(server.readField(0, "value")).containsExactly(1L, 2L);
   }
 
   @Test
-  void aForgottenProducerGivesUpWhatMayBeAppended() throws Exception {
-    server.script(
-        EVENTS,
+  void unknownProducerFailsRecordsWithUnknownOutcome() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) ->
             switch (number) {
-              case 1 -> Reply.cut();
+              case 1 -> Reply.disconnect();
               case 2 -> Reply.problem(409, "unknown_producer", false, false);
               default -> server.append(request);
             });
-    open(config());
+    openProducer(config());
 
     CompletableFuture<RecordMetadata> first = send(0, "1");
-    assertGivenUp(first, "unknown_producer", Appended.UNKNOWN);
-    RecordMetadata second = get(send(0, "2"));
+    assertFailed(first, "unknown_producer", Appended.UNKNOWN);
+    RecordMetadata second = await(send(0, "2"));
 
     assertThat(second.offset()).isZero();
-    assertThat(server.received(EVENTS).get(2).json()).containsEntry("producer_id", 2L);
+    assertThat(server.received(POST_EVENTS).get(2).json()).containsEntry("producer_id", 2L);
   }
 
   @Test
-  void registeringIsRepeatedUntilItWorks() throws Exception {
-    server.script(
+  void retriesRegistrationUntilItSucceeds() throws Exception {
+    server.stub(
         "POST /producer",
         (request, number) ->
-            number < 4 ? Reply.problem(503, "no_leader", true, null) : server.register());
-    open(config());
+            number < 4 ? Reply.problem(503, "no_leader", true, null) : server.registerProducer());
+    openProducer(config());
 
-    RecordMetadata sent = get(send(0, "1"));
+    RecordMetadata metadata = await(send(0, "1"));
 
-    assertThat(sent.offset()).isZero();
+    assertThat(metadata.offset()).isZero();
     assertThat(server.received("POST /producer")).hasSize(4);
   }
 
   @Test
-  void aRefusedRegistrationGivesUpWhatWaits() throws Exception {
-    server.script(
+  void rejectedRegistrationFailsPendingRecords() throws Exception {
+    server.stub(
         "POST /producer",
         (request, number) ->
-            number == 1 ? Reply.problem(400, "invalid_request", false, null) : server.register());
-    open(config());
+            number == 1
+                ? Reply.problem(400, "invalid_request", false, null)
+                : server.registerProducer());
+    openProducer(config());
 
-    assertGivenUp(send(0, "1"), "invalid_request", Appended.NO);
+    assertFailed(send(0, "1"), "invalid_request", Appended.NO);
 
-    assertThat(get(send(0, "2")).offset()).isZero();
+    assertThat(await(send(0, "2")).offset()).isZero();
   }
 
   @Test
-  void withoutIdempotenceOnlyWhatIsCertainlyNotAppendedIsRepeated() throws Exception {
-    server.script(
-        EVENTS,
+  void nonIdempotentProducerDoesNotRetryUnknownOutcome() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) ->
             switch (number) {
               case 1 -> Reply.problem(503, "no_leader", true, false);
               case 2 -> server.append(request);
               default -> Reply.problem(503, "not_committed", true, "unknown");
             });
-    open(config().enableIdempotence(false));
+    openProducer(config().enableIdempotence(false));
 
-    RecordMetadata first = get(send(0, "1"));
+    RecordMetadata first = await(send(0, "1"));
     CompletableFuture<RecordMetadata> second = send(0, "2");
 
     assertThat(first.offset()).isZero();
-    assertGivenUp(second, "not_committed", Appended.UNKNOWN);
-    assertThat(server.received(EVENTS)).hasSize(3);
-    assertThat(server.received(EVENTS).get(0).json()).doesNotContainKeys("producer_id", "sequence");
+    assertFailed(second, "not_committed", Appended.UNKNOWN);
+    assertThat(server.received(POST_EVENTS)).hasSize(3);
+    assertThat(server.received(POST_EVENTS).get(0).json())
+        .doesNotContainKeys("producer_id", "sequence");
     assertThat(server.received("POST /producer")).isEmpty();
   }
 
   @Test
-  void withoutIdempotenceARepeatCarriesOnlyWhatFailed() throws Exception {
-    server.script(
-        EVENTS,
+  void nonIdempotentProducerRetriesOnlyFailedPartitions() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           Map<String, Object> results = new LinkedHashMap<>();
-          for (int partition : InMemoryServer.shares(request).keySet()) {
+          for (int partition : InMemoryServer.eventsByPartition(request).keySet()) {
             if (number == 1 && partition == 1) {
               results.put("1", Map.of("error", InMemoryServer.error("no_leader", true, false)));
             } else {
@@ -571,52 +576,52 @@ class OttlaProducerTest {
           }
           return Reply.of(207, Map.of("committed", false, "partitions", results));
         });
-    open(config().linger(LONG).enableIdempotence(false));
+    openProducer(config().linger(LONG_WAIT).enableIdempotence(false));
 
     send(0, "1");
-    CompletableFuture<RecordMetadata> repeated = send(1, "2");
+    CompletableFuture<RecordMetadata> retried = send(1, "2");
     producer.flush();
 
-    assertThat(get(repeated).offset()).isZero();
-    assertThat(server.log(0, "value")).containsExactly(1L);
-    assertThat(server.log(1, "value")).containsExactly(2L);
+    assertThat(await(retried).offset()).isZero();
+    assertThat(server.readField(0, "value")).containsExactly(1L);
+    assertThat(server.readField(1, "value")).containsExactly(2L);
   }
 
   @Test
   @Timeout(60)
-  void closingSendsWhatWaits() throws Exception {
-    open(config().linger(LONG));
-    CompletableFuture<RecordMetadata> sent = send(0, "1");
+  void closeFlushesPendingRecords() throws Exception {
+    openProducer(config().linger(LONG_WAIT));
+    CompletableFuture<RecordMetadata> future = send(0, "1");
 
     producer.close();
 
-    assertThat(sent).isCompletedWithValueMatching(metadata -> metadata.offset() == 0);
-    assertGivenUp(send(0, "2"), "closed", Appended.NO);
+    assertThat(future).isCompletedWithValueMatching(metadata -> metadata.offset() == 0);
+    assertFailed(send(0, "2"), "closed", Appended.NO);
   }
 
   @Test
   @Timeout(60)
-  void aCallbackMayClose() throws Exception {
-    open(config());
+  void callbackMayCloseProducer() throws Exception {
+    openProducer(config());
 
-    get(producer.send(ProducerRecord.ofJson("t", "k", "1"), (metadata, e) -> producer.close()));
+    await(producer.send(ProducerRecord.ofJson("t", "k", "1"), (metadata, e) -> producer.close()));
 
     producer.close();
-    assertGivenUp(send(0, "2"), "closed", Appended.NO);
+    assertFailed(send(0, "2"), "closed", Appended.NO);
   }
 
   @Test
   @Timeout(60)
-  void anInterruptEndsAFlushAndAClose() throws Exception {
-    CountDownLatch never = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+  void interruptAbortsFlushAndClose() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
-          never.await();
-          return Reply.cut();
+          release.await();
+          return Reply.disconnect();
         });
-    open(config());
-    CompletableFuture<RecordMetadata> sent = send(0, "1");
+    openProducer(config());
+    CompletableFuture<RecordMetadata> future = send(0, "1");
 
     Thread.currentThread().interrupt();
     assertThatThrownBy(producer::flush)
@@ -626,81 +631,81 @@ class OttlaProducerTest {
     boolean interrupted = Thread.interrupted();
 
     assertThat(interrupted).isTrue();
-    assertThat(sent).isCompletedExceptionally();
-    never.countDown();
+    assertThat(future).isCompletedExceptionally();
+    release.countDown();
   }
 
   @Test
-  void closingInTimeGivesUpWhatIsUnanswered() throws Exception {
-    CountDownLatch never = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+  void closeTimeoutFailsUnacknowledgedRecords() throws Exception {
+    CountDownLatch release = new CountDownLatch(1);
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
-          never.await();
-          return Reply.cut();
+          release.await();
+          return Reply.disconnect();
         });
-    open(config().linger(Duration.ZERO));
-    CompletableFuture<RecordMetadata> underWay = send(0, "1");
-    Awaitility.await().until(() -> server.received(EVENTS).size() == 1);
-    CompletableFuture<RecordMetadata> waiting = send(0, "2");
+    openProducer(config().linger(Duration.ZERO));
+    CompletableFuture<RecordMetadata> inFlight = send(0, "1");
+    Awaitility.await().until(() -> server.received(POST_EVENTS).size() == 1);
+    CompletableFuture<RecordMetadata> queued = send(0, "2");
 
     producer.close(Duration.ofMillis(10));
 
-    assertThat(underWay).isDone();
-    assertGivenUp(underWay, "closed", Appended.UNKNOWN);
-    assertThat(waiting).isDone();
-    assertGivenUp(waiting, "closed", Appended.NO);
-    never.countDown();
+    assertThat(inFlight).isDone();
+    assertFailed(inFlight, "closed", Appended.UNKNOWN);
+    assertThat(queued).isDone();
+    assertFailed(queued, "closed", Appended.NO);
+    release.countDown();
   }
 
   @Test
-  void anInterruptedSendGivesUpAndKeepsTheInterrupt() throws Exception {
-    open(config().bufferMemory(1_000).linger(LONG));
-    CountDownLatch never = new CountDownLatch(1);
-    server.script(
-        EVENTS,
+  void interruptedSendFailsAndPreservesInterruptFlag() throws Exception {
+    openProducer(config().bufferMemory(1_000).linger(LONG_WAIT));
+    CountDownLatch release = new CountDownLatch(1);
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
-          never.await();
-          return Reply.cut();
+          release.await();
+          return Reply.disconnect();
         });
     send(0, "\"" + "x".repeat(600) + "\"");
 
     Thread.currentThread().interrupt();
-    CompletableFuture<RecordMetadata> sent = send(0, "\"" + "x".repeat(600) + "\"");
+    CompletableFuture<RecordMetadata> future = send(0, "\"" + "x".repeat(600) + "\"");
     boolean interrupted = Thread.interrupted();
 
     assertThat(interrupted).isTrue();
-    assertGivenUp(sent, "interrupted", Appended.NO);
-    never.countDown();
+    assertFailed(future, "interrupted", Appended.NO);
+    release.countDown();
   }
 
   @Test
-  void anUnknownTopicIsTold() throws Exception {
-    open(config());
+  void sendToUnknownTopicFails() throws Exception {
+    openProducer(config());
 
-    CompletableFuture<RecordMetadata> sent =
+    CompletableFuture<RecordMetadata> future =
         producer.send(ProducerRecord.ofJson("missing", "k", "1"));
 
-    assertGivenUp(sent, "topic_not_found", Appended.NO);
-    assertThat(failure(sent).status()).isEqualTo(404);
+    assertFailed(future, "topic_not_found", Appended.NO);
+    assertThat(awaitFailure(future).status()).isEqualTo(404);
   }
 
   @Test
-  void anExplicitPartitionIsLookedForAgainWhenTheTopicMayHaveGrown() throws Exception {
-    open(config());
-    get(send(0, "1"));
+  void refreshesMetadataWhenExplicitPartitionIsOutOfRange() throws Exception {
+    openProducer(config());
+    await(send(0, "1"));
     server.topics.put("t", 4);
 
-    RecordMetadata sent = get(send(3, "2"));
-    CompletableFuture<RecordMetadata> refused = send(4, "3");
+    RecordMetadata metadata = await(send(3, "2"));
+    CompletableFuture<RecordMetadata> rejected = send(4, "3");
 
-    assertThat(sent.partition()).isEqualTo(3);
-    assertGivenUp(refused, "partition_out_of_range", Appended.NO);
+    assertThat(metadata.partition()).isEqualTo(3);
+    assertFailed(rejected, "partition_out_of_range", Appended.NO);
   }
 
   @Test
-  void recordsWithoutAKeyFillOnePartitionAfterTheOther() throws Exception {
-    open(config().linger(LONG).maxRequestSize(2_000));
+  void distributesKeylessRecordsAcrossPartitions() throws Exception {
+    openProducer(config().linger(LONG_WAIT).maxRequestSize(2_000));
 
     for (int i = 0; i < 300; i++) {
       producer.send(ProducerRecord.ofJson("t", null, "" + i));
@@ -708,94 +713,98 @@ class OttlaProducerTest {
     producer.flush();
 
     for (int partition = 0; partition < 3; partition++) {
-      assertThat(server.log(partition, "value")).hasSizeGreaterThan(50);
+      assertThat(server.readField(partition, "value")).hasSizeGreaterThan(50);
     }
   }
 
   @Test
-  void smallBodiesTravelPlainAndLargeOnesCompressed() throws Exception {
-    open(config().linger(LONG));
+  void compressesOnlyLargeRequests() throws Exception {
+    openProducer(config().linger(LONG_WAIT));
 
-    flushed(send(0, "1"));
-    flushed(send(0, "\"" + "x".repeat(5_000) + "\""));
+    flushAndAwait(send(0, "1"));
+    flushAndAwait(send(0, "\"" + "x".repeat(5_000) + "\""));
 
-    assertThat(server.received(EVENTS)).extracting(Received::gzip).containsExactly(false, true);
-    assertThat(server.received(EVENTS).get(1).raw()).hasSizeLessThan(1_000);
+    assertThat(server.received(POST_EVENTS))
+        .extracting(RecordedRequest::gzip)
+        .containsExactly(false, true);
+    assertThat(server.received(POST_EVENTS).get(1).rawBody()).hasSizeLessThan(1_000);
   }
 
   @Test
-  void aRetryWithAnIdNamesTheSamePartitionThoughTheTopicHasGrown() throws Exception {
-    server.script(
-        EVENTS,
+  void retryOfRecordWithIdKeepsPartitionAfterTopicExpansion() throws Exception {
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           server.topics.put("t", 50);
           return number == 1
-              ? Reply.cut()
+              ? Reply.disconnect()
               : Reply.of(201, Map.of("events", List.of(Map.of("offset", 4, "repeated", true))));
         });
-    open(config());
+    openProducer(config());
 
-    RecordMetadata sent = get(producer.send(ProducerRecord.ofJson("t", null, "1").withId("o-1")));
+    RecordMetadata metadata =
+        await(producer.send(ProducerRecord.ofJson("t", null, "1").withId("o-1")));
 
-    assertThat(sent.repeated()).isTrue();
-    assertThat(sent.offset()).isEqualTo(4);
-    assertThat(server.received(EVENTS))
-        .extracting(Received::raw)
+    assertThat(metadata.repeated()).isTrue();
+    assertThat(metadata.offset()).isEqualTo(4);
+    assertThat(server.received(POST_EVENTS))
+        .extracting(RecordedRequest::rawBody)
         .hasSize(2)
-        .containsOnly(server.received(EVENTS).get(0).raw());
+        .containsOnly(server.received(POST_EVENTS).get(0).rawBody());
     assertThat(server.received("POST /producer")).isEmpty();
   }
 
   @Test
-  void aRequestHasNoMoreIdsThanTheServerTakes() {
+  void limitsNumberOfIdsPerRequest() {
     List<Integer> sizes = new CopyOnWriteArrayList<>();
-    server.script(
-        EVENTS,
+    server.stub(
+        POST_EVENTS,
         (request, number) -> {
           int size = ((List<?>) request.json().get("events")).size();
           sizes.add(size);
           return Reply.of(201, Map.of("events", Collections.nCopies(size, Map.of("offset", 0))));
         });
-    open(config().linger(LONG));
+    openProducer(config().linger(LONG_WAIT));
 
-    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+    List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
     for (int id = 0; id <= 20_000; id++) {
-      sent.add(producer.send(ProducerRecord.ofJson("t", null, "1").withId("" + id)));
+      futures.add(producer.send(ProducerRecord.ofJson("t", null, "1").withId("" + id)));
     }
     producer.flush();
 
     assertThat(sizes).containsExactly(20_000, 1);
-    assertThat(sent).noneMatch(CompletableFuture::isCompletedExceptionally);
+    assertThat(futures).noneMatch(CompletableFuture::isCompletedExceptionally);
   }
 
   @Test
-  void anUnexpectedFailureLeavesNoFutureOpenAndTheProducerGoesOn() throws Exception {
+  void unexpectedExceptionFailsFutureButProducerRemainsUsable() throws Exception {
     server.topics.put("t", 0);
-    open(config());
+    openProducer(config());
 
-    assertGivenUp(
+    assertFailed(
         producer.send(ProducerRecord.ofJson("t", "k", "1")), "producer_failed", Appended.UNKNOWN);
     server.topics.put("t", 1);
 
-    assertThat(get(send(0, "2")).offset()).isZero();
+    assertThat(await(send(0, "2")).offset()).isZero();
   }
 
   @Test
-  void aTopicThatIsCreatedAgainWithFewerPartitionsIsDescribedAgain() throws Exception {
+  void refreshesMetadataWhenTopicIsRecreatedWithFewerPartitions() throws Exception {
     Map<String, Object> problem = InMemoryServer.error("partition_out_of_range", false, false);
     problem.put("index", 0);
-    server.script(
-        EVENTS, (request, number) -> number == 1 ? Reply.of(422, problem) : server.append(request));
-    open(config());
+    server.stub(
+        POST_EVENTS,
+        (request, number) -> number == 1 ? Reply.of(422, problem) : server.append(request));
+    openProducer(config());
 
-    assertGivenUp(send(2, "1"), "partition_out_of_range", Appended.NO);
-    get(send(0, "2"));
+    assertFailed(send(2, "1"), "partition_out_of_range", Appended.NO);
+    await(send(0, "2"));
 
     assertThat(server.received("GET /topic/t")).hasSize(2);
   }
 
-  private void flushed(CompletableFuture<RecordMetadata> sent) throws Exception {
+  private void flushAndAwait(CompletableFuture<RecordMetadata> future) throws Exception {
     producer.flush();
-    get(sent);
+    await(future);
   }
 }

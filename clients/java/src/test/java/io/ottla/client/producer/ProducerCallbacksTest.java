@@ -18,11 +18,14 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Whatever a callback does, every future is completed and the producer goes on. */
-@SuppressWarnings("FutureReturnValueIgnored") // a flush tells as well
+/**
+ * Tests that every future completes and the producer remains usable, regardless of what a callback
+ * does.
+ */
+@SuppressWarnings("FutureReturnValueIgnored") // tests wait with flush() instead
 @Timeout(60)
 class ProducerCallbacksTest {
-  private static final Duration LONG = Duration.ofSeconds(30);
+  private static final Duration LONG_WAIT = Duration.ofSeconds(30);
 
   private InMemoryServer server;
   private OttlaProducer producer;
@@ -39,7 +42,7 @@ class ProducerCallbacksTest {
     server.close();
   }
 
-  private void open(Duration linger) {
+  private void openProducer(Duration linger) {
     producer =
         new OttlaProducer(
             ProducerConfig.builder(server.url().toString())
@@ -52,145 +55,147 @@ class ProducerCallbacksTest {
     return producer.send(ProducerRecord.ofJson("t", "k", value), callback);
   }
 
-  private static RecordMetadata get(CompletableFuture<RecordMetadata> future) throws Exception {
-    return future.get(LONG.toSeconds(), TimeUnit.SECONDS);
+  private static RecordMetadata await(CompletableFuture<RecordMetadata> future) throws Exception {
+    return future.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS);
   }
 
   @Test
-  void anErrorOfACallbackLeavesNoFutureOpen() throws Exception {
-    open(LONG);
-    Callback failing =
+  void futuresCompleteWhenCallbackThrowsError() throws Exception {
+    openProducer(LONG_WAIT);
+    Callback failingCallback =
         (metadata, failure) -> {
-          throw new AssertionError("on purpose");
+          throw new AssertionError("injected callback failure");
         };
 
-    List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+    List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      sent.add(send("" + i, failing));
+      futures.add(send("" + i, failingCallback));
     }
     producer.flush();
 
     for (int i = 0; i < 3; i++) {
-      assertThat(sent.get(i)).isCompleted();
-      assertThat(sent.get(i).join().offset()).isEqualTo(i);
+      assertThat(futures.get(i)).isCompleted();
+      assertThat(futures.get(i).join().offset()).isEqualTo(i);
     }
   }
 
   @Test
-  void anErrorOfACallbackThatHearsOfARefusalLeavesNoFutureOpen() {
-    open(Duration.ZERO);
+  void futureOfRejectedRecordCompletesWhenCallbackThrowsError() {
+    openProducer(Duration.ZERO);
 
-    CompletableFuture<RecordMetadata> refused =
+    CompletableFuture<RecordMetadata> rejected =
         producer.send(
             ProducerRecord.ofJson("missing", "k", "1"),
             (metadata, failure) -> {
-              throw new AssertionError("on purpose");
+              throw new AssertionError("injected callback failure");
             });
 
     producer.flush();
 
-    assertThat(refused).isCompletedExceptionally();
+    assertThat(rejected).isCompletedExceptionally();
   }
 
   @Test
-  void anInterruptThatACallbackLeavesDoesNotEndTheProducer() throws Exception {
-    open(Duration.ZERO);
-    get(send("1", (metadata, failure) -> Thread.currentThread().interrupt()));
+  void interruptFlagSetByCallbackDoesNotStopProducer() throws Exception {
+    openProducer(Duration.ZERO);
+    await(send("1", (metadata, failure) -> Thread.currentThread().interrupt()));
 
-    assertThat(get(send("2", null)).offset()).isEqualTo(1);
+    assertThat(await(send("2", null)).offset()).isEqualTo(1);
   }
 
   @Test
-  void aCallbackSendsToAnUnknownTopicWithoutKeepingTheProducerWaiting() throws Exception {
+  void sendFromCallbackDoesNotBlockOnMetadataLookup() throws Exception {
     server.topics.put("dead-letters", 1);
     CountDownLatch release = new CountDownLatch(1);
-    server.script(
+    server.stub(
         "GET /topic/dead-letters",
         (request, number) -> {
           release.await();
-          return server.describe(request);
+          return server.describeTopic(request);
         });
-    open(Duration.ZERO);
-    List<CompletableFuture<RecordMetadata>> letters = new ArrayList<>();
+    openProducer(Duration.ZERO);
+    List<CompletableFuture<RecordMetadata>> deadLetters = new ArrayList<>();
     for (int i = 0; i < 3; i++) {
-      ProducerRecord letter = ProducerRecord.ofJson("dead-letters", null, "" + i);
-      get(send("" + i, (metadata, failure) -> letters.add(producer.send(letter))));
+      ProducerRecord deadLetter = ProducerRecord.ofJson("dead-letters", null, "" + i);
+      await(send("" + i, (metadata, failure) -> deadLetters.add(producer.send(deadLetter))));
     }
-    assertThat(letters).hasSize(3).noneMatch(CompletableFuture::isDone);
+    assertThat(deadLetters).hasSize(3).noneMatch(CompletableFuture::isDone);
 
-    AtomicReference<Throwable> flushed = new AtomicReference<>();
-    Thread flushing = new Thread(producer::flush);
-    flushing.setUncaughtExceptionHandler((thread, failure) -> flushed.set(failure));
-    flushing.start();
-    Awaitility.await().until(() -> flushing.getState() == Thread.State.TIMED_WAITING);
+    AtomicReference<Throwable> flushError = new AtomicReference<>();
+    Thread flushThread = new Thread(producer::flush);
+    flushThread.setUncaughtExceptionHandler((thread, failure) -> flushError.set(failure));
+    flushThread.start();
+    Awaitility.await().until(() -> flushThread.getState() == Thread.State.TIMED_WAITING);
     release.countDown();
-    flushing.join();
+    flushThread.join();
 
-    assertThat(flushed).hasNullValue();
+    assertThat(flushError).hasNullValue();
     for (int i = 0; i < 3; i++) {
-      assertThat(letters.get(i)).as("letter %d", i).isCompleted();
-      assertThat(letters.get(i).join().offset()).isEqualTo(i);
+      assertThat(deadLetters.get(i)).as("dead letter %d", i).isCompleted();
+      assertThat(deadLetters.get(i).join().offset()).isEqualTo(i);
     }
   }
 
   @Test
-  void whatACallbackSendsToATopicThatIsNotThereIsRefused() throws Exception {
-    open(Duration.ZERO);
-    CompletableFuture<OttlaException> refusal = new CompletableFuture<>();
+  void sendFromCallbackToMissingTopicFails() throws Exception {
+    openProducer(Duration.ZERO);
+    CompletableFuture<OttlaException> callbackError = new CompletableFuture<>();
 
-    get(
+    await(
         send(
             "1",
             (metadata, failure) ->
                 producer.send(
                     ProducerRecord.ofJson("missing", null, "1"),
-                    (none, refused) -> refusal.complete(refused))));
+                    (ignored, error) -> callbackError.complete(error))));
 
-    assertThat(refusal.get(LONG.toSeconds(), TimeUnit.SECONDS).code()).isEqualTo("topic_not_found");
+    assertThat(callbackError.get(LONG_WAIT.toSeconds(), TimeUnit.SECONDS).code())
+        .isEqualTo("topic_not_found");
   }
 
   @Test
-  void closingSendsWhatACallbackSentToAnUnknownTopic() throws Exception {
+  void closeFlushesRecordSentFromCallbackToUncachedTopic() throws Exception {
     server.topics.put("dead-letters", 1);
-    CountDownLatch asked = new CountDownLatch(1);
-    server.script(
+    CountDownLatch metadataRequested = new CountDownLatch(1);
+    server.stub(
         "GET /topic/dead-letters",
         (request, number) -> {
-          asked.countDown();
-          return server.describe(request);
+          metadataRequested.countDown();
+          return server.describeTopic(request);
         });
-    open(Duration.ZERO);
-    CompletableFuture<CompletableFuture<RecordMetadata>> letter = new CompletableFuture<>();
-    get(
+    openProducer(Duration.ZERO);
+    CompletableFuture<CompletableFuture<RecordMetadata>> deadLetter = new CompletableFuture<>();
+    await(
         send(
             "1",
             (metadata, failure) ->
-                letter.complete(producer.send(ProducerRecord.ofJson("dead-letters", null, "1")))));
+                deadLetter.complete(
+                    producer.send(ProducerRecord.ofJson("dead-letters", null, "1")))));
 
     producer.close();
 
-    assertThat(asked.getCount()).isZero();
-    assertThat(letter.join()).isCompleted();
+    assertThat(metadataRequested.getCount()).isZero();
+    assertThat(deadLetter.join()).isCompleted();
   }
 
   @Test
-  void closingKeepsItsTimeThoughACallbackWaitsForItsEnd() throws Exception {
-    open(Duration.ZERO);
-    CountDownLatch isCalled = new CountDownLatch(1);
+  void closeRespectsTimeoutWhileCallbackIsBlocked() throws Exception {
+    openProducer(Duration.ZERO);
+    CountDownLatch callbackStarted = new CountDownLatch(1);
     CompletableFuture<Void> closed = new CompletableFuture<>();
     send(
         "1",
         (metadata, failure) -> {
-          isCalled.countDown();
+          callbackStarted.countDown();
           closed.join();
         });
-    isCalled.await();
+    callbackStarted.await();
 
     CompletableFuture<Void> closing =
         CompletableFuture.runAsync(() -> producer.close(Duration.ZERO));
 
     try {
-      assertThat(closing).succeedsWithin(LONG);
+      assertThat(closing).succeedsWithin(LONG_WAIT);
     } finally {
       closed.complete(null);
     }

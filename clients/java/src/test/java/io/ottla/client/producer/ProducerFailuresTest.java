@@ -3,7 +3,7 @@ package io.ottla.client.producer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.client.wire.InMemoryServer;
-import io.ottla.client.wire.InMemoryServer.Received;
+import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,33 +15,37 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** A seed that failed can be given as the system property {@code seed}. */
+/**
+ * Tests the producer under random server failures. To reproduce a failure, set the system property
+ * {@code ottla.seed}.
+ */
 class ProducerFailuresTest {
   private static final int RECORDS = 10_000;
   private static final int PARTITIONS = 5;
 
   @Test
-  void randomFailuresNeitherLoseNorDoubleNorReorderRecords() throws Exception {
+  void randomFailuresCauseNoLossDuplicatesOrReordering() throws Exception {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     try (InMemoryServer server = new InMemoryServer()) {
       server.topics.put("t", PARTITIONS);
       Random random = new Random(seed);
-      server.script("POST /events", (request, number) -> react(server, request, random));
-      List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
+      server.stub(
+          "POST /events", (request, number) -> respondWithRandomFault(server, request, random));
+      List<CompletableFuture<RecordMetadata>> futures = new ArrayList<>();
 
       try (OttlaProducer producer = new OttlaProducer(config(server))) {
         for (int i = 0; i < RECORDS; i++) {
-          sent.add(producer.send(ProducerRecord.ofJson("t", "key-" + i % 97, "" + i)));
+          futures.add(producer.send(ProducerRecord.ofJson("t", "key-" + i % 97, "" + i)));
         }
       }
 
       for (int i = 0; i < RECORDS; i++) {
-        RecordMetadata metadata = sent.get(i).get(1, TimeUnit.SECONDS);
-        assertThat(server.log(metadata.partition(), "value").get((int) metadata.offset()))
+        RecordMetadata metadata = futures.get(i).get(1, TimeUnit.SECONDS);
+        assertThat(server.readField(metadata.partition(), "value").get((int) metadata.offset()))
             .as("record %d, seed %d", i, seed)
             .isEqualTo((long) i);
       }
-      assertThat(lastOfEachKey(server, seed)).hasSize(97);
+      assertThat(verifyOrderPerKey(server, seed)).hasSize(97);
     }
   }
 
@@ -54,37 +58,45 @@ class ProducerFailuresTest {
         .build();
   }
 
-  /** Appends everything, something or nothing, and says so, says something else or nothing. */
-  private static Reply react(InMemoryServer server, Received request, Random random) {
+  /**
+   * Appends all, some or none of the records, and then returns success, returns an error or
+   * disconnects.
+   */
+  private static Reply respondWithRandomFault(
+      InMemoryServer server, RecordedRequest request, Random random) {
     int choice;
-    List<Integer> appended = new ArrayList<>();
+    List<Integer> successfulPartitions = new ArrayList<>();
     synchronized (random) {
       choice = random.nextInt(10);
-      InMemoryServer.shares(request).keySet().stream()
+      InMemoryServer.eventsByPartition(request).keySet().stream()
           .filter(partition -> random.nextBoolean())
-          .forEach(appended::add);
+          .forEach(successfulPartitions::add);
     }
     return switch (choice) {
-      case 0 -> Reply.cut();
+      case 0 -> Reply.disconnect();
       case 1 -> {
         server.append(request);
-        yield Reply.cut();
+        yield Reply.disconnect();
       }
       case 2 -> Reply.problem(503, "no_leader", true, false);
       case 3 -> {
         server.append(request);
         yield Reply.problem(503, "not_committed", true, "unknown");
       }
-      case 4, 5 -> partly(server, request, appended);
+      case 4, 5 -> partialFailure(server, request, successfulPartitions);
       default -> server.append(request);
     };
   }
 
-  /** Of the shares that are not appended, or are without its being said, the server says either. */
-  private static Reply partly(InMemoryServer server, Received request, List<Integer> appended) {
+  /**
+   * Returns a response in which only the given partitions succeed. Of the others, even partitions
+   * are appended but report an unknown outcome, and odd partitions are not appended.
+   */
+  private static Reply partialFailure(
+      InMemoryServer server, RecordedRequest request, List<Integer> successfulPartitions) {
     Map<String, Object> results = new LinkedHashMap<>();
-    for (int partition : InMemoryServer.shares(request).keySet()) {
-      if (appended.contains(partition)) {
+    for (int partition : InMemoryServer.eventsByPartition(request).keySet()) {
+      if (successfulPartitions.contains(partition)) {
         server.append(request, partition, results);
       } else if (partition % 2 == 0) {
         server.append(request, partition, new LinkedHashMap<>());
@@ -99,21 +111,25 @@ class ProducerFailuresTest {
     return Reply.of(207, Map.of("committed", false, "partitions", results));
   }
 
-  private static Map<Object, Long> lastOfEachKey(InMemoryServer server, long seed) {
-    Map<Object, Long> last = new LinkedHashMap<>();
-    int records = 0;
+  /**
+   * Asserts the total record count and the order of each key's values, and returns the last value
+   * of each key.
+   */
+  private static Map<Object, Long> verifyOrderPerKey(InMemoryServer server, long seed) {
+    Map<Object, Long> lastValueByKey = new LinkedHashMap<>();
+    int recordCount = 0;
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      List<Object> keys = server.log(partition, "key");
-      List<Object> values = server.log(partition, "value");
+      List<Object> keys = server.readField(partition, "key");
+      List<Object> values = server.readField(partition, "value");
       for (int i = 0; i < keys.size(); i++) {
-        Long before = last.put(keys.get(i), (Long) values.get(i));
+        Long previous = lastValueByKey.put(keys.get(i), (Long) values.get(i));
         assertThat((Long) values.get(i))
             .as("partition %d offset %d, seed %d", partition, i, seed)
-            .isGreaterThan(before == null ? -1 : before);
-        records++;
+            .isGreaterThan(previous == null ? -1 : previous);
+        recordCount++;
       }
     }
-    assertThat(records).as("records, seed %d", seed).isEqualTo(RECORDS);
-    return last;
+    assertThat(recordCount).as("records, seed %d", seed).isEqualTo(RECORDS);
+    return lastValueByKey;
   }
 }

@@ -1,6 +1,6 @@
 package io.ottla.client.wire;
 
-import io.ottla.client.wire.InMemoryServer.Received;
+import io.ottla.client.wire.InMemoryServer.RecordedRequest;
 import io.ottla.client.wire.InMemoryServer.Reply;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -11,92 +11,97 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The server's side of a group with one member, number 1, of topic {@code t}: positions that move
- * with every answer, commits, and an assignment that the test changes. Values are numbers. A cursor
- * names the next offset of each partition. Thread-safe.
+ * Fakes the server side of a consumer group whose only member, consumer 1, subscribes to topic
+ * {@code t}. Tracks positions, which advance with every poll, committed offsets, and an assignment
+ * that the test controls. A cursor encodes the next offset of each partition. Thread-safe.
  */
 public final class FakeGroup {
   public final Map<Integer, Long> committed = new TreeMap<>();
   public final Set<Integer> assigned = new TreeSet<>();
   public final Set<Integer> revoking = new TreeSet<>();
-  private final Map<Integer, Integer> ends = new TreeMap<>();
+  private final Map<Integer, Integer> endOffsets = new TreeMap<>();
   private final Map<Integer, Long> positions = new TreeMap<>();
-  private String from = "earliest";
+  private String offsetReset = "earliest";
 
-  /** A topic whose partitions are all the member's. */
+  /** Installs the group's endpoints on the server and assigns all partitions to the member. */
   public FakeGroup(InMemoryServer server, int partitions) {
     for (int partition = 0; partition < partitions; partition++) {
       assigned.add(partition);
-      ends.put(partition, 0);
+      endOffsets.put(partition, 0);
     }
-    server.script("POST /consumer", (request, number) -> create(request));
-    server.script("GET /events", (request, number) -> poll(request));
-    server.script("POST /consumer/1/heartbeat", (request, number) -> Reply.of(200, membership()));
-    server.script("POST /consumer/1/seek", (request, number) -> seek(request));
-    server.script("GET /offset", (request, number) -> progress());
-    server.script("POST /offset", (request, number) -> commit(request));
-    server.script("DELETE /consumer/1", (request, number) -> Reply.of(204, new byte[0]));
+    server.stub("POST /consumer", (request, number) -> createConsumer(request));
+    server.stub("GET /events", (request, number) -> poll(request));
+    server.stub("POST /consumer/1/heartbeat", (request, number) -> Reply.of(200, membership()));
+    server.stub("POST /consumer/1/seek", (request, number) -> seek(request));
+    server.stub("GET /offset", (request, number) -> describeOffsets());
+    server.stub("POST /offset", (request, number) -> commit(request));
+    server.stub("DELETE /consumer/1", (request, number) -> Reply.of(204, new byte[0]));
   }
 
-  /** Appends so many events, whose values go on with 100 times the partition and the offset. */
+  /** Appends {@code count} events, each with the value {@code 100 * partition + offset}. */
   public synchronized void append(int partition, int count) {
-    ends.merge(partition, count, Integer::sum);
+    endOffsets.merge(partition, count, Integer::sum);
   }
 
-  /** Takes a partition from the member at once, as after its session's end. */
-  public synchronized void takeAway(int partition) {
+  /** Removes a partition from the member immediately, as if its session had expired. */
+  public synchronized void unassign(int partition) {
     assigned.remove(partition);
     positions.remove(partition);
   }
 
-  private synchronized Reply create(Received request) {
-    from = (String) request.json().get("from");
-    Map<String, Object> answer = membership();
-    return Reply.of(201, answer);
+  private synchronized Reply createConsumer(RecordedRequest request) {
+    offsetReset = (String) request.json().get("from");
+    Map<String, Object> response = membership();
+    return Reply.of(201, response);
   }
 
   private synchronized Map<String, Object> membership() {
-    Map<String, Object> members = new LinkedHashMap<>();
-    members.put("consumer_id", 1);
-    members.put("assignment", named(assigned));
-    members.put("revoking", named(revoking));
-    return members;
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("consumer_id", 1);
+    fields.put("assignment", toJson(assigned));
+    fields.put("revoking", toJson(revoking));
+    return fields;
   }
 
-  private static List<Object> named(Set<Integer> partitions) {
+  private static List<Object> toJson(Set<Integer> partitions) {
     return partitions.stream()
         .<Object>map(partition -> Map.of("topic", "t", "partition", partition))
         .toList();
   }
 
-  /** Gives the next events, at most so many as asked for, and moves the positions. */
-  public synchronized Reply poll(Received request) {
-    Map<String, Object> asked = request.json();
-    if (asked.get("cursor") instanceof String cursor) {
+  /** Returns up to {@code max_events} events and advances the positions. */
+  public synchronized Reply poll(RecordedRequest request) {
+    Map<String, Object> body = request.json();
+    if (body.get("cursor") instanceof String cursor) {
       positions.clear();
-      positions.putAll(places(cursor));
+      positions.putAll(parseCursor(cursor));
     }
-    positions.keySet().removeIf(one -> !assigned.contains(one) && !revoking.contains(one));
+    positions
+        .keySet()
+        .removeIf(partition -> !assigned.contains(partition) && !revoking.contains(partition));
     List<Object> events = new ArrayList<>();
     for (int partition : assigned) {
-      long offset = start(partition);
+      long offset = resolvePosition(partition);
 
-      while (offset < ends.get(partition) && events.size() < (Long) asked.get("max_events")) {
+      while (offset < endOffsets.get(partition) && events.size() < (Long) body.get("max_events")) {
         events.add(event(partition, offset++));
       }
       positions.put(partition, offset);
     }
-    Map<String, Object> answer = membership();
-    answer.put("events", events);
-    answer.put("cursor", cursor());
-    return Reply.of(200, answer);
+    Map<String, Object> response = membership();
+    response.put("events", events);
+    response.put("cursor", encodeCursor());
+    return Reply.of(200, response);
   }
 
-  /** A place that is not the earliest is committed, as later starts may find it elsewhere. */
-  private long start(int partition) {
+  /**
+   * Returns the position of a partition, initializing it if necessary. A start at {@code latest} is
+   * committed, because it could resolve to a different offset later.
+   */
+  private long resolvePosition(int partition) {
     if (!positions.containsKey(partition)) {
-      if (!committed.containsKey(partition) && from.equals("latest")) {
-        committed.put(partition, (long) ends.get(partition));
+      if (!committed.containsKey(partition) && offsetReset.equals("latest")) {
+        committed.put(partition, (long) endOffsets.get(partition));
       }
       positions.put(partition, committed.getOrDefault(partition, 0L));
     }
@@ -117,66 +122,69 @@ public final class FakeGroup {
         100L * partition + offset);
   }
 
-  private String cursor() {
-    List<String> places = new ArrayList<>();
-    positions.forEach((partition, offset) -> places.add(partition + ":" + offset));
-    return String.join(",", places);
+  private String encodeCursor() {
+    List<String> entries = new ArrayList<>();
+    positions.forEach((partition, offset) -> entries.add(partition + ":" + offset));
+    return String.join(",", entries);
   }
 
-  private static Map<Integer, Long> places(String cursor) {
-    Map<Integer, Long> places = new TreeMap<>();
-    for (String place : cursor.split(",", -1)) {
-      String[] parts = place.split(":", 2);
-      places.put(Integer.valueOf(parts[0]), Long.valueOf(parts[1]));
-    }
-    return places;
-  }
-
-  private static Map<Integer, Long> offsets(Received request) {
+  private static Map<Integer, Long> parseCursor(String cursor) {
     Map<Integer, Long> offsets = new TreeMap<>();
-    for (Object one : (List<?>) request.json().get("offsets")) {
-      Map<?, ?> members = (Map<?, ?>) one;
-      offsets.put(((Long) members.get("partition")).intValue(), (Long) members.get("offset"));
+    for (String entry : cursor.split(",", -1)) {
+      String[] parts = entry.split(":", 2);
+      offsets.put(Integer.valueOf(parts[0]), Long.valueOf(parts[1]));
     }
     return offsets;
   }
 
-  private synchronized Reply seek(Received request) {
+  private static Map<Integer, Long> parseOffsets(RecordedRequest request) {
     Map<Integer, Long> offsets = new TreeMap<>();
-    if (request.json().get("to") instanceof String to) {
-      assigned.forEach(one -> offsets.put(one, to.equals("latest") ? (long) ends.get(one) : 0L));
-    } else {
-      offsets.putAll(offsets(request));
+    for (Object entry : (List<?>) request.json().get("offsets")) {
+      Map<?, ?> fields = (Map<?, ?>) entry;
+      offsets.put(((Long) fields.get("partition")).intValue(), (Long) fields.get("offset"));
     }
-    return ifOwned(offsets, () -> positions.putAll(offsets));
+    return offsets;
   }
 
-  private synchronized Reply commit(Received request) {
+  private synchronized Reply seek(RecordedRequest request) {
+    Map<Integer, Long> offsets = new TreeMap<>();
+    if (request.json().get("to") instanceof String to) {
+      assigned.forEach(
+          partition ->
+              offsets.put(partition, to.equals("latest") ? (long) endOffsets.get(partition) : 0L));
+    } else {
+      offsets.putAll(parseOffsets(request));
+    }
+    return applyIfOwned(offsets, () -> positions.putAll(offsets));
+  }
+
+  private synchronized Reply commit(RecordedRequest request) {
     boolean byCursor = request.json().get("cursor") instanceof String;
     Map<Integer, Long> offsets =
-        byCursor ? places((String) request.json().get("cursor")) : offsets(request);
-    return ifOwned(
+        byCursor ? parseCursor((String) request.json().get("cursor")) : parseOffsets(request);
+    return applyIfOwned(
         offsets,
         () ->
             offsets.forEach(
                 (partition, offset) ->
-                    committed.merge(partition, offset, byCursor ? Math::max : (old, now) -> now)));
+                    committed.merge(
+                        partition, offset, byCursor ? Math::max : (previous, updated) -> updated)));
   }
 
-  private Reply ifOwned(Map<Integer, Long> offsets, Runnable change) {
-    Set<Integer> foreign = new TreeSet<>(offsets.keySet());
-    foreign.removeAll(assigned);
-    foreign.removeAll(revoking);
-    if (!foreign.isEmpty()) {
+  private Reply applyIfOwned(Map<Integer, Long> offsets, Runnable change) {
+    Set<Integer> unowned = new TreeSet<>(offsets.keySet());
+    unowned.removeAll(assigned);
+    unowned.removeAll(revoking);
+    if (!unowned.isEmpty()) {
       return Reply.problem(409, "not_assigned", false, null);
     }
     change.run();
     return Reply.of(200, Map.of());
   }
 
-  private synchronized Reply progress() {
+  private synchronized Reply describeOffsets() {
     List<Object> rows = new ArrayList<>();
-    ends.forEach(
+    endOffsets.forEach(
         (partition, end) -> {
           Map<String, Object> row = new LinkedHashMap<>();
           row.put("topic", "t");

@@ -22,28 +22,38 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.zip.GZIPInputStream;
 
 /**
- * A server that does what a test tells it. Left alone it appends events to a log in memory, once
- * per producer, sequence and partition, and answers as the contract says. Thread-safe.
+ * A fake HTTP server whose endpoints tests can stub. By default it appends events to an in-memory
+ * log, deduplicates them by producer id, sequence and partition, and responds as the HTTP API
+ * specifies. Thread-safe.
  */
 public final class InMemoryServer implements AutoCloseable {
+
+  /** Partition counts by topic name. */
   public final Map<String, Integer> topics = new ConcurrentHashMap<>();
-  final List<Received> received = new CopyOnWriteArrayList<>();
+
+  final List<RecordedRequest> received = new CopyOnWriteArrayList<>();
   private final HttpServer http;
-  private final ExecutorService threads = Executors.newCachedThreadPool();
-  private final Map<String, Script> scripts = new ConcurrentHashMap<>();
-  private final AtomicLong lastProducer = new AtomicLong();
+  private final ExecutorService executor = Executors.newCachedThreadPool();
+  private final Map<String, Handler> handlers = new ConcurrentHashMap<>();
+  private final AtomicLong lastProducerId = new AtomicLong();
   private final Map<Integer, List<Map<String, Object>>> log = new TreeMap<>();
-  private final Map<String, Appended> remembered = new HashMap<>();
+  private final Map<String, AppendedBatch> dedupCache = new HashMap<>();
 
   public InMemoryServer() throws IOException {
     http = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    http.setExecutor(threads);
+    http.setExecutor(executor);
     http.createContext("/", this::handle);
     http.start();
   }
 
-  /** A request; its body as it came, a character per byte, and as text. */
-  public record Received(String method, URI target, boolean gzip, String raw, String body) {
+  /**
+   * A request that the server received.
+   *
+   * @param rawBody the body as transmitted, one character per byte
+   * @param body the decompressed body, decoded as UTF-8
+   */
+  public record RecordedRequest(
+      String method, URI target, boolean gzip, String rawBody, String body) {
     @SuppressWarnings("unchecked")
     public Map<String, Object> json() {
       return (Map<String, Object>) Json.read(body.getBytes(StandardCharsets.UTF_8));
@@ -59,15 +69,15 @@ public final class InMemoryServer implements AutoCloseable {
     }
   }
 
-  private record Appended(long first, List<Map<String, Object>> events) {}
+  private record AppendedBatch(long baseOffset, List<Map<String, Object>> events) {}
 
-  /** What to answer; a status of 0 cuts the connection. */
+  /** A response to send. Status 0 closes the connection without responding. */
   public record Reply(int status, Map<String, String> headers, Object json) {
     public static Reply of(int status, Object json) {
       return new Reply(status, Map.of(), json);
     }
 
-    public static Reply cut() {
+    public static Reply disconnect() {
       return of(0, null);
     }
 
@@ -79,7 +89,7 @@ public final class InMemoryServer implements AutoCloseable {
   public static Map<String, Object> error(String code, Boolean retriable, Object appended) {
     Map<String, Object> error = new LinkedHashMap<>();
     error.put("code", code);
-    error.put("detail", "It is " + code + ".");
+    error.put("detail", "Injected error: " + code + ".");
     error.put("retriable", retriable);
     if (appended != null) {
       error.put("appended", appended);
@@ -87,124 +97,137 @@ public final class InMemoryServer implements AutoCloseable {
     return error;
   }
 
-  /** Answers the requests to an endpoint. */
-  public interface Script {
-    /** The number counts those of the endpoint, from 1. */
-    Reply answer(Received request, int number) throws Exception;
+  /** Handles the requests to one endpoint. */
+  public interface Handler {
+    /**
+     * Returns the response to a request.
+     *
+     * @param requestNumber the 1-based index of the request among those to this endpoint
+     */
+    Reply respond(RecordedRequest request, int requestNumber) throws Exception;
   }
 
-  /** Says how an endpoint such as {@code POST /events} is answered. */
-  public void script(String endpoint, Script script) {
-    scripts.put(endpoint, script);
+  /** Sets the handler of an endpoint such as {@code POST /events}. */
+  public void stub(String endpoint, Handler handler) {
+    handlers.put(endpoint, handler);
   }
 
   public URI url() {
     return URI.create("http://127.0.0.1:" + http.getAddress().getPort());
   }
 
-  public List<Received> received(String endpoint) {
+  public List<RecordedRequest> received(String endpoint) {
     return received.stream().filter(request -> request.endpoint().equals(endpoint)).toList();
   }
 
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
-      byte[] raw = exchange.getRequestBody().readAllBytes();
+      byte[] rawBody = exchange.getRequestBody().readAllBytes();
       boolean gzip = "gzip".equals(exchange.getRequestHeaders().getFirst("Content-Encoding"));
-      byte[] body = gzip ? new GZIPInputStream(new ByteArrayInputStream(raw)).readAllBytes() : raw;
-      Received request =
-          new Received(
+      byte[] body =
+          gzip ? new GZIPInputStream(new ByteArrayInputStream(rawBody)).readAllBytes() : rawBody;
+      RecordedRequest request =
+          new RecordedRequest(
               exchange.getRequestMethod(),
               exchange.getRequestURI(),
               gzip,
-              new String(raw, StandardCharsets.ISO_8859_1),
+              new String(rawBody, StandardCharsets.ISO_8859_1),
               new String(body, StandardCharsets.UTF_8));
-      int number;
+      int requestNumber;
       synchronized (received) {
         received.add(request);
-        number = received(request.endpoint()).size();
+        requestNumber = received(request.endpoint()).size();
       }
-      reply(exchange, answer(request, number));
+      sendReply(exchange, dispatch(request, requestNumber));
     }
   }
 
-  private Reply answer(Received request, int number) throws IOException {
+  private Reply dispatch(RecordedRequest request, int requestNumber) throws IOException {
     try {
-      Script script = scripts.get(request.endpoint());
-      if (script != null) {
-        return script.answer(request, number);
+      Handler handler = handlers.get(request.endpoint());
+      if (handler != null) {
+        return handler.respond(request, requestNumber);
       }
       if (request.endpoint().equals("POST /events")) {
         return append(request);
       }
       if (request.endpoint().equals("POST /producer")) {
-        return register();
+        return registerProducer();
       }
-      return describe(request);
+      return describeTopic(request);
     } catch (Exception e) {
       throw new IOException(e);
     }
   }
 
-  public Reply register() {
-    return Reply.of(201, Map.of("producer_id", lastProducer.incrementAndGet(), "name", "test"));
+  public Reply registerProducer() {
+    return Reply.of(201, Map.of("producer_id", lastProducerId.incrementAndGet(), "name", "test"));
   }
 
-  public Reply describe(Received request) {
+  public Reply describeTopic(RecordedRequest request) {
     String topic = request.target().getPath().substring("/topic/".length());
-    Integer partitions = topics.get(topic);
-    if (partitions == null) {
+    Integer partitionCount = topics.get(topic);
+    if (partitionCount == null) {
       return Reply.problem(404, "topic_not_found", false, null);
     }
-    List<Object> list = new ArrayList<>();
-    for (int i = 0; i < partitions; i++) {
-      list.add(Map.of("partition", i));
+    List<Object> descriptions = new ArrayList<>();
+    for (int i = 0; i < partitionCount; i++) {
+      descriptions.add(Map.of("partition", i));
     }
-    return Reply.of(200, Map.of("name", topic, "cluster", "c1", "partitions", list));
+    return Reply.of(200, Map.of("name", topic, "cluster", "c1", "partitions", descriptions));
   }
 
-  /** Appends what is new of a request, and answers. */
-  public Reply append(Received request) {
+  /** Appends the events of a request, skipping duplicates, and returns the response. */
+  public Reply append(RecordedRequest request) {
     Map<String, Object> results = new LinkedHashMap<>();
-    shares(request).forEach((partition, events) -> append(request, partition, results));
+    eventsByPartition(request).forEach((partition, events) -> append(request, partition, results));
     return Reply.of(201, Map.of("committed", true, "partitions", results));
   }
 
-  /** Appends one partition's share of a request, if it is new, and adds the result to others. */
-  public synchronized void append(Received request, int partition, Map<String, Object> results) {
-    List<Map<String, Object>> events = shares(request).get(partition);
-    Object producer = request.json().get("producer_id");
-    String name = producer + "/" + request.json().get("sequence") + "/" + partition;
-    Appended before = producer == null ? null : remembered.get(name);
-    if (before == null) {
-      List<Map<String, Object>> all = log.computeIfAbsent(partition, p -> new ArrayList<>());
-      before = new Appended(all.size(), events);
-      all.addAll(events);
-      remembered.put(name, before);
-    } else if (!before.events().equals(events)) {
+  /**
+   * Appends a request's events for one partition, unless they are duplicates, and adds the outcome
+   * to {@code results}.
+   */
+  public synchronized void append(
+      RecordedRequest request, int partition, Map<String, Object> results) {
+    List<Map<String, Object>> events = eventsByPartition(request).get(partition);
+    Object producerId = request.json().get("producer_id");
+    String dedupKey = producerId + "/" + request.json().get("sequence") + "/" + partition;
+    AppendedBatch batch = producerId == null ? null : dedupCache.get(dedupKey);
+    if (batch == null) {
+      List<Map<String, Object>> partitionLog =
+          log.computeIfAbsent(partition, p -> new ArrayList<>());
+      batch = new AppendedBatch(partitionLog.size(), events);
+      partitionLog.addAll(events);
+      dedupCache.put(dedupKey, batch);
+    } else if (!batch.events().equals(events)) {
       results.put("" + partition, Map.of("error", error("sequence_reused", false, false)));
       return;
     }
-    long first = before.first();
+    long baseOffset = batch.baseOffset();
     results.put(
         "" + partition,
-        Map.of("first", first, "last", first + events.size() - 1, "count", events.size()));
+        Map.of(
+            "first", baseOffset, "last", baseOffset + events.size() - 1, "count", events.size()));
   }
 
-  public static Map<Integer, List<Map<String, Object>>> shares(Received request) {
-    Map<Integer, List<Map<String, Object>>> shares = new TreeMap<>();
+  public static Map<Integer, List<Map<String, Object>>> eventsByPartition(RecordedRequest request) {
+    Map<Integer, List<Map<String, Object>>> byPartition = new TreeMap<>();
     for (Map<String, Object> event : request.events()) {
       int partition = ((Long) event.get("partition")).intValue();
-      shares.computeIfAbsent(partition, p -> new ArrayList<>()).add(event);
+      byPartition.computeIfAbsent(partition, p -> new ArrayList<>()).add(event);
     }
-    return shares;
+    return byPartition;
   }
 
-  /** The keys or values that a partition holds. */
-  public synchronized List<Object> log(int partition, String member) {
-    return log.getOrDefault(partition, List.of()).stream().map(e -> e.get(member)).toList();
+  /**
+   * Returns the given field, such as {@code key} or {@code value}, of every event in a partition.
+   */
+  public synchronized List<Object> readField(int partition, String field) {
+    return log.getOrDefault(partition, List.of()).stream().map(e -> e.get(field)).toList();
   }
 
-  private static void reply(HttpExchange exchange, Reply reply) throws IOException {
+  private static void sendReply(HttpExchange exchange, Reply reply) throws IOException {
     if (reply.status() == 0) {
       return;
     }
@@ -218,6 +241,6 @@ public final class InMemoryServer implements AutoCloseable {
   @Override
   public void close() {
     http.stop(0);
-    threads.shutdownNow();
+    executor.shutdownNow();
   }
 }

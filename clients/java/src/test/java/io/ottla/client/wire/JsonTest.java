@@ -9,10 +9,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
 class JsonTest {
-  /** A parser's table of names would keep up to 6,000 of them, whatever their lengths. */
+  /** The parser's symbol table would otherwise retain up to 6,000 field names of any length. */
   @Test
-  void namesAreForgottenWithTheirDocument() {
-    WeakReference<Object> name = nameOf("{\"a name that somebody made up\":1}");
+  void doesNotRetainFieldNamesAfterParsing() {
+    WeakReference<Object> name = firstFieldName("{\"a name that somebody made up\":1}");
 
     Awaitility.await()
         .untilAsserted(
@@ -22,7 +22,7 @@ class JsonTest {
             });
   }
 
-  private static WeakReference<Object> nameOf(String document) {
+  private static WeakReference<Object> firstFieldName(String document) {
     Object parsed = Json.read(document.getBytes(StandardCharsets.UTF_8));
     return new WeakReference<>(((Map<?, ?>) parsed).keySet().iterator().next());
   }

@@ -7,11 +7,11 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class JsonTextTest {
-  private static final String SEED =
+  private static final String NESTED_DOCUMENT =
       "{\"a\":[1,-2.5e+3,true,false,null,\"x\\n\\u00e9\\\"\",{}],\"b\":{\"c\":[]}}";
 
   @Test
-  void oneValueIsRecognized() {
+  void acceptsSingleJsonValue() {
     List<String> values =
         List.of(
             "1",
@@ -28,13 +28,13 @@ class JsonTextTest {
             "{ \"a\" : null }",
             "[null]",
             "\"\\ud800\"",
-            SEED);
+            NESTED_DOCUMENT);
 
     assertThat(values).allMatch(JsonTextTest::isOneValue);
   }
 
   @Test
-  void whatIsNotExactlyOneValueIsNot() {
+  void rejectsAnythingButExactlyOneValue() {
     List<String> texts =
         List.of(
             "",
@@ -75,15 +75,15 @@ class JsonTextTest {
   }
 
   @Test
-  void bytesThatAreNotUtf8AreNotJson() {
-    assertThat(JsonText.isOneValue(new byte[] {'"', (byte) 0xff, '"'})).isFalse();
-    assertThat(JsonText.isOneValue(new byte[] {'"', (byte) 0xc0, (byte) 0x80, '"'})).isFalse();
-    assertThat(JsonText.isOneValue(new byte[] {'"', (byte) 0xed, (byte) 0xa0, (byte) 0x80, '"'}))
+  void rejectsInvalidUtf8() {
+    assertThat(JsonText.isSingleValue(new byte[] {'"', (byte) 0xff, '"'})).isFalse();
+    assertThat(JsonText.isSingleValue(new byte[] {'"', (byte) 0xc0, (byte) 0x80, '"'})).isFalse();
+    assertThat(JsonText.isSingleValue(new byte[] {'"', (byte) 0xed, (byte) 0xa0, (byte) 0x80, '"'}))
         .isFalse();
   }
 
   @Test
-  void whatAServerMightNotTakeTravelsAsBytes() {
+  void rejectsValuesThatServerMightNotAccept() {
     assertThat(isOneValue("[".repeat(64) + "]".repeat(64))).isTrue();
     assertThat(isOneValue("[".repeat(65) + "]".repeat(65))).isFalse();
     assertThat(isOneValue("9".repeat(501))).isFalse();
@@ -91,6 +91,6 @@ class JsonTextTest {
   }
 
   private static boolean isOneValue(String text) {
-    return JsonText.isOneValue(text.getBytes(StandardCharsets.UTF_8));
+    return JsonText.isSingleValue(text.getBytes(StandardCharsets.UTF_8));
   }
 }

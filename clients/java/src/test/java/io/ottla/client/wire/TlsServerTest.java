@@ -29,32 +29,35 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A server whose certificate is for localhost, and for no address. */
+/**
+ * Tests the transport against a TLS server whose certificate lists {@code localhost} but no IP
+ * address.
+ */
 class TlsServerTest {
   private static final String PASSWORD = "password";
 
   @TempDir private static Path directory;
 
-  private static KeyStore store;
+  private static KeyStore keyStore;
   private static Path certificate;
 
-  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final ExecutorService executor = Executors.newCachedThreadPool();
   private final AtomicInteger handshakes = new AtomicInteger();
   private volatile Duration handshakeDelay = Duration.ZERO;
   private HttpsServer server;
 
   @BeforeAll
-  static void makeCertificate() throws Exception {
+  static void generateCertificate() throws Exception {
     Path file = directory.resolve("store.p12");
     Path keytool = Path.of(System.getProperty("java.home"), "bin", "keytool");
-    ProcessBuilder making = new ProcessBuilder(keytool.toString(), "-genkeypair", "-keyalg", "EC");
-    making.command().addAll(List.of("-alias", "server", "-dname", "CN=a"));
-    making.command().addAll(List.of("-ext", "san=dns:localhost"));
-    making.command().addAll(List.of("-keystore", file.toString(), "-storepass", PASSWORD));
-    assertThat(making.inheritIO().start().waitFor()).isZero();
-    store = KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
+    ProcessBuilder builder = new ProcessBuilder(keytool.toString(), "-genkeypair", "-keyalg", "EC");
+    builder.command().addAll(List.of("-alias", "server", "-dname", "CN=a"));
+    builder.command().addAll(List.of("-ext", "san=dns:localhost"));
+    builder.command().addAll(List.of("-keystore", file.toString(), "-storepass", PASSWORD));
+    assertThat(builder.inheritIO().start().waitFor()).isZero();
+    keyStore = KeyStore.getInstance(file.toFile(), PASSWORD.toCharArray());
     String encoded =
-        Base64.getMimeEncoder().encodeToString(store.getCertificate("server").getEncoded());
+        Base64.getMimeEncoder().encodeToString(keyStore.getCertificate("server").getEncoded());
     certificate =
         Files.writeString(
             directory.resolve("server.pem"),
@@ -63,10 +66,11 @@ class TlsServerTest {
 
   @BeforeEach
   void start() throws Exception {
-    KeyManagerFactory keys = KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
-    keys.init(store, PASSWORD.toCharArray());
+    KeyManagerFactory keyManagers =
+        KeyManagerFactory.getInstance(KeyManagerFactory.getDefaultAlgorithm());
+    keyManagers.init(keyStore, PASSWORD.toCharArray());
     SSLContext context = SSLContext.getInstance("TLS");
-    context.init(keys.getKeyManagers(), null, null);
+    context.init(keyManagers.getKeyManagers(), null, null);
     server = HttpsServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     server.setHttpsConfigurator(
         new HttpsConfigurator(context) {
@@ -74,14 +78,14 @@ class TlsServerTest {
           public void configure(HttpsParameters parameters) {
             handshakes.incrementAndGet();
             try {
-              LoadPause.pause(handshakeDelay); // the pace of a slow line
+              LoadPause.pause(handshakeDelay); // simulates a slow network
             } catch (InterruptedException e) {
               Thread.currentThread().interrupt();
             }
             super.configure(parameters);
           }
         });
-    server.setExecutor(threads);
+    server.setExecutor(executor);
     server.createContext(
         "/",
         exchange -> {
@@ -95,16 +99,16 @@ class TlsServerTest {
   @AfterEach
   void stop() {
     server.stop(0);
-    threads.shutdown();
+    executor.shutdown();
   }
 
-  private ServerAddress server(String host) {
+  private ServerAddress serverAddress(String host) {
     return ServerAddress.of("https://" + host + ":" + server.getAddress().getPort());
   }
 
   @Test
-  void whoDoesNotKnowTheAuthorityIsToldHowToNameIt() {
-    try (Transport transport = new Transport(server("localhost"))) {
+  void untrustedCertificateErrorExplainsHowToConfigureCa() {
+    try (Transport transport = new Transport(serverAddress("localhost"))) {
       assertThatThrownBy(() -> transport.send(Request.get("cluster")))
           .isInstanceOf(OttlaException.class)
           .hasFieldOrPropertyWithValue("code", "untrusted_server")
@@ -114,27 +118,27 @@ class TlsServerTest {
     }
   }
 
-  /** Returns two nodes whose handshakes take longer than the time that a node gets at first. */
-  private Transport toSlowNodes() {
+  /** Returns a transport to two nodes whose TLS handshakes exceed the initial connect timeout. */
+  private Transport transportToSlowNodes() {
     handshakeDelay = Duration.ofMillis(2_500);
-    ServerAddress node = server("localhost");
+    ServerAddress node = serverAddress("localhost");
     return new Transport(ServerAddress.of(node + "," + node).withCertificates(certificate));
   }
 
   @Test
-  void nodesWithSlowHandshakesAreReachedAndTheConnectionIsKept() {
-    try (Transport transport = toSlowNodes()) {
+  void connectsDespiteSlowHandshakeAndReusesConnection() {
+    try (Transport transport = transportToSlowNodes()) {
       assertThat(transport.send(Request.get("cluster")).status()).isEqualTo(204);
-      int before = handshakes.get();
+      int handshakesBefore = handshakes.get();
 
       assertThat(transport.send(Request.get("cluster")).status()).isEqualTo(204);
-      assertThat(handshakes).hasValue(before);
+      assertThat(handshakes).hasValue(handshakesBefore);
     }
   }
 
   @Test
-  void anUploadReachesNodesWithSlowHandshakes() {
-    try (Transport transport = toSlowNodes()) {
+  void uploadSucceedsDespiteSlowHandshake() {
+    try (Transport transport = transportToSlowNodes()) {
       var body = new ByteArrayInputStream(new byte[10]);
 
       assertThat(transport.upload(Request.post("events"), body).status()).isEqualTo(204);
@@ -142,8 +146,8 @@ class TlsServerTest {
   }
 
   @Test
-  void aCertificateForAnotherNameIsToldWithTheNameThatIsMissing() {
-    ServerAddress address = server("127.0.0.1").withCertificates(certificate);
+  void hostNameMismatchErrorIncludesHost() {
+    ServerAddress address = serverAddress("127.0.0.1").withCertificates(certificate);
     try (Transport transport = new Transport(address)) {
       assertThatThrownBy(() -> transport.send(Request.get("cluster")))
           .hasFieldOrPropertyWithValue("code", "untrusted_server")

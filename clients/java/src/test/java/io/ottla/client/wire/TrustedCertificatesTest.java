@@ -9,20 +9,20 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files that vouch for no server. A right one is tried with a server behind TLS. */
+/** Tests invalid CA certificate files. {@link TlsServerTest} covers a valid one. */
 class TrustedCertificatesTest {
   @TempDir Path directory;
 
   @Test
-  void aFileWithoutCertificatesIsRefused() throws IOException {
+  void rejectsEmptyOrMissingCertificateFile() throws IOException {
     Path empty = Files.writeString(directory.resolve("empty"), "");
-    Path none = directory.resolve("none");
+    Path missing = directory.resolve("none");
 
-    assertThatThrownBy(() -> Tls.trusting(empty))
+    assertThatThrownBy(() -> Tls.trustManagers(empty))
         .isInstanceOf(OttlaException.class)
         .hasMessageContaining("no certificate in " + empty);
-    assertThatThrownBy(() -> Tls.trusting(none))
+    assertThatThrownBy(() -> Tls.trustManagers(missing))
         .isInstanceOf(OttlaException.class)
-        .hasMessageContaining("cannot be read from " + none);
+        .hasMessageContaining("cannot be read from " + missing);
   }
 }

@@ -19,8 +19,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What depends on the options of a program's Java, or on the program's end. */
-class WholeProgramTest {
+/** Tests client behavior that depends on JVM options or on JVM shutdown. */
+class ForkedJvmTest {
   @TempDir private Path directory;
   @AutoClose private FakeServer server;
 
@@ -34,8 +34,8 @@ class WholeProgramTest {
         "{\"name\":\"t\",\"cluster\":\"c\",\"num_partitions\":1,\"partitions\":[{\"partition\":0}]}");
   }
 
-  /** Lists the clusters at each of its URLs. */
-  static final class Lister {
+  /** Lists the clusters at each URL given as an argument. */
+  static final class ListClustersApp {
     public static void main(String[] urls) {
       for (String url : urls) {
         try (OttlaAdmin admin = new OttlaAdmin(url)) {
@@ -47,74 +47,78 @@ class WholeProgramTest {
     }
   }
 
-  /** Sends by two producers, and closes only one of them, in a shutdown hook. */
-  static final class Forgetful {
+  /** Sends records with two producers, and closes only one of them in a shutdown hook. */
+  static final class UnclosedProducerApp {
     public static void main(String[] urls) {
       var config = ProducerConfig.builder(urls[0]).linger(Duration.ofSeconds(20)).build();
-      OttlaProducer forgotten = new OttlaProducer(config);
+      OttlaProducer unclosed = new OttlaProducer(config);
       OttlaProducer closed = new OttlaProducer(config);
       Runtime.getRuntime().addShutdownHook(new Thread(() -> closed.close(Duration.ZERO)));
       var unused = closed.send(ProducerRecord.ofJson("t", "k", "1"));
       for (int i = 0; i < 100; i++) {
-        unused = forgotten.send(ProducerRecord.ofJson("t", "k", "1"));
+        unused = unclosed.send(ProducerRecord.ofJson("t", "k", "1"));
       }
     }
   }
 
-  private List<String> printedBy(Class<?> program, List<String> options, String... arguments)
+  private List<String> runInNewJvm(Class<?> mainClass, List<String> jvmOptions, String... arguments)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
-    command.addAll(options);
-    command.addAll(List.of("-cp", System.getProperty("java.class.path"), program.getName()));
+    command.addAll(jvmOptions);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), mainClass.getName()));
     command.addAll(List.of(arguments));
-    Path printed = directory.resolve("printed");
+    Path outputFile = directory.resolve("printed");
     ProcessBuilder builder = new ProcessBuilder(command);
     builder.environment().remove("JAVA_TOOL_OPTIONS");
-    Process process = builder.redirectErrorStream(true).redirectOutput(printed.toFile()).start();
+    Process process = builder.redirectErrorStream(true).redirectOutput(outputFile.toFile()).start();
     try {
       assertThat(process.waitFor(60, TimeUnit.SECONDS)).isTrue();
     } finally {
       process.destroyForcibly();
     }
-    return Files.readAllLines(printed);
+    return Files.readAllLines(outputFile);
   }
 
   @Test
-  void aProgramThatEndsBeforeItsRecordsAreAnsweredIsWarned() throws Exception {
-    assertThat(printedBy(Forgetful.class, List.of(), server.url().toString()))
+  void warnsWhenJvmExitsWithUnacknowledgedRecords() throws Exception {
+    assertThat(runInNewJvm(UnclosedProducerApp.class, List.of(), server.url().toString()))
         .singleElement()
         .asString()
         .contains("100 records", "close()");
   }
 
   @Test
-  void aDeadProxyIsNamed() throws Exception {
-    List<String> proxy = List.of("-Dhttp.proxyHost=127.0.0.1", "-Dhttp.proxyPort=1");
+  void errorIdentifiesUnreachableProxy() throws Exception {
+    List<String> proxyOptions = List.of("-Dhttp.proxyHost=127.0.0.1", "-Dhttp.proxyPort=1");
 
-    List<String> printed =
-        printedBy(Lister.class, proxy, "http://events.invalid:8080", "http://localhost:2");
+    List<String> output =
+        runInNewJvm(
+            ListClustersApp.class,
+            proxyOptions,
+            "http://events.invalid:8080",
+            "http://localhost:2");
 
-    assertThat(printed).hasSize(2);
-    assertThat(printed.get(0)).contains("events.invalid:8080 through the proxy 127.0.0.1:1");
-    assertThat(printed.get(1)).contains("nothing accepts connections").doesNotContain("proxy");
+    assertThat(output).hasSize(2);
+    assertThat(output.get(0)).contains("events.invalid:8080 through the proxy 127.0.0.1:1");
+    assertThat(output.get(1)).contains("nothing accepts connections").doesNotContain("proxy");
   }
 
   @Test
-  void namesOfContainersAreReached() throws Exception {
+  void connectsToContainerStyleHostNames() throws Exception {
     Path hosts = Files.writeString(directory.resolve("hosts"), "127.0.0.1 my_ottla_1 ottla.1.2x\n");
     int port = server.url().getPort();
 
-    List<String> printed =
-        printedBy(
-            Lister.class,
+    List<String> output =
+        runInNewJvm(
+            ListClustersApp.class,
             List.of("-Djdk.net.hosts.file=" + hosts),
             "http://my_ottla_1:" + port,
             "http://gone_1:" + port + ",http://ottla.1.2x:" + port + "/",
             "https://my_ottla_1:" + port);
 
-    assertThat(printed).hasSize(3).startsWith("clusters: []", "clusters: []");
-    assertThat(printed.get(2)).contains("certificate", "another name");
+    assertThat(output).hasSize(3).startsWith("clusters: []", "clusters: []");
+    assertThat(output.get(2)).contains("certificate", "another name");
   }
 }

@@ -1,0 +1,67 @@
+package io.ottla.client.producer;
+
+import io.ottla.client.OttlaException;
+import io.ottla.client.OttlaException.Appended;
+import io.ottla.client.wire.Utf8;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An encoded record whose send has not completed. Once it is buffered, only its topic's sender
+ * thread modifies it.
+ */
+final class PendingRecord {
+  /** Estimated size of this object and of the event's partition field in the request. */
+  private static final int OVERHEAD_BYTES = 64;
+
+  final long createdNanos = System.nanoTime();
+  final long timestamp;
+  final byte[] encodedFields;
+  final int headerCount;
+  final @Nullable String id;
+
+  /** The hash of the key, or else of the id; null if the record has neither. */
+  final @Nullable Integer hash;
+
+  private final Callback callback;
+
+  /** Null until assigned by the application or the sender. It stays the same across retries. */
+  @Nullable Integer partition;
+
+  boolean maybeAppended;
+  boolean done;
+
+  PendingRecord(ProducerRecord record, Callback callback) {
+    this.timestamp = record.timestamp() == null ? System.currentTimeMillis() : record.timestamp();
+    this.encodedFields = EventJson.encodeFields(record, timestamp);
+    this.headerCount = record.headers().size();
+    this.id = record.id();
+    byte[] partitionKey = record.key() == null ? Utf8.bytes(id) : record.key();
+    this.hash = partitionKey == null ? null : Murmur2.hash(partitionKey);
+    this.partition = record.partition();
+    this.callback = callback;
+  }
+
+  int sizeBytes() {
+    return encodedFields.length + OVERHEAD_BYTES;
+  }
+
+  void complete(String topic, long offset, boolean repeated) {
+    finish(
+        new RecordMetadata(topic, Objects.requireNonNull(partition), offset, timestamp, repeated),
+        null);
+  }
+
+  void fail(OttlaException failure) {
+    finish(null, failure.with(maybeAppended ? Appended.UNKNOWN : Appended.NO));
+  }
+
+  private void finish(@Nullable RecordMetadata metadata, @Nullable OttlaException failure) {
+    if (!done) {
+      done = true;
+      callback.onCompletion(metadata, failure);
+      // Clear any interrupt set by the callback, so that it does not affect the next record.
+      Thread.interrupted();
+    }
+  }
+}
