@@ -3,7 +3,7 @@ package io.ottla.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.cli.Shell.Result;
-import io.ottla.testkit.FakeServer.Received;
+import io.ottla.testkit.FakeServer.RecordedRequest;
 import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
@@ -37,7 +37,7 @@ class ClusterCommandsTest {
 
   @Test
   void createSendsOptionsAndPrintsCluster() {
-    shell.server.answer("POST /cluster", 201, CLUSTER);
+    shell.server.stub("POST /cluster", 201, CLUSTER);
 
     Result result =
         shell.run(
@@ -50,7 +50,7 @@ class ClusterCommandsTest {
             "--log-directory=logs/c1");
 
     assertThat(shell.server.received())
-        .extracting(Received::body)
+        .extracting(RecordedRequest::body)
         .containsExactly(
             "{\"name\":\"c1\",\"num_brokers\":2,\"partitions\":3,"
                 + "\"retention_policies\":0.5,\"log_directory\":\"logs/c1\"}");
@@ -66,13 +66,13 @@ class ClusterCommandsTest {
 
   @Test
   void alterChangesKafkaPort() {
-    shell.server.answer("PATCH /cluster/c1", 200, CLUSTER);
+    shell.server.stub("PATCH /cluster/c1", 200, CLUSTER);
 
     shell.run("cluster", "alter", "c1", "--kafka-port=9192");
     Result result = shell.run("cluster", "alter", "c1", "--kafka-port=off");
 
     assertThat(shell.server.received())
-        .extracting(Received::body)
+        .extracting(RecordedRequest::body)
         .containsExactly("{\"kafka_port\":9192}", "{\"kafka_port\":null}");
     assertThat(result.out()).contains("127.0.0.1:9092");
     assertThat(shell.run("cluster", "alter", "c1", "--kafka-port=-1").exitCode()).isEqualTo(2);
@@ -81,14 +81,14 @@ class ClusterCommandsTest {
   @Test
   void listWithJsonPrintsServerResponse() {
     String response = "{\"clusters\":[" + CLUSTER + "]}";
-    shell.server.answer("GET /cluster", 200, response);
+    shell.server.stub("GET /cluster", 200, response);
 
     assertThat(shell.run("cluster", "list", "--json").out()).isEqualTo(response + "\n");
   }
 
   @Test
   void describeShowsLeaderCountsAndLeaderlessPartitions() {
-    shell.server.answer("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
+    shell.server.stub("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
 
     Result result = shell.run("cluster", "describe", "c1");
 
@@ -108,7 +108,7 @@ class ClusterCommandsTest {
 
   @Test
   void deletePrintsConfirmationOnlyToStderr() {
-    shell.server.answer("DELETE /cluster/c1", 204, "");
+    shell.server.stub("DELETE /cluster/c1", 204, "");
 
     Result result = shell.run("cluster", "delete", "c1");
 
@@ -117,9 +117,8 @@ class ClusterCommandsTest {
 
   @Test
   void stopsAndStartsBroker() {
-    shell.server.answer("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
-    shell.server.answer(
-        "POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
+    shell.server.stub("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
+    shell.server.stub("POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
 
     Result clean = shell.run("broker", "stop", "c1", "2");
     Result crashed = shell.run("broker", "stop", "c1", "2", "--mode", "crash", "--json");
@@ -129,19 +128,19 @@ class ClusterCommandsTest {
     assertThat(crashed.out()).isEqualTo("{\"id\":2,\"state\":\"stopped\"}\n");
     assertThat(started.out()).contains("running");
     assertThat(shell.server.received())
-        .extracting(Received::body)
+        .extracting(RecordedRequest::body)
         .containsExactly("{\"mode\":\"clean\"}", "{\"mode\":\"crash\"}", "");
   }
 
   @Test
   void statusFailsWithReasonsWhenServerIsNotReady() {
-    shell.server.answer("GET /health/live", 200, "{\"status\":\"live\"}");
-    shell.server.answer(
+    shell.server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
+    shell.server.stub(
         "GET /health/ready",
         503,
         "{\"code\":\"not_ready\",\"reasons\":[\"c1: no \\\"leader\\\"\"]}");
-    shell.server.answer("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
-    shell.server.answer("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
+    shell.server.stub("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
+    shell.server.stub("GET /cluster/c1", 200, CLUSTER_WITH_TOPICS);
 
     Result result = shell.run("status");
     Result json = shell.run("status", "--json");
@@ -164,10 +163,10 @@ class ClusterCommandsTest {
 
   @Test
   void statusSucceedsWhenServerIsReady() {
-    shell.server.answer("GET /health/live", 200, "{\"status\":\"live\"}");
-    shell.server.answer(
+    shell.server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
+    shell.server.stub(
         "GET /health/ready", 200, "{\"status\":\"ready\",\"warnings\":[\"INSECURE: a\"]}");
-    shell.server.answer("GET /cluster", 200, "{\"clusters\":[]}");
+    shell.server.stub("GET /cluster", 200, "{\"clusters\":[]}");
 
     Result result = shell.run("status");
 
@@ -179,8 +178,8 @@ class ClusterCommandsTest {
   void restoreUnderNewNameOmitsCommittedOffsetsByDefault() {
     for (String query : List.of("commits=true", "commits=false")) {
       String response = "{\"cluster\":\"c1\",\"topics\":[],\"groups\":0,\"left_out\":[]}";
-      shell.server.answer("POST /restore?" + query, 201, response);
-      shell.server.answer("POST /restore?as=t&" + query, 201, response);
+      shell.server.stub("POST /restore?" + query, 201, response);
+      shell.server.stub("POST /restore?as=t&" + query, 201, response);
     }
 
     shell.run("restore", "-");

@@ -26,7 +26,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void notFoundPrintsOneLineAndExitsWith3() {
-    shell.server.answer(
+    shell.server.stub(
         "GET /topic/nope",
         404,
         "{\"code\":\"topic_not_found\",\"detail\":\"there is no topic nope\"}");
@@ -40,7 +40,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void rejectedRequestExitsWith1() {
-    shell.server.answer(
+    shell.server.stub(
         "POST /topic", 409, "{\"code\":\"topic_exists\",\"detail\":\"there is\\none\"}");
 
     assertThat(shell.run("topic", "create", "liked"))
@@ -107,7 +107,7 @@ class CommandLineBehaviorTest {
   @Test
   void urlOptionOverridesEnvironmentVariable() throws IOException {
     try (Shell other = new Shell()) {
-      other.server.answer("GET /topic", 200, "{\"topics\":[]}");
+      other.server.stub("GET /topic", 200, "{\"topics\":[]}");
 
       Result result = shell.run("topic", "list", "--url", other.server.url().toString());
 
@@ -135,7 +135,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void exitsQuietlyOnBrokenPipe() {
-    shell.server.answer("GET /topic", 200, "{\"topics\":[]}");
+    shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
 
     for (String[] command : new String[][] {{"topic", "list"}, {"--help"}, {"completion"}}) {
       assertThat(runWithFailingStdout("Broken pipe", command)).isEqualTo(new Result(0, "", ""));
@@ -144,7 +144,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void stdoutWriteFailureExitsWith1() {
-    shell.server.answer("GET /topic", 200, "{\"topics\":[]}");
+    shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
     String diskFull = "No space left on device";
 
     for (String[] command : new String[][] {{"topic", "list"}, {"--help"}, {"completion"}}) {
@@ -173,8 +173,8 @@ class CommandLineBehaviorTest {
 
   @Test
   void escapesTerminalControlCharactersInResponses() {
-    shell.server.answer("GET /topic/liked", 200, Shell.TOPIC.replace("lz4", "\\u001b[2J"));
-    shell.server.answer("GET /topic/t", 404, "{\"code\":\"c\",\"detail\":\"\\u001b[2J\"}");
+    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC.replace("lz4", "\\u001b[2J"));
+    shell.server.stub("GET /topic/t", 404, "{\"code\":\"c\",\"detail\":\"\\u001b[2J\"}");
 
     assertThat(shell.runWithInput("12", "", "topic", "describe", "liked").out())
         .contains("\\x1b[2J");
@@ -183,7 +183,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void globalOptionsMayPrecedeCommand() {
-    shell.server.answer("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
+    shell.server.stub("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
     String url = shell.server.url().toString();
 
     Result list = shell.run("--url", url, "--json", "--cluster=c1", "topic", "list");
@@ -196,7 +196,7 @@ class CommandLineBehaviorTest {
 
   @Test
   void translatesFieldNamesInErrorsToOptionNames() {
-    shell.server.answer(
+    shell.server.stub(
         "POST /cluster",
         400,
         "{\"code\":\"invalid_request\",\"detail\":\"\\\"num_brokers\\\" must be from 1 to 9.\"}");

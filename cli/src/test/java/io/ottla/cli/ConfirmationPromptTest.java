@@ -21,10 +21,10 @@ class ConfirmationPromptTest {
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    shell.server.answer("DELETE /topic/t", 204, "");
-    shell.server.answer("DELETE /topic/t/events", 200, "{\"topic\":\"t\",\"partitions\":[]}");
-    shell.server.answer("DELETE /cluster/c", 204, "");
-    shell.server.answer("DELETE /group/g", 204, "");
+    shell.server.stub("DELETE /topic/t", 204, "");
+    shell.server.stub("DELETE /topic/t/events", 200, "{\"topic\":\"t\",\"partitions\":[]}");
+    shell.server.stub("DELETE /cluster/c", 204, "");
+    shell.server.stub("DELETE /group/g", 204, "");
   }
 
   @Test
@@ -67,9 +67,9 @@ class ConfirmationPromptTest {
             + broker.replace("%d", "3").replace("%s", "THIRD")
             + "],\"topics\":[{\"name\":\"t\",\"partitions\":[{\"partition\":0,\"leader\":1,"
             + "\"replicas\":[1,2,3],\"start_offset\":0,\"end_offset\":0}]}]}";
-    shell.server.answer("GET /cluster/c", 200, cluster.replace("THIRD", "running"));
-    shell.server.answer("GET /cluster/c", 200, cluster.replace("THIRD", "stopped"));
-    shell.server.answer("POST /cluster/c/brokers/1/stop", 200, "{\"id\":1,\"state\":\"stopped\"}");
+    shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "running"));
+    shell.server.stub("GET /cluster/c", 200, cluster.replace("THIRD", "stopped"));
+    shell.server.stub("POST /cluster/c/brokers/1/stop", 200, "{\"id\":1,\"state\":\"stopped\"}");
 
     Result keepsQuorum = shell.runWithInput("012", "", "broker", "stop", "c", "1");
     Result losesQuorum = shell.runWithInput("012", "n\n", "broker", "stop", "c", "1");

@@ -31,7 +31,7 @@ class ConsumeCommandTest {
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    shell.server.answer("GET /topic/liked", 200, TOPIC_WITH_LEADERS);
+    shell.server.stub("GET /topic/liked", 200, TOPIC_WITH_LEADERS);
   }
 
   private static String eventJson(int partition, long offset, long timestamp, String value) {
@@ -47,7 +47,7 @@ class ConsumeCommandTest {
   }
 
   private void stubFetch(String request, long nextOffset, String... events) {
-    shell.server.answer(
+    shell.server.stub(
         request,
         200,
         "{\"topic\":\"liked\",\"events\":["
@@ -166,7 +166,7 @@ class ConsumeCommandTest {
   @Test
   void absoluteOffsetRequiresPartitionUnlessTopicHasOnlyOne() {
     String singlePartitionTopic = Shell.TOPIC.replaceFirst(",\\{\"partition\":1.*", "]}");
-    shell.server.answer("GET /topic/one", 200, singlePartitionTopic);
+    shell.server.stub("GET /topic/one", 200, singlePartitionTopic);
     stubFetch(
         QUERY.replace("liked", "one") + "&partition=0&offset=1", 2, eventJson(0, 1, 1, "\"last\""));
 
@@ -276,7 +276,7 @@ class ConsumeCommandTest {
   @Test
   void retriesFetchWhenPartitionHasNoLeader() {
     String request = QUERY + "&partition=1&offset=5";
-    shell.server.answer(request, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
+    shell.server.stub(request, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
     stubFetch(request, 7, eventJson(1, 5, 20, "1"));
 
     assertThat(shell.run("consume", "liked", "-p1").out()).isEqualTo("1\n");
@@ -285,9 +285,9 @@ class ConsumeCommandTest {
   @Test
   void retriesEndOffsetLookupUntilLeaderResponds() {
     String query = QUERY.replace("liked", "moved");
-    shell.server.answer("GET /topic/moved", 200, LEADERLESS_TOPIC);
-    shell.server.answer("GET /topic/moved?cluster=c1", 200, LEADERLESS_TOPIC);
-    shell.server.answer(
+    shell.server.stub("GET /topic/moved", 200, LEADERLESS_TOPIC);
+    shell.server.stub("GET /topic/moved?cluster=c1", 200, LEADERLESS_TOPIC);
+    shell.server.stub(
         "GET /topic/moved?cluster=c1", 200, TOPIC_WITH_LEADERS.replace("liked", "moved"));
     stubFetch(query + "&partition=1&offset=5", 6, eventJson(1, 5, 1, "5"));
     stubFetch(query + "&partition=1&offset=6", 7, eventJson(1, 6, 2, "6"));
@@ -299,7 +299,7 @@ class ConsumeCommandTest {
   void retriesTimestampLookupUntilLeaderResponds() {
     String lookupQuery =
         "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0&partition=1&from=25";
-    shell.server.answer(lookupQuery, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
+    shell.server.stub(lookupQuery, 200, "{\"events\":[],\"next_offset\":5,\"leader\":false}");
     stubFetch(lookupQuery, 7, eventJson(1, 6, 30, "6"));
     stubFetch(
         QUERY + "&partition=1&offset=5", 7, eventJson(1, 5, 20, "5"), eventJson(1, 6, 30, "6"));
@@ -311,10 +311,9 @@ class ConsumeCommandTest {
   void fallsBackToLogStartOffsetAfterRetention() {
     String timestampQuery =
         QUERY.replace("wait_ms=1000", "wait_ms=0") + "&partition=0&from=1767225600000";
-    shell.server.answer(
-        timestampQuery, 410, "{\"code\":\"offset_out_of_range\",\"start_offset\":1}");
+    shell.server.stub(timestampQuery, 410, "{\"code\":\"offset_out_of_range\",\"start_offset\":1}");
     String startOffsetQuery = QUERY + "&partition=0&offset=1";
-    shell.server.answer(startOffsetQuery, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
+    shell.server.stub(startOffsetQuery, 503, "{\"code\":\"no_leader\",\"retriable\":true}");
     stubFetch(startOffsetQuery, 2, eventJson(0, 1, 1, "\"left\""));
 
     assertThat(shell.run("consume", "liked", "-p0", "-o", "@2026-01-01T00:00:00Z"))
@@ -348,7 +347,7 @@ class ConsumeCommandTest {
   }
 
   private void stubPoll(String request, String cursor, String... events) {
-    shell.server.answer(
+    shell.server.stub(
         request,
         200,
         "{\"consumer_id\":9,\"events\":["
@@ -363,8 +362,8 @@ class ConsumeCommandTest {
     stubGroupPosition(7);
     stubPoll(POLL_QUERY + "&group=g&from=latest&auto_commit=false", "c1", eventJson(0, 0, 1, "1"));
     stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
-    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("DELETE /consumer/9", 204, "");
+    shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.stub("DELETE /consumer/9", 204, "");
 
     Result result = shell.run("consume", "liked", "-g", "g", "-o", "end");
 
@@ -391,8 +390,8 @@ class ConsumeCommandTest {
         "c1",
         eventJson(0, 0, 1, "1"),
         eventJson(1, 5, 1, "2"));
-    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("DELETE /consumer/9", 204, "");
+    shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.stub("DELETE /consumer/9", 204, "");
 
     Result result = shell.run("consume", "liked", "-g", "g", "-c", "1");
 
@@ -410,10 +409,10 @@ class ConsumeCommandTest {
     stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c1&auto_commit=false", "c2");
     stubGroupPosition(7);
     String error = "{\"code\":\"not_assigned\",\"detail\":\"not yours\"}";
-    shell.server.answer("POST /offset", 409, error);
-    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("POST /offset", 409, error);
-    shell.server.answer("DELETE /consumer/9", 204, "");
+    shell.server.stub("POST /offset", 409, error);
+    shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.stub("POST /offset", 409, error);
+    shell.server.stub("DELETE /consumer/9", 204, "");
 
     Result result = shell.run("consume", "liked", "-g", "g");
 
@@ -435,8 +434,8 @@ class ConsumeCommandTest {
         eventJson(0, 3, 1, "\"late\""));
     stubGroupPosition(6);
     stubGroupPosition(7);
-    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("DELETE /consumer/9", 204, "");
+    shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.stub("DELETE /consumer/9", 204, "");
 
     assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Result(0, "6\n", ""));
   }
@@ -450,8 +449,8 @@ class ConsumeCommandTest {
     stubPoll(POLL_QUERY + "&consumer_id=9&cursor=c2&auto_commit=false", "c3");
     stubGroupPosition(6);
     stubGroupPosition(7);
-    shell.server.answer("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
-    shell.server.answer("DELETE /consumer/9", 204, "");
+    shell.server.stub("POST /offset", 200, "{\"group\":\"g\",\"committed\":[]}");
+    shell.server.stub("DELETE /consumer/9", 204, "");
 
     assertThat(shell.run("consume", "liked", "-g", "g")).isEqualTo(new Result(0, "6\n", ""));
   }
@@ -463,7 +462,7 @@ class ConsumeCommandTest {
             + "\"partitions\":[{\"topic\":\"liked\",\"partition\":0,\"owner\":9,\"position\":3},"
             + "{\"topic\":\"liked\",\"partition\":1,\"owner\":9,\"position\":%d}],"
             + "\"lag\":0,\"offsets_topic\":\"o\",\"offsets_partition\":0}";
-    shell.server.answer(
+    shell.server.stub(
         "GET /group/g?cluster=c1", 200, group.replace("%d", Integer.toString(position)));
   }
 }

@@ -32,9 +32,9 @@ class GroupCommandsTest {
   @BeforeEach
   void start() throws IOException {
     shell = new Shell();
-    shell.server.answer("GET /topic/liked", 200, Shell.TOPIC);
-    shell.server.answer("GET /offset?group=g1&topic=liked", 200, OFFSETS);
-    shell.server.answer("POST /offset", 200, COMMITTED);
+    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("GET /offset?group=g1&topic=liked", 200, OFFSETS);
+    shell.server.stub("POST /offset", 200, COMMITTED);
   }
 
   @Test
@@ -42,7 +42,7 @@ class GroupCommandsTest {
     String response =
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"empty\","
             + "\"generation\":4,\"members\":0}]}";
-    shell.server.answer("GET /group", 200, response);
+    shell.server.stub("GET /group", 200, response);
 
     assertThat(shell.run("group", "list").out())
         .isEqualTo(
@@ -55,8 +55,8 @@ class GroupCommandsTest {
 
   @Test
   void describesAndDeletesGroup() {
-    shell.server.answer("GET /group/g1", 200, GROUP);
-    shell.server.answer("DELETE /group/g1", 204, "");
+    shell.server.stub("GET /group/g1", 200, GROUP);
+    shell.server.stub("DELETE /group/g1", 204, "");
 
     Result described = shell.run("group", "describe", "g1");
     Result deleted = shell.run("group", "delete", "g1");
@@ -78,7 +78,7 @@ class GroupCommandsTest {
 
   @Test
   void showsOffsetsOfGroupOrConsumer() {
-    shell.server.answer("GET /offset?consumer_id=7", 200, OFFSETS);
+    shell.server.stub("GET /offset?consumer_id=7", 200, OFFSETS);
 
     Result groupResult = shell.run("offset", "show", "-g", "g1", "-t", "liked");
     Result consumerResult = shell.run("offset", "show", "--consumer", "7", "--json");
@@ -144,12 +144,12 @@ class GroupCommandsTest {
   void resetToTimestampFindsFirstEventAtOrAfterIt() {
     String query = "GET /events?cluster=c1&topic=liked&max_events=1&max_bytes=1&wait_ms=0";
     String from = "&from=1767225600000";
-    shell.server.answer(
+    shell.server.stub(
         query + "&partition=0" + from,
         200,
         "{\"events\":[{\"topic\":\"liked\",\"partition\":0,\"offset\":1,\"timestamp\":5}],"
             + "\"next_offset\":2}");
-    shell.server.answer(query + "&partition=1" + from, 200, "{\"events\":[],\"next_offset\":7}");
+    shell.server.stub(query + "&partition=1" + from, 200, "{\"events\":[],\"next_offset\":7}");
 
     Result result = shell.run("offset", "reset", "-g", "g1", "-t", "liked", "--to", "2026-01-01");
 

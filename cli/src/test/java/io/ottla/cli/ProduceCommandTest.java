@@ -26,10 +26,10 @@ class ProduceCommandTest {
   void start() throws IOException {
     shell = new Shell();
     String onePartition = Shell.TOPIC.replaceFirst(",\\{\"partition\":1.*", "]}");
-    shell.server.answer("GET /topic/liked", 200, onePartition);
-    shell.server.answer("GET /topic/liked?cluster=c1", 200, onePartition);
-    shell.server.answer("POST /producer", 201, "{\"producer_id\":5,\"name\":\"ottla produce\"}");
-    shell.server.answer("POST /events", 201, this::handleProduce);
+    shell.server.stub("GET /topic/liked", 200, onePartition);
+    shell.server.stub("GET /topic/liked?cluster=c1", 200, onePartition);
+    shell.server.stub("POST /producer", 201, "{\"producer_id\":5,\"name\":\"ottla produce\"}");
+    shell.server.stub("POST /events", 201, this::handleProduce);
   }
 
   /**
@@ -238,7 +238,7 @@ class ProduceCommandTest {
 
   @Test
   void exitsWith1WhenAllEventsAreRejected() {
-    shell.server.answer(
+    shell.server.stub(
         "POST /events",
         403,
         _ -> "{\"code\":\"forbidden\",\"detail\":\"not you\",\"appended\":false}");
@@ -252,7 +252,7 @@ class ProduceCommandTest {
 
   @Test
   void exitsWith5WhenOutcomeIsUnknown() {
-    shell.server.answer(
+    shell.server.stub(
         "POST /events",
         409,
         _ ->

@@ -23,7 +23,7 @@ class TopicCommandsTest {
 
   @Test
   void createSendsEveryOption() {
-    shell.server.answer("POST /topic", 201, Shell.TOPIC);
+    shell.server.stub("POST /topic", 201, Shell.TOPIC);
 
     Result result =
         shell.run(
@@ -52,7 +52,7 @@ class TopicCommandsTest {
 
   @Test
   void listHidesInternalTopicsByDefault() {
-    shell.server.answer(
+    shell.server.stub(
         "GET /topic?cluster=c1", 200, "{\"topics\":[" + INTERNAL_TOPIC + "," + Shell.TOPIC + "]}");
 
     Result table = shell.run("topic", "list", "--cluster", "c1");
@@ -71,7 +71,7 @@ class TopicCommandsTest {
 
   @Test
   void describeShowsPartitionsWithAndWithoutLeader() {
-    shell.server.answer("GET /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("GET /topic/liked", 200, Shell.TOPIC);
 
     Result result = shell.run("topic", "describe", "liked");
 
@@ -86,7 +86,7 @@ class TopicCommandsTest {
 
   @Test
   void alterSendsOnlySpecifiedSettings() {
-    shell.server.answer("PATCH /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("PATCH /topic/liked", 200, Shell.TOPIC);
 
     shell.run("topic", "alter", "liked", "--partitions", "6", "--compression", "none");
 
@@ -96,7 +96,7 @@ class TopicCommandsTest {
 
   @Test
   void alterChangesCleanupPolicyAndSegmentSize() {
-    shell.server.answer("PATCH /topic/liked", 200, Shell.TOPIC);
+    shell.server.stub("PATCH /topic/liked", 200, Shell.TOPIC);
 
     shell.run("topic", "alter", "liked", "--cleanup-policy", "delete", "--segment-bytes", "4096");
 
@@ -114,7 +114,7 @@ class TopicCommandsTest {
 
   @Test
   void deleteWithJsonPrintsEmptyObject() {
-    shell.server.answer("DELETE /topic/liked", 204, "");
+    shell.server.stub("DELETE /topic/liked", 204, "");
 
     Result result = shell.run("topic", "delete", "liked", "--json");
 
@@ -126,9 +126,8 @@ class TopicCommandsTest {
     String response =
         "{\"topic\":\"liked\",\"partitions\":[{\"partition\":1,\"start_offset\":17,"
             + "\"end_offset\":42}]}";
-    shell.server.answer(
-        "DELETE /topic/liked/events?cluster=c1&partition=1&before=17", 200, response);
-    shell.server.answer("DELETE /topic/liked/events", 200, response);
+    shell.server.stub("DELETE /topic/liked/events?cluster=c1&partition=1&before=17", 200, response);
+    shell.server.stub("DELETE /topic/liked/events", 200, response);
 
     Result partial =
         shell.run(
@@ -154,7 +153,7 @@ class TopicCommandsTest {
 
   @Test
   void headerIsBoldOnlyOnTerminalWithoutNoColor() {
-    shell.server.answer("GET /topic", 200, "{\"topics\":[]}");
+    shell.server.stub("GET /topic", 200, "{\"topics\":[]}");
 
     assertThat(shell.runWithInput("1", "", "topic", "list").out()).startsWith("\u001B[1mTOPIC");
     assertThat(shell.runWithInput("2", "", "topic", "list").out()).startsWith("TOPIC");

@@ -36,7 +36,7 @@ class RetrierTest {
     try (FakeServer runningServer = FakeServer.start();
         OttlaAdmin unreachable = new OttlaAdmin(url);
         OttlaAdmin reachable = new OttlaAdmin(runningServer.url().toString())) {
-      runningServer.answer("GET /health/live", 200, "{}");
+      runningServer.stub("GET /health/live", 200, "{}");
       AtomicInteger attempts = new AtomicInteger();
 
       boolean live =

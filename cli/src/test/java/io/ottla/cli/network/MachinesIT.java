@@ -92,7 +92,7 @@ class MachinesIT {
   @Test
   void tutorialWorksOnNonControllerNode() throws Exception {
     RemoteMachine.assumeSupported();
-    assumeThat(MachineNetwork.isPossible()).as("ip, nft or tc is missing").isTrue();
+    assumeThat(MachineNetwork.isSupported()).as("ip, nft or tc is missing").isTrue();
     for (String name : LINKS) {
       Files.createSymbolicLink(
           directory.resolve(name), SecuredServer.ROOT.resolve(name).normalize());
@@ -163,7 +163,7 @@ class MachinesIT {
   @Test
   void setsUpSecureThreeNodeDeploymentAndReplacesLostNode() throws Exception {
     RemoteMachine.assumeSupported();
-    assumeThat(MachineNetwork.isPossible()).as("ip, nft or tc is missing").isTrue();
+    assumeThat(MachineNetwork.isSupported()).as("ip, nft or tc is missing").isTrue();
     for (String name : LINKS) {
       Files.createSymbolicLink(
           directory.resolve(name), SecuredServer.ROOT.resolve(name).normalize());

@@ -35,7 +35,7 @@ class StallReporterTest {
   void reportsNotReadyReasonOnceWhileEventsArePending() throws IOException {
     try (FakeServer server = FakeServer.start();
         OttlaAdmin admin = new OttlaAdmin(server.url().toString())) {
-      server.answer(
+      server.stub(
           "GET /health/ready",
           503,
           "{\"code\":\"not_ready\",\"reasons\":[\"group 1 has no leader\"]}");
@@ -54,7 +54,7 @@ class StallReporterTest {
   void reportsFullDiskEvenWhenServerIsReady() throws IOException {
     try (FakeServer server = FakeServer.start();
         OttlaAdmin admin = new OttlaAdmin(server.url().toString())) {
-      server.answer(
+      server.stub(
           "GET /health/ready",
           200,
           "{\"status\":\"ready\",\"warnings\":[\"INSECURE: x\",\"publishing is refused: full\"]}");

@@ -27,8 +27,8 @@ class ForkedJvmTest {
   @BeforeEach
   void start() throws IOException {
     server = FakeServer.start();
-    server.answer("GET /cluster", 200, "{\"clusters\":[]}");
-    server.answer(
+    server.stub("GET /cluster", 200, "{\"clusters\":[]}");
+    server.stub(
         "GET /topic/t",
         200,
         "{\"name\":\"t\",\"cluster\":\"c\",\"num_partitions\":1,\"partitions\":[{\"partition\":0}]}");

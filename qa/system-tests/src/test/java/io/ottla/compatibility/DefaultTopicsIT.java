@@ -55,7 +55,7 @@ class DefaultTopicsIT {
 
   @BeforeEach
   void twoMachines() throws IOException, InterruptedException {
-    assumeThat(MachineNetwork.isPossible()).as("root, with ip, nft and tc").isTrue();
+    assumeThat(MachineNetwork.isSupported()).as("root, with ip, nft and tc").isTrue();
     network = MachineNetwork.create(2);
     Files.writeString(
         directory.resolve("hosts"),

@@ -83,7 +83,7 @@ class KcatIT {
     for (JsonNode replica : partition.required("replica_details")) {
       if (replica.required("broker").asInt() == leader) {
         Path of =
-            KafkaCluster.dataOf(directory, leader)
+            KafkaCluster.dataDirectory(directory, leader)
                 .resolve(replica.required("directory").asString());
         return of.resolve("00000000000000000000.log");
       }

@@ -2,7 +2,7 @@ package io.ottla.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.ProducerTrial;
+import io.ottla.testkit.ProducerFaultScenario;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,20 +12,22 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * librdkafka's idempotent producer while brokers, the server and connections fail. {@link
- * ProducerTrial} names the properties that make this longer.
+ * ProducerFaultScenario} names the properties that make this longer.
  */
 class LibrdkafkaExactlyOnceIT {
   @TempDir private Path directory;
 
   @Test
   void faultsLoseAndDoubleNothing() throws IOException, InterruptedException {
-    try (ProducerTrial trial = ProducerTrial.start(directory)) {
+    try (ProducerFaultScenario trial = ProducerFaultScenario.start(directory)) {
       String servers = trial.cluster().bootstrapServers();
-      Process process = Judge.python("librdkafka").start("number", servers, ProducerTrial.TOPIC);
+      Process process =
+          Judge.python("librdkafka").start("number", servers, ProducerFaultScenario.TOPIC);
 
-      ProducerTrial.Outcome outcome = trial.run(new Program(process));
+      ProducerFaultScenario.Outcome outcome = trial.run(new Program(process));
 
-      String stored = Judge.kcat().run("-b", servers, "-C", "-t", ProducerTrial.TOPIC, "-e", "-q");
+      String stored =
+          Judge.kcat().run("-b", servers, "-C", "-t", ProducerFaultScenario.TOPIC, "-e", "-q");
       long next = 0;
       for (Iterator<String> lines = stored.lines().iterator(); lines.hasNext(); next++) {
         assertThat(Long.parseLong(lines.next())).as("%s", outcome).isEqualTo(next);
@@ -36,7 +38,7 @@ class LibrdkafkaExactlyOnceIT {
   }
 
   /** The producer, a program that says how many records are acknowledged. Thread-safe. */
-  private static final class Program implements ProducerTrial.Sender {
+  private static final class Program implements ProducerFaultScenario.Sender {
     private final Process process;
     private final Thread thread = new Thread(this::listen, "progress-of-librdkafka");
     private volatile long acked;

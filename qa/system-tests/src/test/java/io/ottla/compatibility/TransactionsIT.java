@@ -154,7 +154,7 @@ class TransactionsIT {
   }
 
   private void killServer() throws Exception {
-    cluster.killAndStartAgain();
+    cluster.killAndRestart();
     await()
         .atMost(LIMIT)
         .ignoreExceptions()

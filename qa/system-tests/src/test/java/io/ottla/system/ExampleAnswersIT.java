@@ -13,9 +13,9 @@ import io.ottla.testkit.Golden;
 import io.ottla.testkit.ServerProcess;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
-import io.ottla.testkit.openapi.ApiRequest.Place;
+import io.ottla.testkit.openapi.ApiRequest.Location;
 import io.ottla.testkit.openapi.Operation;
-import io.ottla.testkit.openapi.RequestMaker;
+import io.ottla.testkit.openapi.RequestGenerator;
 import java.io.IOException;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -107,10 +107,10 @@ class ExampleAnswersIT {
   void everyExampleIsAnsweredAsBefore() throws Exception {
     start();
     ApiDescription api = ApiDescription.parse(send(request("/openapi.yaml")).body());
-    RequestMaker maker = new RequestMaker(api, Set.of());
+    RequestGenerator maker = new RequestGenerator(api, Set.of());
 
     ApiRequest cluster = maker.examples(api.operation("createCluster")).getFirst();
-    ask(List.of(cluster.with(Place.BODY, "num_brokers", "1")));
+    ask(List.of(cluster.with(Location.BODY, "num_brokers", "1")));
     for (Operation operation :
         api.operations().stream().sorted(comparingInt(each -> LAST.indexOf(each.id()))).toList()) {
       if (!OF_THREE.contains(operation.id())) {
@@ -138,7 +138,7 @@ class ExampleAnswersIT {
   /** The port of an example may be taken on this machine. */
   private static ApiRequest withoutPort(ApiRequest example) {
     return example.operation().id().equals("updateCluster")
-        ? example.with(Place.BODY, "kafka_port", "null")
+        ? example.with(Location.BODY, "kafka_port", "null")
         : example;
   }
 

@@ -71,7 +71,7 @@ class FullSharesIT {
       api.post("/topic", Api.object().put("name", "theirs").put("partitions", 1)).expect(201);
       api.post("/topic", Api.object().put("name", "ours").put("partitions", 1)).expect(201);
       publishWithLargeHeaders(api, 120);
-      long beforeBytes = ServerMemory.of(server.pid()).heapBytes();
+      long beforeBytes = ServerMemory.measure(server.pid()).heapBytes();
 
       String events = String.join(",", Collections.nCopies(100_000, "{}"));
       String batch = "{\"topic\":\"theirs\",\"events\":[" + events + "]}";
@@ -94,7 +94,8 @@ class FullSharesIT {
       letGo();
       Awaitility.await()
           .atMost(PATIENCE)
-          .until(() -> ServerMemory.of(server.pid()).heapBytes() < beforeBytes + 48L * MEBIBYTE);
+          .until(
+              () -> ServerMemory.measure(server.pid()).heapBytes() < beforeBytes + 48L * MEBIBYTE);
     }
   }
 

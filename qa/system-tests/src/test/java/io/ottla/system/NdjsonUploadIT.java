@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.Api;
-import io.ottla.testkit.CuttingProxy;
+import io.ottla.testkit.DisconnectingProxy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
@@ -115,12 +115,12 @@ class NdjsonUploadIT {
     String path = uploadPath() + "&sequence=0&producer_id=" + producer;
     AtomicLong cutBytes = new AtomicLong(1_000);
     List<String> answers = new ArrayList<>();
-    try (CuttingProxy proxy = CuttingProxy.open(SERVER.url(), cuts(cutBytes))) {
+    try (DisconnectingProxy proxy = DisconnectingProxy.open(SERVER.url(), cuts(cutBytes))) {
       for (long size = 1_000; size < Files.size(FILE); size = size * 7 / 4) {
         cutBytes.set(size);
         answers.add(curlAt(proxy.url().toString(), path, "-H", LINES, "-T", FILE.toString()));
       }
-      assertThat(proxy.requestCuts()).isGreaterThan(5);
+      assertThat(proxy.requestDisconnects()).isGreaterThan(5);
     }
 
     JsonNode whole = curl(path, "-H", LINES, "-T", FILE.toString());
@@ -154,20 +154,20 @@ class NdjsonUploadIT {
     return "/events?lines=value&key=/net&topic=" + topic;
   }
 
-  private static CuttingProxy.Cuts cuts(AtomicLong requestBytes) {
-    return new CuttingProxy.Cuts() {
+  private static DisconnectingProxy.DisconnectPolicy cuts(AtomicLong requestBytes) {
+    return new DisconnectingProxy.DisconnectPolicy() {
       @Override
       public long requestBytes() {
         return requestBytes.get();
       }
 
       @Override
-      public long answerBytes() {
+      public long responseBytes() {
         return NEVER;
       }
 
       @Override
-      public boolean abrupt() {
+      public boolean shouldReset() {
         return requestBytes.get() % 2 == 0;
       }
     };

@@ -93,7 +93,7 @@ class ServerProcessIT {
     String twice = "kill -HUP $0; kill -HUP $0";
     new ProcessBuilder("sh", "-c", twice, Long.toString(server.pid())).start().waitFor();
 
-    Optional<Integer> exitCode = server.awaitEnd(Duration.ofSeconds(10));
+    Optional<Integer> exitCode = server.awaitExit(Duration.ofSeconds(10));
     server.kill();
     server = fixture.start();
     assertThat(exitCode).contains(0);

@@ -53,7 +53,7 @@ class StartLogIT {
 
   /** Checks the length of the log of a server that has just started. */
   static void assertStaysShort(ServerProcess server) throws IOException, InterruptedException {
-    assertThat(server.awaitEnd(SETTLING)).isEmpty();
+    assertThat(server.awaitExit(SETTLING)).isEmpty();
     assertThat(Files.readAllLines(server.log())).hasSizeLessThanOrEqualTo(MOST_LINES);
   }
 

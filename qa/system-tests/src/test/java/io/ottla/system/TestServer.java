@@ -61,7 +61,7 @@ public record TestServer(Path directory) {
         .atMost(START_TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> api.get("/health/ready").status() == 200);
-    return server.startTime().plusNanos(System.nanoTime() - startedNanos);
+    return server.startupTime().plusNanos(System.nanoTime() - startedNanos);
   }
 
   /** Runs a server that is expected to refuse to start. */

@@ -16,37 +16,38 @@ import tools.jackson.databind.node.MissingNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A client of one server that sends and receives JSON, and repeats nothing. Thread-safe.
+ * A minimal JSON-over-HTTP client for one server, without retries. Thread-safe.
  *
- * <p>A path may carry a query. Every status is an answer; only a failed exchange is an exception.
+ * <p>Paths may include a query string. A {@link Reply} is returned for any status; only a failed
+ * exchange throws.
  */
 public final class Api implements AutoCloseable {
   private static final JsonMapper MAPPER = new JsonMapper();
 
-  /** A time-out longer than anything that a server does: the server has time limits of its own. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  /** Longer than the server's own timeouts, so that those expire first. */
+  private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(60);
 
   private final URI url;
-  private final URI bareUrl;
+  private final URI baseUrl;
   private final Optional<String> authorization;
   private final Duration timeout;
   private final HttpClient client;
 
-  /** Creates a client whose requests fail only if the server does not answer at all. */
+  /** Creates a client with a request timeout of 60 s. */
   public Api(URI url) {
-    this(url, PATIENCE);
+    this(url, DEFAULT_TIMEOUT);
   }
 
   /**
-   * Creates a client with a time-out.
+   * Creates a client with the given timeout.
    *
-   * @param url the server's address. It may contain a name and a token for the server: {@code
+   * @param url the server URL, optionally with credentials: {@code
    *     http://name:token@127.0.0.1:8080}
-   * @param timeout the longest time that a request may take
+   * @param timeout the request timeout
    */
   public Api(URI url, Duration timeout) {
     this.url = url;
-    this.bareUrl = UserInfo.without(url);
+    this.baseUrl = UserInfo.strip(url);
     this.authorization = UserInfo.authorization(url);
     this.timeout = timeout;
     this.client =
@@ -56,11 +57,12 @@ public final class Api implements AutoCloseable {
             .build();
   }
 
-  /** An answer of the server; the body is {@link MissingNode} if there was none. */
+  /** An HTTP response. An empty body is represented by {@link MissingNode}. */
   public record Reply(int status, JsonNode body) {
     /**
-     * Returns the body if the status is the expected one. Otherwise throws an exception with the
-     * status and the body.
+     * Checks the status and returns the body.
+     *
+     * @throws IOException with the actual status and body, if the status differs
      */
     public JsonNode expect(int expected) throws IOException {
       if (status != expected) {
@@ -70,7 +72,7 @@ public final class Api implements AutoCloseable {
     }
   }
 
-  /** Returns the server's address as it was given, credentials included. */
+  /** Returns the server URL, including any credentials. */
   public URI url() {
     return url;
   }
@@ -83,16 +85,20 @@ public final class Api implements AutoCloseable {
     return MAPPER.readTree(json);
   }
 
-  /** Returns a name as it stands in a path or a query. */
-  public static String encoded(String name) {
+  /** Percent-encodes a name for use in a path or query. */
+  public static String urlEncode(String name) {
     return URLEncoder.encode(name, StandardCharsets.UTF_8).replace("+", "%20");
   }
 
-  /** Returns the body of an answer with status 200, as text. */
+  /**
+   * Sends a GET request and returns the response body as text.
+   *
+   * @throws IOException if the status is not 200
+   */
   public String text(String path) throws IOException, InterruptedException {
     var response = client.send(request(path).build(), BodyHandlers.ofString());
     if (response.statusCode() != 200) {
-      throw new IOException(path + " was answered with " + response.statusCode());
+      throw new IOException(path + " returned status " + response.statusCode());
     }
     return response.body();
   }
@@ -113,7 +119,7 @@ public final class Api implements AutoCloseable {
         request(path).method("PATCH", BodyPublishers.ofByteArray(MAPPER.writeValueAsBytes(body))));
   }
 
-  /** Posts bytes as they are. */
+  /** Sends a POST request with a raw body. */
   public Reply post(String path, String contentType, byte[] body)
       throws IOException, InterruptedException {
     return exchange(
@@ -125,7 +131,7 @@ public final class Api implements AutoCloseable {
   }
 
   private HttpRequest.Builder request(String path) {
-    HttpRequest.Builder request = HttpRequest.newBuilder(bareUrl.resolve(path)).timeout(timeout);
+    HttpRequest.Builder request = HttpRequest.newBuilder(baseUrl.resolve(path)).timeout(timeout);
     authorization.ifPresent(value -> request.header("Authorization", value));
     return request;
   }

@@ -20,11 +20,10 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A browser without a window and one page in it, driven over the DevTools protocol. One owner at a
- * time.
+ * A headless browser with a single page, controlled through the DevTools protocol. Not thread-safe.
  */
 public final class Chromium implements AutoCloseable {
-  private static final List<String> NAMES =
+  private static final List<String> EXECUTABLE_NAMES =
       List.of("chromium", "chromium-browser", "google-chrome", "google-chrome-stable");
   private static final List<String> OPTIONS =
       List.of(
@@ -37,26 +36,26 @@ public final class Chromium implements AutoCloseable {
           "--disable-component-update",
           "--disable-sync",
           "--remote-debugging-port=0");
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final Process process;
   private final HttpClient client;
   private final WebSocket socket;
-  private final BlockingQueue<JsonNode> answers;
-  private int lastId;
+  private final BlockingQueue<JsonNode> responses;
+  private int lastRequestId;
 
   private Chromium(
-      Process process, HttpClient client, WebSocket socket, BlockingQueue<JsonNode> answers) {
+      Process process, HttpClient client, WebSocket socket, BlockingQueue<JsonNode> responses) {
     this.process = process;
     this.client = client;
     this.socket = socket;
-    this.answers = answers;
+    this.responses = responses;
   }
 
-  /** The first browser on the PATH. */
+  /** Returns the first Chromium or Chrome executable on the PATH, if any. */
   public static Optional<Path> find() {
     for (String directory : System.getenv("PATH").split(File.pathSeparator, -1)) {
-      for (String name : NAMES) {
+      for (String name : EXECUTABLE_NAMES) {
         Path candidate = Path.of(directory, name);
         if (Files.isExecutable(candidate)) {
           return Optional.of(candidate);
@@ -67,10 +66,10 @@ public final class Chromium implements AutoCloseable {
   }
 
   /**
-   * Starts a browser with one page.
+   * Starts a browser and waits for the page to load.
    *
-   * @param profile a directory that the browser may fill; it need not exist
-   * @param options more options for the browser's command line
+   * @param profile the user data directory; need not exist
+   * @param options additional command-line options
    */
   public static Chromium start(Path browser, Path profile, URI page, String... options)
       throws IOException, InterruptedException {
@@ -79,7 +78,7 @@ public final class Chromium implements AutoCloseable {
     command.addAll(List.of(options));
     command.add("--user-data-dir=" + profile);
     command.add(page.toString());
-    // The certificates that a user has imported lie in the home directory.
+    // The browser looks for user-imported certificates under $HOME.
     ProcessBuilder builder =
         new ProcessBuilder(command)
             .redirectErrorStream(true)
@@ -95,8 +94,8 @@ public final class Chromium implements AutoCloseable {
               .newWebSocketBuilder()
               .buildAsync(pageSocket(process, debugger, page), listener)
               .join();
-      Chromium chromium = new Chromium(process, client, socket, listener.answers);
-      await(process, () -> chromium.isAt(page) ? Optional.of(page) : Optional.empty());
+      Chromium chromium = new Chromium(process, client, socket, listener.responses);
+      await(process, () -> chromium.hasLoadedPage(page) ? Optional.of(page) : Optional.empty());
       return chromium;
     } catch (IOException | InterruptedException | RuntimeException e) {
       process.destroyForcibly();
@@ -105,26 +104,26 @@ public final class Chromium implements AutoCloseable {
     }
   }
 
-  /** Something that the browser may not have done yet. */
+  /** A polled condition, which returns empty until it is met. */
   @FunctionalInterface
   private interface BrowserCondition<T> {
-    Optional<T> look() throws IOException, InterruptedException;
+    Optional<T> poll() throws IOException, InterruptedException;
   }
 
-  /** Returns what the browser has done as soon as it is there. */
-  private static <T> T await(Process process, BrowserCondition<T> outcome)
+  /** Polls the condition until it yields a value. Fails on timeout or if the browser exits. */
+  private static <T> T await(Process process, BrowserCondition<T> condition)
       throws IOException, InterruptedException {
-    long beganNanos = System.nanoTime();
-    while (System.nanoTime() - beganNanos < PATIENCE.toNanos()) {
-      Optional<T> there = outcome.look();
-      if (there.isPresent()) {
-        return there.get();
+    long startNanos = System.nanoTime();
+    while (System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
+      Optional<T> result = condition.poll();
+      if (result.isPresent()) {
+        return result.get();
       }
       if (process.waitFor(20, TimeUnit.MILLISECONDS)) {
-        throw new IOException("the browser has ended with exit code " + process.exitValue());
+        throw new IOException("the browser exited with code " + process.exitValue());
       }
     }
-    throw new IOException("the browser does not do what it should");
+    throw new IOException("timed out waiting for the browser");
   }
 
   private static String debuggerPort(Process process, Path profile)
@@ -140,7 +139,7 @@ public final class Chromium implements AutoCloseable {
 
   private static URI pageSocket(Process process, URI debugger, URI page)
       throws IOException, InterruptedException {
-    try (Api api = new Api(debugger, PATIENCE)) {
+    try (Api api = new Api(debugger, TIMEOUT)) {
       JsonNode target = await(process, () -> pageTarget(api.get("/json/list").expect(200), page));
       return URI.create(target.required("webSocketDebuggerUrl").asString());
     }
@@ -156,46 +155,51 @@ public final class Chromium implements AutoCloseable {
     return Optional.empty();
   }
 
-  /** Loads another page in place of the current one. */
+  /** Navigates to the URL, and waits until a page from its host has loaded. */
   public void open(URI page) throws IOException, InterruptedException {
     evaluate("location.href = '" + page + "'; true");
     try {
-      await(process, () -> isOn(page.getHost()) ? Optional.of(page) : Optional.empty());
+      await(process, () -> hasLoadedHost(page.getHost()) ? Optional.of(page) : Optional.empty());
     } catch (IOException e) {
-      throw new IOException("not at " + page.getHost() + ", but at " + text("location.href"), e);
+      throw new IOException(
+          "expected a page on "
+              + page.getHost()
+              + ", but the browser is at "
+              + text("location.href"),
+          e);
     }
   }
 
-  private boolean isOn(String host) throws InterruptedException {
-    String loaded = "document.readyState == 'complete' ? location.hostname : ''";
+  private boolean hasLoadedHost(String host) throws InterruptedException {
+    String script = "document.readyState == 'complete' ? location.hostname : ''";
     try {
-      return evaluate(loaded, Duration.ofSeconds(5)).asString().equals(host);
+      return evaluate(script, Duration.ofSeconds(5)).asString().equals(host);
     } catch (IOException e) {
-      return false; // a page that is being left answers with an error, or never
+      return false; // While a page unloads, evaluation fails or times out.
     }
   }
 
-  private boolean isAt(URI page) throws IOException, InterruptedException {
-    String loaded = "document.readyState == 'complete' ? location.href : ''";
-    return evaluate(loaded).asString().equals(page.toString());
+  private boolean hasLoadedPage(URI page) throws IOException, InterruptedException {
+    String script = "document.readyState == 'complete' ? location.href : ''";
+    return evaluate(script).asString().equals(page.toString());
   }
 
   /**
-   * Returns the value of a JavaScript expression in the page, which must be JSON. Waits for a
-   * promise.
+   * Evaluates a JavaScript expression in the page, awaiting it if it is a Promise. The result must
+   * be JSON-serializable.
    */
   public JsonNode evaluate(String expression) throws IOException, InterruptedException {
-    return evaluate(expression, PATIENCE);
+    return evaluate(expression, TIMEOUT);
   }
 
-  /** Returns the value of an expression whose value is a text, or the promise of one. */
+  /** Evaluates an expression that yields a string or a Promise of a string. */
   public String text(String expression) throws IOException, InterruptedException {
     return evaluate(expression).asString();
   }
 
-  private JsonNode evaluate(String expression, Duration patience)
+  private JsonNode evaluate(String expression, Duration timeout)
       throws IOException, InterruptedException {
-    ObjectNode request = Api.object().put("id", ++lastId).put("method", "Runtime.evaluate");
+    ObjectNode request = Api.object().put("id", ++lastRequestId).put("method", "Runtime.evaluate");
     request
         .putObject("params")
         .put("expression", expression)
@@ -203,15 +207,15 @@ public final class Chromium implements AutoCloseable {
         .put("awaitPromise", true);
     socket.sendText(request.toString(), true).join();
     while (true) {
-      JsonNode answer = answers.poll(patience.toMillis(), TimeUnit.MILLISECONDS);
-      if (answer == null) {
-        throw new IOException("the browser does not answer");
+      JsonNode response = responses.poll(timeout.toMillis(), TimeUnit.MILLISECONDS);
+      if (response == null) {
+        throw new IOException("the browser did not respond");
       }
-      if (answer.path("id").asInt(-1) == lastId) {
-        if (answer.has("error") || answer.required("result").has("exceptionDetails")) {
-          throw new IOException(answer.toString());
+      if (response.path("id").asInt(-1) == lastRequestId) {
+        if (response.has("error") || response.required("result").has("exceptionDetails")) {
+          throw new IOException(response.toString());
         }
-        return answer.required("result").required("result").path("value");
+        return response.required("result").required("result").path("value");
       }
     }
   }
@@ -222,12 +226,12 @@ public final class Chromium implements AutoCloseable {
     List<ProcessHandle> processes = new ArrayList<>(process.descendants().toList());
     processes.add(process.toHandle());
     processes.forEach(ProcessHandle::destroyForcibly);
-    processes.forEach(ended -> ended.onExit().join());
+    processes.forEach(handle -> handle.onExit().join());
   }
 
-  /** Puts the pieces of messages together. */
+  /** Reassembles fragmented WebSocket messages. */
   private static final class Listener implements WebSocket.Listener {
-    private final BlockingQueue<JsonNode> answers = new LinkedBlockingQueue<>();
+    private final BlockingQueue<JsonNode> responses = new LinkedBlockingQueue<>();
     private final StringBuilder message = new StringBuilder();
 
     @Override
@@ -235,7 +239,7 @@ public final class Chromium implements AutoCloseable {
         WebSocket webSocket, CharSequence data, boolean last) {
       message.append(data);
       if (last) {
-        answers.add(Api.parse(message.toString()));
+        responses.add(Api.parse(message.toString()));
         message.setLength(0);
       }
       webSocket.request(1);

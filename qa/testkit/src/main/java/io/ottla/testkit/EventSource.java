@@ -11,9 +11,9 @@ import java.util.Optional;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A stream of server-sent events, read as the HTML standard says: a block counts once its empty
- * line has come. Closing it cuts the connection at once. One owner at a time, but any thread may
- * close it.
+ * A client for server-sent events. As in the HTML standard, a block is dispatched only after its
+ * terminating blank line. Not thread-safe, except that any thread may close it, which disconnects
+ * immediately.
  */
 public final class EventSource implements AutoCloseable {
   private final LineStream lines;
@@ -25,11 +25,11 @@ public final class EventSource implements AutoCloseable {
   }
 
   /**
-   * A block of the stream.
+   * One block of the stream.
    *
-   * @param type {@code message} if the block does not name its type
-   * @param id the id with which a new connection continues behind this block
-   * @param data the lines of data, joined by line feeds; empty if the block has none
+   * @param type the event type; {@code message} if unspecified
+   * @param id the {@code Last-Event-ID} that resumes the stream after this block
+   * @param data the data lines, joined by line feeds; empty if there are none
    */
   public record Event(String type, String id, String data) {
     public JsonNode json() {
@@ -38,11 +38,11 @@ public final class EventSource implements AutoCloseable {
   }
 
   /**
-   * Connects and reads the answer's head. Throws an exception if the answer is not a stream of
-   * events.
+   * Connects and reads the response headers.
    *
-   * @param path the path, which may carry a query
-   * @param lastId the id that is sent as {@code Last-Event-ID}; empty to send none
+   * @param path the path, optionally with a query string
+   * @param lastId the {@code Last-Event-ID} header; empty to omit it
+   * @throws IOException if the response is not an event stream
    */
   public static EventSource open(URI server, String path, String lastId) throws IOException {
     Map<String, String> headers = new HashMap<>(Map.of("Accept", "text/event-stream"));
@@ -53,25 +53,26 @@ public final class EventSource implements AutoCloseable {
     String type = lines.header("Content-Type").orElse("");
     if (lines.status() != 200 || !type.startsWith("text/event-stream")) {
       lines.close();
-      throw new IOException("not a stream of events: " + lines.status() + " " + type);
+      throw new IOException("not an event stream: " + lines.status() + " " + type);
     }
     return new EventSource(lines, lastId);
   }
 
-  /** A header of the answer, by its name in any case. */
+  /** Returns a response header. The name is case-insensitive. */
   public Optional<String> header(String name) {
     return lines.header(name);
   }
 
-  /** The id with which a new connection continues where this one is; empty if none came yet. */
+  /** Returns the id that resumes the stream at the current position; empty if there is none yet. */
   public String lastId() {
     return lastId;
   }
 
   /**
-   * Returns the next block that has data, or nothing at the stream's end. Throws an {@link
-   * EOFException} if the connection ends before the stream does. Throws a {@link
-   * SocketTimeoutException} if no line comes within the time-out.
+   * Returns the next block that has data, or empty at the end of the stream.
+   *
+   * @throws EOFException if the connection closes before the end of the stream
+   * @throws SocketTimeoutException if nothing arrives within the timeout
    */
   public Optional<Event> readEvent(Duration timeout) throws IOException {
     Optional<Event> block = readBlock(timeout);
@@ -81,9 +82,7 @@ public final class EventSource implements AutoCloseable {
     return block;
   }
 
-  /**
-   * Returns the next block that has data or a new id. Ends and fails as {@link #readEvent} does.
-   */
+  /** Like {@link #readEvent}, but also returns blocks that only change the id. */
   public Optional<Event> readBlock(Duration timeout) throws IOException {
     String type = "message";
     String id = lastId;
@@ -101,9 +100,9 @@ public final class EventSource implements AutoCloseable {
       } else if (line.startsWith("data: ")) {
         data.append(data.isEmpty() ? "" : "\n").append(line, "data: ".length(), line.length());
       } else if (line.isEmpty()) {
-        boolean hasNews = !data.isEmpty() || !id.equals(lastId);
+        boolean hasUpdate = !data.isEmpty() || !id.equals(lastId);
         lastId = id;
-        if (hasNews) {
+        if (hasUpdate) {
           return Optional.of(new Event(type, id, data.toString()));
         }
         type = "message";

@@ -20,19 +20,19 @@ import java.util.function.UnaryOperator;
 import java.util.zip.GZIPInputStream;
 
 /**
- * An HTTP server that gives the answers that a test has prepared, and keeps the requests that it
- * received. Thread-safe.
+ * An HTTP server that returns stubbed responses and records the requests it receives. Requests
+ * without a stub get status 500. Thread-safe.
  */
 public final class FakeServer implements AutoCloseable {
   private final HttpServer server;
-  private final Map<String, Deque<ScriptedAnswer>> answers = new HashMap<>();
-  private final List<Received> received = new ArrayList<>();
+  private final Map<String, Deque<StubResponse>> responses = new HashMap<>();
+  private final List<RecordedRequest> received = new ArrayList<>();
 
   private FakeServer(HttpServer server) {
     this.server = server;
   }
 
-  private record ScriptedAnswer(
+  private record StubResponse(
       int status, UnaryOperator<String> body, Map<String, String> headers) {}
 
   /**
@@ -41,7 +41,7 @@ public final class FakeServer implements AutoCloseable {
    * @param request the method, the path and the query as received: {@code GET /topic?cluster=c1}
    * @param body the body as text, decompressed
    */
-  public record Received(String request, String body) {}
+  public record RecordedRequest(String request, String body) {}
 
   /** Starts a server on a free port of the loopback interface. */
   public static FakeServer start() throws IOException {
@@ -59,74 +59,75 @@ public final class FakeServer implements AutoCloseable {
   }
 
   /**
-   * Prepares an answer to a request. Several answers to one request are given in turn, and the last
-   * one from then on.
+   * Stubs a response to a request such as {@code GET /topic}. Multiple responses for the same
+   * request are returned in order, and the last one repeats.
    */
-  public FakeServer answer(String request, int status, String body) {
-    return answer(request, status, body, Map.of());
+  public FakeServer stub(String request, int status, String body) {
+    return stub(request, status, body, Map.of());
   }
 
-  /** Prepares an answer with headers. */
-  public synchronized FakeServer answer(
+  /** Stubs a response with headers. */
+  public synchronized FakeServer stub(
       String request, int status, String body, Map<String, String> headers) {
-    answers
+    responses
         .computeIfAbsent(request, _ -> new ArrayDeque<>())
-        .add(new ScriptedAnswer(status, _ -> body, headers));
+        .add(new StubResponse(status, _ -> body, headers));
     return this;
   }
 
-  /** Answers the request from now on with a text that is made from the request's body. */
-  public synchronized FakeServer answer(
-      String request, int status, UnaryOperator<String> answerToBody) {
-    answers.put(
-        request, new ArrayDeque<>(List.of(new ScriptedAnswer(status, answerToBody, Map.of()))));
+  /**
+   * Replaces the request's stubs with one that computes the response body from the request body.
+   */
+  public synchronized FakeServer stub(String request, int status, UnaryOperator<String> responder) {
+    responses.put(
+        request, new ArrayDeque<>(List.of(new StubResponse(status, responder, Map.of()))));
     return this;
   }
 
-  /** The requests that came so far, in order. */
-  public synchronized List<Received> received() {
+  /** Returns the requests received so far, in order. */
+  public synchronized List<RecordedRequest> received() {
     return List.copyOf(received);
   }
 
-  /** The requests that came so far, without their bodies. */
+  /** Returns the method, path and query of each request received so far. */
   public List<String> requests() {
-    return received().stream().map(Received::request).toList();
+    return received().stream().map(RecordedRequest::request).toList();
   }
 
-  private synchronized ScriptedAnswer answerTo(Received request) {
+  private synchronized StubResponse nextResponse(RecordedRequest request) {
     received.add(request);
-    Deque<ScriptedAnswer> scripted = answers.get(request.request());
-    if (scripted == null) {
+    Deque<StubResponse> stubs = responses.get(request.request());
+    if (stubs == null) {
       String problem =
           "{\"code\":\"unexpected\",\"detail\":\"unexpected: " + request.request() + "\"}";
-      return new ScriptedAnswer(500, _ -> problem, Map.of());
+      return new StubResponse(500, _ -> problem, Map.of());
     }
-    return scripted.size() > 1 ? scripted.remove() : scripted.element();
+    return stubs.size() > 1 ? stubs.remove() : stubs.element();
   }
 
   private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
-      boolean zipped = "gzip".equals(exchange.getRequestHeaders().getFirst("Content-Encoding"));
-      byte[] body = read(exchange.getRequestBody(), zipped);
-      Received request =
-          new Received(
+      boolean gzipped = "gzip".equals(exchange.getRequestHeaders().getFirst("Content-Encoding"));
+      byte[] body = readBody(exchange.getRequestBody(), gzipped);
+      RecordedRequest request =
+          new RecordedRequest(
               exchange.getRequestMethod() + " " + exchange.getRequestURI(),
               new String(body, StandardCharsets.UTF_8));
-      ScriptedAnswer answer = answerTo(request);
-      answer.headers().forEach(exchange.getResponseHeaders()::set);
-      byte[] bytes = answer.body().apply(request.body()).getBytes(StandardCharsets.UTF_8);
-      exchange.sendResponseHeaders(answer.status(), bytes.length == 0 ? -1 : bytes.length);
+      StubResponse response = nextResponse(request);
+      response.headers().forEach(exchange.getResponseHeaders()::set);
+      byte[] bytes = response.body().apply(request.body()).getBytes(StandardCharsets.UTF_8);
+      exchange.sendResponseHeaders(response.status(), bytes.length == 0 ? -1 : bytes.length);
       exchange.getResponseBody().write(bytes);
     }
   }
 
-  private static byte[] read(InputStream in, boolean zipped) throws IOException {
+  private static byte[] readBody(InputStream in, boolean gzipped) throws IOException {
     byte[] bytes = in.readAllBytes();
-    if (!zipped) {
+    if (!gzipped) {
       return bytes;
     }
-    try (InputStream unzipped = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-      return unzipped.readAllBytes();
+    try (InputStream decompressed = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
+      return decompressed.readAllBytes();
     }
   }
 

@@ -13,17 +13,17 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Chooses ports for servers that need the same port after a restart. Thread-safe.
+ * Allocates ports for servers that must keep their port across restarts. Thread-safe.
  *
- * <p>Such a port is free while its server is down, and still must not go to anybody else. Outgoing
- * connections and servers on any free port get theirs from 32768 on Linux, so these are lower. All
- * processes of a user share one file with the next port, so each caller gets other ones.
+ * <p>Nothing else may take such a port while its server is down. Ports therefore come from below
+ * Linux's ephemeral range, which starts at 32768, and all processes of a user coordinate through a
+ * locked file that holds the next port.
  */
 public final class FreePorts {
-  private static final int LOWEST = 20_000;
-  private static final int HIGHEST = 32_000;
+  private static final int MIN_PORT = 20_000;
+  private static final int MAX_PORT = 32_000;
 
-  private static final Path NEXT =
+  private static final Path NEXT_PORT_FILE =
       Path.of(
           System.getProperty("java.io.tmpdir"),
           "ottla-next-port-" + System.getProperty("user.name"));
@@ -31,33 +31,33 @@ public final class FreePorts {
   private FreePorts() {}
 
   /**
-   * Returns so many consecutive ports of the loopback interface, on which nobody listens.
+   * Returns consecutive unused loopback ports.
    *
-   * @param count from 1 to 1,000
-   * @throws IOException if no such ports are free, or if the file of the next port cannot be used
+   * @param count 1 to 1,000
+   * @throws IOException if no such range is free, or the coordination file is inaccessible
    */
   public static synchronized List<Integer> find(int count) throws IOException {
     try (FileChannel file =
             FileChannel.open(
-                NEXT,
+                NEXT_PORT_FILE,
                 StandardOpenOption.CREATE,
                 StandardOpenOption.READ,
                 StandardOpenOption.WRITE,
                 LinkOption.NOFOLLOW_LINKS);
         FileLock _ = file.lock()) {
-      ByteBuffer number = ByteBuffer.allocate(Integer.BYTES);
-      int first = file.read(number, 0) == Integer.BYTES ? number.getInt(0) : LOWEST;
-      for (int tried = LOWEST; tried < HIGHEST; tried++, first++) {
-        if (first < LOWEST || first + count > HIGHEST) {
-          first = LOWEST;
+      ByteBuffer buffer = ByteBuffer.allocate(Integer.BYTES);
+      int first = file.read(buffer, 0) == Integer.BYTES ? buffer.getInt(0) : MIN_PORT;
+      for (int tried = MIN_PORT; tried < MAX_PORT; tried++, first++) {
+        if (first < MIN_PORT || first + count > MAX_PORT) {
+          first = MIN_PORT;
         }
         if (areFree(first, count)) {
-          file.write(number.clear().putInt(0, first + count), 0);
+          file.write(buffer.clear().putInt(0, first + count), 0);
           return IntStream.range(first, first + count).boxed().toList();
         }
       }
     }
-    throw new IOException("found no " + count + " free ports in a row");
+    throw new IOException("could not find " + count + " consecutive free ports");
   }
 
   private static boolean areFree(int first, int count) {

@@ -10,67 +10,72 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * A text that a test makes, and that must equal its file in {@code qa/testkit/golden}. The files
- * hold what users and their disks rely on. One owner at a time.
+ * Collects test output and compares it with a golden file in {@code qa/testkit/golden}. Golden
+ * files pin the public interfaces and on-disk formats. Not thread-safe.
  *
- * <p>No test changes a golden file. A text that differs is left in {@code target/golden}, for a
- * person to read and perhaps to copy.
+ * <p>Tests never update a golden file. On a mismatch, the actual output is written to {@code
+ * target/golden}, for a developer to review and copy over.
  */
 public final class Golden {
   private static final Path DIRECTORY = Path.of("qa", "testkit", "golden");
   private static final int ROW_BYTES = 32;
 
-  private final Path known;
-  private final Path made;
+  private final Path expectedFile;
+  private final Path actualFile;
   private final StringBuilder text = new StringBuilder();
 
-  Golden(Path known, Path made) {
-    this.known = known;
-    this.made = made;
+  Golden(Path expectedFile, Path actualFile) {
+    this.expectedFile = expectedFile;
+    this.actualFile = actualFile;
   }
 
-  /** Begins the text for the file {@code NAME.txt}, in the checkout of the working directory. */
+  /**
+   * Starts the output for the golden file {@code NAME.txt} of the checkout that contains the
+   * working directory.
+   */
   public static Golden named(String name) {
-    Path here = Path.of("").toAbsolutePath();
-    for (Path root = here; root != null; root = root.getParent()) {
+    Path workingDirectory = Path.of("").toAbsolutePath();
+    for (Path root = workingDirectory; root != null; root = root.getParent()) {
       if (Files.isDirectory(root.resolve(DIRECTORY))) {
         Path file = Path.of(name + ".txt");
         return new Golden(
-            root.resolve(DIRECTORY).resolve(file), here.resolve("target/golden").resolve(file));
+            root.resolve(DIRECTORY).resolve(file),
+            workingDirectory.resolve("target/golden").resolve(file));
       }
     }
-    throw new IllegalStateException("there is no " + DIRECTORY + " above " + here);
+    throw new IllegalStateException(
+        DIRECTORY + " not found in " + workingDirectory + " or its parents");
   }
 
-  /** Adds a section with a text. */
+  /** Adds a text section. */
   public void add(String title, String section) {
     text.append("== ").append(title).append('\n').append(section);
     text.append(section.isEmpty() || section.endsWith("\n") ? "\n" : "\n\n");
   }
 
-  /** Adds a section with the remaining bytes of a buffer, which is left as it is. */
+  /** Adds a section with the buffer's remaining bytes, without changing its position. */
   public void add(String title, ByteBuffer buffer) {
     byte[] bytes = new byte[buffer.remaining()];
     buffer.get(buffer.position(), bytes);
     add(title, bytes);
   }
 
-  /** Adds a section with bytes: as they are if they are plain ASCII, else in hexadecimal rows. */
+  /** Adds a binary section: verbatim if it is printable ASCII, otherwise as a hex dump. */
   public void add(String title, byte[] bytes) {
-    String plain = new String(bytes, UTF_8);
-    boolean isText = plain.chars().allMatch(c -> c == '\n' || isPrintable(c));
-    add(title + ", " + bytes.length + " bytes", isText ? plain : rows(bytes));
+    String decoded = new String(bytes, UTF_8);
+    boolean isText = decoded.chars().allMatch(c -> c == '\n' || isPrintable(c));
+    add(title + ", " + bytes.length + " bytes", isText ? decoded : hexDump(bytes));
   }
 
-  /** Each row has its position, its bytes and their letters. A row of zeros is left out. */
-  private static String rows(byte[] bytes) {
+  /** Formats rows of position, hex bytes and ASCII. Full rows of zeros are omitted. */
+  private static String hexDump(byte[] bytes) {
     StringBuilder rows = new StringBuilder();
     for (int from = 0; from < bytes.length; from += ROW_BYTES) {
       byte[] row = Arrays.copyOfRange(bytes, from, Math.min(from + ROW_BYTES, bytes.length));
       if (!Arrays.equals(row, new byte[ROW_BYTES])) {
         rows.append("%06x  %-64s  |".formatted(from, HexFormat.of().formatHex(row)));
-        for (byte each : row) {
-          rows.append(isPrintable(each) ? (char) each : '.');
+        for (byte b : row) {
+          rows.append(isPrintable(b) ? (char) b : '.');
         }
         rows.append("|\n");
       }
@@ -78,37 +83,37 @@ public final class Golden {
     return rows.toString();
   }
 
-  private static boolean isPrintable(int letter) {
-    return letter >= ' ' && letter <= '~';
+  private static boolean isPrintable(int c) {
+    return c >= ' ' && c <= '~';
   }
 
   /**
-   * Compares the text with its file.
+   * Compares the output with the golden file.
    *
-   * @throws AssertionError if they differ, or if the file is missing
+   * @throws AssertionError if they differ or the file is missing
    */
   public void verify() throws IOException {
-    String expected = Files.exists(known) ? Files.readString(known) : null;
+    String expected = Files.exists(expectedFile) ? Files.readString(expectedFile) : null;
     if (expected != null && expected.contentEquals(text)) {
       return;
     }
-    Files.createDirectories(made.getParent());
-    Files.writeString(made, text);
+    Files.createDirectories(actualFile.getParent());
+    Files.writeString(actualFile, text);
     throw new AssertionError(
         (expected == null ? "the golden file is missing" : firstDifference(expected))
-            + "\nTo see all: diff -N %s %s".formatted(known, made)
-            + "\nIf the change is meant: cp %s %s".formatted(made, known));
+            + "\nFull diff: diff -N %s %s".formatted(expectedFile, actualFile)
+            + "\nIf the change is intended: cp %s %s".formatted(actualFile, expectedFile));
   }
 
   private String firstDifference(String expected) {
-    String[] before = expected.split("\n", -1);
-    String[] now = text.toString().split("\n", -1);
-    int line = Arrays.mismatch(before, now);
+    String[] expectedLines = expected.split("\n", -1);
+    String[] actualLines = text.toString().split("\n", -1);
+    int line = Arrays.mismatch(expectedLines, actualLines);
     return "line %d of a golden file has changed\nwas: %s\nnow: %s"
-        .formatted(line + 1, lineOf(before, line), lineOf(now, line));
+        .formatted(line + 1, lineOf(expectedLines, line), lineOf(actualLines, line));
   }
 
   private static String lineOf(String[] lines, int line) {
-    return line < lines.length ? lines[line] : "(the end)";
+    return line < lines.length ? lines[line] : "(end of file)";
   }
 }

@@ -12,10 +12,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * The packaged server as a process, with the cluster {@code c1} of three brokers for Kafka's
- * clients. All ports stay the same when the process is started again. With {@code -Dottla.nodes=6},
- * it is six processes with a broker each, of which the first is asked and killed. One owner at a
- * time.
+ * Runs the packaged server as a child process, with a three-broker cluster {@code c1} for Kafka
+ * clients. All ports are stable across restarts. Not thread-safe.
+ *
+ * <p>With {@code -Dottla.nodes=6}, it runs six processes with one broker each. HTTP requests and
+ * kills then target the first process.
  */
 public final class KafkaCluster implements AutoCloseable {
   private static final int NODES = Integer.getInteger("ottla.nodes", 1);
@@ -24,7 +25,7 @@ public final class KafkaCluster implements AutoCloseable {
   public static final int BROKERS = Math.max(3, NODES);
 
   private static final String NAME = "c1";
-  private static final Duration START_LIMIT = Duration.ofMinutes(3);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
   private final ServerProcess.Command command;
   private final String host;
@@ -42,24 +43,28 @@ public final class KafkaCluster implements AutoCloseable {
     this.api = new Api(process.url());
   }
 
-  /** Starts a server whose data and log are in an existing directory, and creates its cluster. */
+  /**
+   * Starts a server and creates the cluster. Data and logs go to the given directory, which must
+   * exist.
+   */
   public static KafkaCluster start(Path directory) throws IOException, InterruptedException {
     return start(directory, "127.0.0.1");
   }
 
   /**
-   * Starts a server and creates its cluster.
+   * Starts a server and creates the cluster.
    *
-   * @param host the address that clients are told. If it is not 127.0.0.1, somebody there has to
-   *     pass their connections on
+   * @param host the advertised host. Unless it is 127.0.0.1, a proxy at that address must forward
+   *     connections to the brokers
    */
   public static KafkaCluster start(Path directory, String host)
       throws IOException, InterruptedException {
 
-    KafkaCluster cluster = NODES == 1 ? alone(directory, host) : onNodes(directory, host);
+    KafkaCluster cluster =
+        NODES == 1 ? startSingleNode(directory, host) : startMultiNode(directory, host);
     try {
-      var wanted = Api.object().put("name", NAME).put("num_brokers", BROKERS);
-      cluster.api.post("/cluster", wanted.put("kafka_port", cluster.firstPort)).expect(201);
+      var request = Api.object().put("name", NAME).put("num_brokers", BROKERS);
+      cluster.api.post("/cluster", request.put("kafka_port", cluster.firstPort)).expect(201);
     } catch (IOException | InterruptedException e) {
       cluster.close();
       throw e;
@@ -67,25 +72,26 @@ public final class KafkaCluster implements AutoCloseable {
     return cluster;
   }
 
-  private static KafkaCluster alone(Path directory, String host)
+  private static KafkaCluster startSingleNode(Path directory, String host)
       throws IOException, InterruptedException {
     int port = FreePorts.find(1 + BROKERS).getFirst();
-    ServerProcess.Command command = command(directory, host).onPort(port);
-    ServerProcess process = ServerProcess.start(command, START_LIMIT);
+    ServerProcess.Command command = command(directory, host).withPort(port);
+    ServerProcess process = ServerProcess.start(command, START_TIMEOUT);
     process.killAtExit();
     return new KafkaCluster(command, process, host, port + 1);
   }
 
-  private static KafkaCluster onNodes(Path directory, String host)
+  private static KafkaCluster startMultiNode(Path directory, String host)
       throws IOException, InterruptedException {
     List<ServerProcess.Command> commands = new ArrayList<>();
     for (int id = 1; id <= NODES; id++) {
       commands.add(command(Files.createDirectory(directory.resolve("node-" + id)), host));
     }
-    LocalNodes all = LocalNodes.start(commands, START_LIMIT);
+    LocalNodes localNodes = LocalNodes.start(commands, START_TIMEOUT);
     KafkaCluster cluster =
-        new KafkaCluster(all.command(1), all.node(1), host, FreePorts.find(NODES).getFirst());
-    cluster.nodes = Optional.of(all);
+        new KafkaCluster(
+            localNodes.command(1), localNodes.node(1), host, FreePorts.find(NODES).getFirst());
+    cluster.nodes = Optional.of(localNodes);
     return cluster;
   }
 
@@ -105,27 +111,29 @@ public final class KafkaCluster implements AutoCloseable {
         directory.resolve("server.log"));
   }
 
-  /** The server's HTTP interface. */
+  /** Returns a client for the server's HTTP API. */
   public Api api() {
     return api;
   }
 
-  /** The address of the server's HTTP interface. */
+  /** Returns the URL of the server's HTTP API. */
   public URI url() {
     return process.url();
   }
 
-  /** The port of the first broker; those of the others follow. */
+  /** Returns the first broker's port. Broker ports are consecutive. */
   public int firstPort() {
     return firstPort;
   }
 
-  /** Returns the data directory of a broker's process, given the directory of {@link #start}. */
-  public static Path dataOf(Path directory, int broker) {
+  /**
+   * Returns the data directory of a broker's process, given the directory passed to {@link #start}.
+   */
+  public static Path dataDirectory(Path directory, int broker) {
     return (NODES == 1 ? directory : directory.resolve("node-" + broker)).resolve("data");
   }
 
-  /** The addresses that Kafka's clients are given. */
+  /** Returns the {@code bootstrap.servers} value for Kafka clients. */
   public String bootstrapServers() {
     return IntStream.range(firstPort, firstPort + BROKERS)
         .mapToObj(port -> host + ":" + port)
@@ -137,24 +145,24 @@ public final class KafkaCluster implements AutoCloseable {
     api.post("/topic", Api.object().put("name", name).put("partitions", partitions)).expect(201);
   }
 
-  /** Returns the broker that leads a topic's first partition; 0 while there is none. */
+  /** Returns the broker id of the leader of partition 0, or 0 if it has no leader. */
   public int leaderOf(String topic) throws IOException, InterruptedException {
     var partitions = api.get("/topic/" + topic).expect(200).required("partitions");
     return partitions.required(0).path("leader").asInt(0);
   }
 
-  /** Ends a broker as if its machine were lost. */
+  /** Stops a broker abruptly, simulating a machine failure. */
   public void crash(int broker) throws IOException, InterruptedException {
     api.post(path(broker, "stop"), Api.object().put("mode", "crash")).expect(200);
   }
 
-  /** Stops a broker that first hands its leaderships over. */
+  /** Stops a broker cleanly, after transferring leadership. */
   public void stop(int broker) throws IOException, InterruptedException {
     api.post(path(broker, "stop"), Api.object().put("mode", "clean")).expect(200);
   }
 
-  /** Starts a stopped or crashed broker again. */
-  public void revive(int broker) throws IOException, InterruptedException {
+  /** Restarts a stopped or crashed broker. */
+  public void restart(int broker) throws IOException, InterruptedException {
     api.post(path(broker, "start"), Api.object()).expect(200);
   }
 
@@ -162,10 +170,10 @@ public final class KafkaCluster implements AutoCloseable {
     return "/cluster/%s/brokers/%d/%s".formatted(NAME, broker, action);
   }
 
-  /** Kills the process with SIGKILL, and starts it again on its data. */
-  public void killAndStartAgain() throws IOException, InterruptedException {
+  /** Kills the process with SIGKILL and restarts it on the same data directory. */
+  public void killAndRestart() throws IOException, InterruptedException {
     process.kill();
-    process = ServerProcess.start(command, START_LIMIT);
+    process = ServerProcess.start(command, START_TIMEOUT);
     process.killAtExit();
   }
 

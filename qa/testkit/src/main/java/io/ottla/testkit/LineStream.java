@@ -17,54 +17,54 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A GET request whose answer is read line by line as it comes. It has a socket of its own, so
- * closing it cuts the connection at once. It reads chunked bodies, bodies with {@code
- * Content-Length}, and bodies that end with the connection. One owner at a time, but any thread may
- * close it.
+ * Streams the response to a GET request line by line. Supports chunked, {@code Content-Length} and
+ * close-delimited bodies. It uses a dedicated socket, so closing it disconnects immediately. Not
+ * thread-safe, except for {@link #close}.
  */
 public final class LineStream implements AutoCloseable {
-  private static final Duration HEAD_TIMEOUT = Duration.ofSeconds(20);
+  private static final Duration HEADER_TIMEOUT = Duration.ofSeconds(20);
 
   private final Socket socket;
   private final InputStream in;
   private final ByteArrayOutputStream line = new ByteArrayOutputStream();
-  private final StringBuilder chunkHead = new StringBuilder();
+  private final StringBuilder chunkHeader = new StringBuilder();
   private final int status;
   private final Map<String, String> headers = new TreeMap<>();
   private final boolean chunked;
 
-  /** The bytes left of the chunk or the body; −1 if the body ends with the connection. */
-  private long bytesLeft;
+  /** Bytes remaining in the current chunk or the body; -1 for a close-delimited body. */
+  private long remainingBytes;
 
-  private boolean ended;
+  private boolean lastChunkSeen;
 
   private LineStream(Socket socket) throws IOException {
     this.socket = socket;
     this.in = new BufferedInputStream(socket.getInputStream(), 65_536);
-    this.status = statusOf(readHeadLine());
-    String header = readHeadLine();
+    this.status = parseStatus(readHeaderLine());
+    String header = readHeaderLine();
     while (!header.isEmpty()) {
       int colon = header.indexOf(':');
       String name = header.substring(0, colon).toLowerCase(Locale.ROOT);
       headers.put(name, header.substring(colon + 1).strip());
-      header = readHeadLine();
+      header = readHeaderLine();
     }
     this.chunked = headers.getOrDefault("transfer-encoding", "").contains("chunked");
-    this.bytesLeft = chunked ? 0 : Long.parseLong(headers.getOrDefault("content-length", "-1"));
+    this.remainingBytes =
+        chunked ? 0 : Long.parseLong(headers.getOrDefault("content-length", "-1"));
   }
 
   /**
-   * Sends the request and reads the answer's head.
+   * Sends the request and reads the response headers.
    *
-   * @param server the server's address, which may contain a name and a token for it
-   * @param path a path, which may carry a query
+   * @param server the server URL, optionally with credentials
+   * @param path the path, optionally with a query string
    */
   public static LineStream open(URI server, String path, Map<String, String> requestHeaders)
       throws IOException {
     Socket socket = new Socket();
     try {
       socket.setTcpNoDelay(true);
-      socket.setSoTimeout((int) HEAD_TIMEOUT.toMillis());
+      socket.setSoTimeout((int) HEADER_TIMEOUT.toMillis());
       socket.connect(new InetSocketAddress(server.getHost(), server.getPort()), 5_000);
       StringBuilder request =
           new StringBuilder("GET " + path + " HTTP/1.1\r\n" + UserInfo.headerLines(server));
@@ -78,9 +78,9 @@ public final class LineStream implements AutoCloseable {
     }
   }
 
-  private static int statusOf(String statusLine) throws IOException {
+  private static int parseStatus(String statusLine) throws IOException {
     if (!statusLine.startsWith("HTTP/1.1 ") || statusLine.length() < 12) {
-      throw new IOException("not an HTTP/1.1 answer: " + statusLine);
+      throw new IOException("not an HTTP/1.1 response: " + statusLine);
     }
     return Integer.parseInt(statusLine.substring(9, 12));
   }
@@ -89,15 +89,16 @@ public final class LineStream implements AutoCloseable {
     return status;
   }
 
-  /** A header of the answer, by its name in any case. */
+  /** Returns a response header. The name is case-insensitive. */
   public Optional<String> header(String name) {
     return Optional.ofNullable(headers.get(name.toLowerCase(Locale.ROOT)));
   }
 
   /**
-   * Returns the next line without its LF; empty at the body's end. Throws an {@link EOFException}
-   * if the connection ends before the body does. Throws a {@link SocketTimeoutException} if nothing
-   * comes within the time-out; the method may then be called again.
+   * Returns the next line without its LF, or empty at the end of the body.
+   *
+   * @throws EOFException if the connection closes before the end of the body
+   * @throws SocketTimeoutException if nothing arrives within the timeout; the call may be retried
    */
   public Optional<String> readLine(Duration timeout) throws IOException {
     socket.setSoTimeout(Math.max(1, (int) timeout.toMillis()));
@@ -117,53 +118,53 @@ public final class LineStream implements AutoCloseable {
 
   /** Returns the body's next byte, or −1 at its end. */
   private int readByte() throws IOException {
-    if (chunked && bytesLeft == 0 && !ended) {
-      readChunkHead();
+    if (chunked && remainingBytes == 0 && !lastChunkSeen) {
+      readChunkHeader();
     }
-    if (ended || bytesLeft == 0) {
+    if (lastChunkSeen || remainingBytes == 0) {
       return -1;
     }
     int next = in.read();
-    if (next < 0 && bytesLeft > 0) {
-      throw new EOFException("the connection ended within the answer");
+    if (next < 0 && remainingBytes > 0) {
+      throw new EOFException("connection closed in the middle of the response");
     }
-    if (bytesLeft > 0) {
-      bytesLeft--;
+    if (remainingBytes > 0) {
+      remainingBytes--;
     }
     return next;
   }
 
   /**
-   * Reads the head of the next chunk. A field keeps the part that was already read, so that a
-   * time-out does not lose it.
+   * Reads the next chunk header. Partial input is kept in a field so that it survives a timeout.
    */
-  private void readChunkHead() throws IOException {
+  private void readChunkHeader() throws IOException {
     while (true) {
       int next = in.read();
       if (next < 0) {
-        throw new EOFException("the connection ended within the answer");
+        throw new EOFException("connection closed in the middle of the response");
       }
       if (next != '\n') {
-        chunkHead.append((char) next);
+        chunkHeader.append((char) next);
         continue;
       }
-      String head = chunkHead.toString().strip();
-      chunkHead.setLength(0);
-      if (!head.isEmpty()) {
-        int extension = head.indexOf(';');
-        bytesLeft = Long.parseLong(extension < 0 ? head : head.substring(0, extension), 16);
-        ended = bytesLeft == 0;
+      String sizeLine = chunkHeader.toString().strip();
+      chunkHeader.setLength(0);
+      if (!sizeLine.isEmpty()) {
+        int extension = sizeLine.indexOf(';');
+        remainingBytes =
+            Long.parseLong(extension < 0 ? sizeLine : sizeLine.substring(0, extension), 16);
+        lastChunkSeen = remainingBytes == 0;
         return;
       }
     }
   }
 
-  private String readHeadLine() throws IOException {
+  private String readHeaderLine() throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     int next = in.read();
     while (next != '\n') {
       if (next < 0) {
-        throw new EOFException("the connection ended within the answer's head");
+        throw new EOFException("connection closed in the middle of the response headers");
       }
       bytes.write(next);
       next = in.read();
@@ -171,7 +172,7 @@ public final class LineStream implements AutoCloseable {
     return bytes.toString(StandardCharsets.ISO_8859_1).strip();
   }
 
-  /** Cuts the connection. */
+  /** Closes the connection immediately. */
   @Override
   public void close() throws IOException {
     socket.close();

@@ -3,15 +3,15 @@ package io.ottla.testkit;
 import java.time.Duration;
 
 /**
- * A pause between two steps of a load. A load has no event to wait for: its pace is what the test
- * chooses. A test that waits for something to happen awaits that instead, because a fixed time is
- * either too short or wasted.
+ * A sleep for throttling generated load, where there is no condition to wait for. A test that waits
+ * for something to happen must await that condition instead, because a fixed sleep is either flaky
+ * or slow.
  */
 public final class LoadPause {
   private LoadPause() {}
 
-  /** Returns after the given time, or at once if the time is not positive. */
-  public static void pause(Duration time) throws InterruptedException {
-    Thread.sleep(time);
+  /** Sleeps for the given duration. Returns immediately if it is not positive. */
+  public static void pause(Duration duration) throws InterruptedException {
+    Thread.sleep(duration);
   }
 }

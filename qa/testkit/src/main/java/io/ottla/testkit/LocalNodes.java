@@ -10,45 +10,46 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 
-/** The nodes of one deployment, each a process on this machine. One owner at a time. */
+/** A multi-node deployment whose nodes run as local processes. Not thread-safe. */
 public final class LocalNodes implements AutoCloseable {
   private final List<ServerProcess.Command> commands;
   private final List<ServerProcess> processes = new CopyOnWriteArrayList<>();
-  private final Duration startLimit;
+  private final Duration startTimeout;
 
-  private LocalNodes(List<ServerProcess.Command> commands, Duration startLimit) {
+  private LocalNodes(List<ServerProcess.Command> commands, Duration startTimeout) {
     this.commands = commands;
-    this.startLimit = startLimit;
+    this.startTimeout = startTimeout;
   }
 
   /**
-   * Starts nodes side by side, and waits until all are ready. Each has the same port after a
-   * restart.
+   * Starts the nodes concurrently and waits until all are ready. Their ports are stable across
+   * restarts.
    *
-   * @param alone the command for each node, as if it were the only one
+   * @param standaloneCommands one single-node command per node; the peer options are added here
    */
-  public static LocalNodes start(List<ServerProcess.Command> alone, Duration startLimit)
+  public static LocalNodes start(
+      List<ServerProcess.Command> standaloneCommands, Duration startTimeout)
       throws IOException, InterruptedException {
-    List<Integer> ports = FreePorts.find(2 * alone.size());
+    List<Integer> ports = FreePorts.find(2 * standaloneCommands.size());
     List<String> peers = new ArrayList<>();
-    for (int port : ports.subList(0, alone.size())) {
+    for (int port : ports.subList(0, standaloneCommands.size())) {
       peers.add("127.0.0.1:" + port);
     }
-    peers.sort(null); // nodes are numbered in this order
+    peers.sort(null); // node ids are assigned in this order
     List<ServerProcess.Command> commands = new ArrayList<>();
     for (int i = 0; i < peers.size(); i++) {
       commands.add(
-          alone
+          standaloneCommands
               .get(i)
-              .onPort(ports.get(alone.size() + i))
-              .with("--peer", peers.get(i), "--join", String.join(",", peers)));
+              .withPort(ports.get(standaloneCommands.size() + i))
+              .withArguments("--peer", peers.get(i), "--join", String.join(",", peers)));
     }
-    LocalNodes nodes = new LocalNodes(commands, startLimit);
-    try (ExecutorService each = Executors.newVirtualThreadPerTaskExecutor()) {
-      List<Future<ServerProcess>> starting =
-          commands.stream().map(command -> each.submit(() -> nodes.launch(command))).toList();
-      for (Future<ServerProcess> one : starting) {
-        nodes.processes.add(one.get());
+    LocalNodes nodes = new LocalNodes(commands, startTimeout);
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<ServerProcess>> futures =
+          commands.stream().map(command -> executor.submit(() -> nodes.launch(command))).toList();
+      for (Future<ServerProcess> future : futures) {
+        nodes.processes.add(future.get());
       }
     } catch (ExecutionException e) {
       nodes.close();
@@ -57,30 +58,31 @@ public final class LocalNodes implements AutoCloseable {
     return nodes;
   }
 
-  /** Starts one more node, and waits until it is taken in and ready. */
-  public void add(ServerProcess.Command alone) throws IOException, InterruptedException {
+  /** Starts an additional node, and waits until it has joined and is ready. */
+  public void add(ServerProcess.Command standaloneCommand)
+      throws IOException, InterruptedException {
     List<Integer> ports = FreePorts.find(2);
     String join = command(1).arguments().getLast();
     commands.add(
-        alone
-            .onPort(ports.getFirst())
-            .with("--peer", "127.0.0.1:" + ports.getLast(), "--join", join));
+        standaloneCommand
+            .withPort(ports.getFirst())
+            .withArguments("--peer", "127.0.0.1:" + ports.getLast(), "--join", join));
     processes.add(launch(commands.getLast()));
   }
 
   private ServerProcess launch(ServerProcess.Command command)
       throws IOException, InterruptedException {
-    ServerProcess process = ServerProcess.start(command, startLimit);
+    ServerProcess process = ServerProcess.start(command, startTimeout);
     process.killAtExit();
     return process;
   }
 
-  /** Returns the process of a node, whose number is from 1. */
+  /** Returns a node's process. Node ids start at 1. */
   public ServerProcess node(int id) {
     return processes.get(id - 1);
   }
 
-  /** Returns the processes of all nodes, in the order of their numbers. */
+  /** Returns the processes of all nodes, sorted by node id. */
   public List<ServerProcess> all() {
     return List.copyOf(processes);
   }
@@ -90,17 +92,17 @@ public final class LocalNodes implements AutoCloseable {
     return commands.get(id - 1);
   }
 
-  /** Starts a node again whose process has ended, and waits until it is ready. */
+  /** Restarts a node whose process has exited, and waits until it is ready. */
   public void restart(int id) throws IOException, InterruptedException {
     processes.set(id - 1, launch(command(id)));
   }
 
-  /** Returns whether a node's process runs. */
+  /** Returns whether a node's process is running. */
   public boolean isRunning(int id) throws InterruptedException {
-    return node(id).awaitEnd(Duration.ZERO).isEmpty();
+    return node(id).awaitExit(Duration.ZERO).isEmpty();
   }
 
-  /** Kills all nodes that still run. */
+  /** Kills all running nodes. */
   @Override
   public void close() {
     processes.forEach(ServerProcess::close);

@@ -13,29 +13,29 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Machines beside this one, as far as the network is concerned: Linux namespaces, connected by a
- * bridge. This process reaches all of them, whatever is cut between them. Only root may make them.
- * One owner.
+ * Simulates machines as Linux network namespaces joined by a bridge, for network fault injection.
+ * The current process can reach every machine regardless of partitions between them. Requires root.
+ * Not thread-safe.
  */
 public final class MachineNetwork implements AutoCloseable {
   private static final List<String> PROGRAMS = List.of("ip", "nft", "tc");
-  private static final int MOST_PER_PROCESS = 4;
-  private static final AtomicInteger MADE = new AtomicInteger();
+  private static final int MAX_NETWORKS_PER_PROCESS = 4;
+  private static final AtomicInteger CREATED_COUNT = new AtomicInteger();
   private static final Pattern BRIDGE = Pattern.compile("^\\d+: (ottla\\d+): ");
   private static final Pattern DROPPED = Pattern.compile("counter packets (\\d+)");
 
   private final int count;
   private final String name;
-  private final String addresses;
+  private final String addressPrefix;
 
   private MachineNetwork(int count, int number) {
     this.count = count;
     this.name = "ottla" + number;
-    this.addresses = "10.%d.%d.".formatted(64 + number / 256, number % 256);
+    this.addressPrefix = "10.%d.%d.".formatted(64 + number / 256, number % 256);
   }
 
-  /** Returns whether machines can be made here. */
-  public static boolean isPossible() {
+  /** Returns whether this process runs as root and the required programs are installed. */
+  public static boolean isSupported() {
     return "root".equals(System.getProperty("user.name"))
         && PROGRAMS.stream().allMatch(MachineNetwork::isInstalled);
   }
@@ -50,93 +50,98 @@ public final class MachineNetwork implements AutoCloseable {
   }
 
   /**
-   * Makes so many machines, numbered from 1. First removes the machines of processes that were
-   * killed, with all that runs on them.
+   * Creates a network of machines, numbered from 1. First removes any networks left by killed
+   * processes, and kills the processes running in them.
    */
   public static MachineNetwork create(int count) throws IOException, InterruptedException {
     removeAbandoned();
-    // Of all runs at the same time, each has another process id. The kernel removes the cables of
-    // an earlier network of this process a moment after their machines.
-    int number = MADE.getAndIncrement() % MOST_PER_PROCESS;
+    // The pid separates concurrent runs. The counter separates successive networks of this process,
+    // because the kernel removes veth pairs slightly later than their namespaces.
+    int number = CREATED_COUNT.getAndIncrement() % MAX_NETWORKS_PER_PROCESS;
     MachineNetwork network =
         new MachineNetwork(
-            count, (int) (ProcessHandle.current().pid() % 8_192) * MOST_PER_PROCESS + number);
+            count,
+            (int) (ProcessHandle.current().pid() % 8_192) * MAX_NETWORKS_PER_PROCESS + number);
     Runtime.getRuntime().addShutdownHook(new Thread(network::remove));
-    network.connect();
+    network.setUp();
     return network;
   }
 
   /**
-   * Removes the networks whose owners have ended. A bridge without a mark is left alone, as its
-   * owner may be about to mark it. The bridge goes last, so another process can finish this.
+   * Removes the networks whose owner process has exited. Skips bridges without an owner tag,
+   * because their owner may be about to set it. Deletes the bridge last, so that another process
+   * can finish an interrupted cleanup.
    */
   private static void removeAbandoned() throws IOException, InterruptedException {
     for (String link : run("ip -o link show type bridge").lines().toList()) {
       Matcher bridge = BRIDGE.matcher(link);
-      Optional<NetworkOwner> owner = NetworkOwner.in(link);
+      Optional<NetworkOwner> owner = NetworkOwner.parse(link);
       if (bridge.find() && owner.isPresent() && !owner.get().isAlive()) {
         String name = bridge.group(1);
         for (String line : run("ip netns list").lines().toList()) {
-          String space = line.split(" ", 2)[0];
-          if (space.startsWith(name + "-")) {
-            endProcesses(space);
-            quietly("ip netns del " + space);
-            quietly("ip link del " + space);
+          String namespace = line.split(" ", 2)[0];
+          if (namespace.startsWith(name + "-")) {
+            killProcesses(namespace);
+            runQuietly("ip netns del " + namespace);
+            runQuietly("ip link del " + namespace);
           }
         }
-        quietly("ip link del " + name);
+        runQuietly("ip link del " + name);
       }
     }
   }
 
-  private static void endProcesses(String space) throws IOException, InterruptedException {
-    for (String pid : run("ip netns pids " + space).lines().toList()) {
+  private static void killProcesses(String namespace) throws IOException, InterruptedException {
+    for (String pid : run("ip netns pids " + namespace).lines().toList()) {
       ProcessHandle.of(Long.parseLong(pid.strip())).ifPresent(ProcessHandle::destroyForcibly);
     }
   }
 
-  private void connect() throws IOException, InterruptedException {
+  private void setUp() throws IOException, InterruptedException {
     run("ip link add %s type bridge".formatted(name));
-    run("ip link set %s alias %s".formatted(name, NetworkOwner.current().mark()));
+    run("ip link set %s alias %s".formatted(name, NetworkOwner.current().tag()));
     run("ip link set %s up".formatted(name));
-    run("ip addr add %s254/24 dev %s".formatted(addresses, name));
+    run("ip addr add %s254/24 dev %s".formatted(addressPrefix, name));
     for (int machine = 1; machine <= count; machine++) {
-      String space = space(machine);
-      run("ip netns add " + space);
-      run("ip link add %s type veth peer name eth0 netns %s".formatted(space, space));
-      run("ip link set %s master %s up".formatted(space, name));
-      run("ip -n %s link set lo up".formatted(space));
-      run("ip -n %s addr add %s/24 dev eth0".formatted(space, address(machine)));
-      run("ip -n %s link set eth0 up".formatted(space));
-      inside(machine, "nft add table inet cut");
-      inside(machine, "nft add chain inet cut in { type filter hook input priority 0 ; }");
+      String namespace = namespace(machine);
+      run("ip netns add " + namespace);
+      run("ip link add %s type veth peer name eth0 netns %s".formatted(namespace, namespace));
+      run("ip link set %s master %s up".formatted(namespace, name));
+      run("ip -n %s link set lo up".formatted(namespace));
+      run("ip -n %s addr add %s/24 dev eth0".formatted(namespace, address(machine)));
+      run("ip -n %s link set eth0 up".formatted(namespace));
+      runOn(machine, "nft add table inet cut");
+      runOn(machine, "nft add chain inet cut in { type filter hook input priority 0 ; }");
     }
   }
 
-  private String space(int machine) {
+  private String namespace(int machine) {
     return name + "-" + machine;
   }
 
-  /** The address of a machine. */
+  /** Returns a machine's IP address. */
   public String address(int machine) {
-    return addresses + machine;
+    return addressPrefix + machine;
   }
 
-  /** Returns the program that runs another one on a machine. */
+  /** Returns the command prefix that runs a program on the machine. */
   public List<String> launcher(int machine) {
-    return List.of("ip", "netns", "exec", space(machine));
+    return List.of("ip", "netns", "exec", namespace(machine));
   }
 
-  /** Drops everything that a machine gets from another one, without a word. */
-  public void deafen(int machine, int to) throws IOException, InterruptedException {
-    inside(machine, "nft add rule inet cut in ip saddr " + address(to) + " counter drop");
+  /**
+   * Silently drops all packets from {@code source} to {@code machine}, creating a one-way
+   * partition.
+   */
+  public void blockInbound(int machine, int source) throws IOException, InterruptedException {
+    runOn(machine, "nft add rule inet cut in ip saddr " + address(source) + " counter drop");
   }
 
-  /** Drops some of the packets that a machine gets from the other machines. */
-  public void lose(int machine, int percent) throws IOException, InterruptedException {
+  /** Randomly drops a percentage of the packets that a machine receives from the other machines. */
+  public void injectPacketLoss(int machine, int percent) throws IOException, InterruptedException {
     for (int other = 1; other <= count; other++) {
       if (other != machine) {
-        inside(
+        runOn(
             machine,
             "nft add rule inet cut in ip saddr %s numgen random mod 100 < %d counter drop"
                 .formatted(address(other), percent));
@@ -144,60 +149,62 @@ public final class MachineNetwork implements AutoCloseable {
     }
   }
 
-  /** Lets a machine get no more than so much from all others, this one included. */
-  public void slow(int machine, int kilobitsPerSecond) throws IOException, InterruptedException {
+  /** Limits a machine's total inbound bandwidth, including traffic from the host. */
+  public void limitBandwidth(int machine, int kilobitsPerSecond)
+      throws IOException, InterruptedException {
     run(
         "tc qdisc add dev %s root tbf rate %dkbit burst 32kb latency 400ms"
-            .formatted(space(machine), kilobitsPerSecond));
+            .formatted(namespace(machine), kilobitsPerSecond));
   }
 
   /**
-   * Mends everything.
+   * Removes all injected faults.
    *
-   * @return how many packets were dropped since the last time
+   * @return the number of packets dropped since the previous call
    */
   public long heal() throws IOException, InterruptedException {
     long dropped = 0;
     for (int machine = 1; machine <= count; machine++) {
-      Matcher counters = DROPPED.matcher(inside(machine, "nft list chain inet cut in"));
+      Matcher counters = DROPPED.matcher(runOn(machine, "nft list chain inet cut in"));
       while (counters.find()) {
         dropped += Long.parseLong(counters.group(1));
       }
-      inside(machine, "nft flush chain inet cut in");
-      if (run("tc qdisc show dev " + space(machine)).contains("tbf")) {
-        run("tc qdisc del dev " + space(machine) + " root");
+      runOn(machine, "nft flush chain inet cut in");
+      if (run("tc qdisc show dev " + namespace(machine)).contains("tbf")) {
+        run("tc qdisc del dev " + namespace(machine) + " root");
       }
     }
     return dropped;
   }
 
-  private String inside(int machine, String command) throws IOException, InterruptedException {
+  private String runOn(int machine, String command) throws IOException, InterruptedException {
     return run(String.join(" ", launcher(machine)) + " " + command);
   }
 
   private static String run(String command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command.split(" ", -1)).redirectErrorStream(true).start();
-    String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    int code = process.waitFor();
-    if (code != 0) {
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    int exitCode = process.waitFor();
+    if (exitCode != 0) {
       throw new IOException(
-          String.format(Locale.ROOT, "%s ended with %d: %s", command, code, printed.strip()));
+          String.format(
+              Locale.ROOT, "%s exited with code %d: %s", command, exitCode, output.strip()));
     }
-    return printed;
+    return output;
   }
 
   private void remove() {
     for (int machine = 1; machine <= count; machine++) {
-      quietly("ip netns del " + space(machine));
+      runQuietly("ip netns del " + namespace(machine));
     }
-    quietly("ip link del " + name);
+    runQuietly("ip link del " + name);
   }
 
-  private static void quietly(String command) {
+  private static void runQuietly(String command) {
     try {
       run(command);
     } catch (IOException e) {
-      // It was not there.
+      // The namespace or link does not exist.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

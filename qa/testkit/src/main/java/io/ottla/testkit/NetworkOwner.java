@@ -9,44 +9,48 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The process that has made a {@link MachineNetwork}. Immutable.
+ * Identifies the process that created a {@link MachineNetwork}. Immutable.
  *
- * @param startedTicks the time of its start since the machine's, in the kernel's ticks. It tells
- *     the process from a later one with the same id, whatever becomes of the wall clock
+ * @param startTicks the process start time, in clock ticks since boot. It guards against pid reuse
+ *     and is unaffected by wall-clock changes
  */
-record NetworkOwner(long pid, long startedTicks) {
-  private static final Pattern MARK = Pattern.compile("ottla-of-(\\d+)-(\\d+)");
+record NetworkOwner(long pid, long startTicks) {
+  private static final Pattern TAG = Pattern.compile("ottla-of-(\\d+)-(\\d+)");
 
-  /** The place of the ticks among the fields of {@code /proc/PID/stat} behind the name. */
-  private static final int STARTED = 19;
+  /**
+   * The index of {@code starttime} among the fields after the command name in {@code
+   * /proc/PID/stat}.
+   */
+  private static final int START_TIME_INDEX = 19;
 
-  private static final String ENDED = "Z";
+  private static final String ZOMBIE_STATE = "Z";
 
-  /** Returns this process. */
+  /** Returns the identity of the current process. */
   static NetworkOwner current() throws IOException {
     long pid = ProcessHandle.current().pid();
-    return running(pid).orElseThrow(() -> new IOException("/proc does not show this process"));
+    return findRunning(pid)
+        .orElseThrow(() -> new IOException("the current process was not found in /proc"));
   }
 
-  /** Returns the owner that a text names by its {@link #mark}; empty if it names none. */
-  static Optional<NetworkOwner> in(String text) {
-    Matcher mark = MARK.matcher(text);
-    return mark.find()
+  /** Extracts the owner from text that contains a {@link #tag}; empty if it contains none. */
+  static Optional<NetworkOwner> parse(String text) {
+    Matcher matcher = TAG.matcher(text);
+    return matcher.find()
         ? Optional.of(
-            new NetworkOwner(Long.parseLong(mark.group(1)), Long.parseLong(mark.group(2))))
+            new NetworkOwner(Long.parseLong(matcher.group(1)), Long.parseLong(matcher.group(2))))
         : Optional.empty();
   }
 
-  String mark() {
-    return "ottla-of-" + pid + "-" + startedTicks;
+  String tag() {
+    return "ottla-of-" + pid + "-" + startTicks;
   }
 
-  /** Returns whether the process still runs, or stands still. */
+  /** Returns whether the process is still running or suspended. */
   boolean isAlive() throws IOException {
-    return running(pid).equals(Optional.of(this));
+    return findRunning(pid).equals(Optional.of(this));
   }
 
-  private static Optional<NetworkOwner> running(long pid) throws IOException {
+  private static Optional<NetworkOwner> findRunning(long pid) throws IOException {
     Path stat = Path.of("/proc", Long.toString(pid), "stat");
     if (!Files.exists(stat)) {
       return Optional.empty();
@@ -58,11 +62,11 @@ record NetworkOwner(long pid, long startedTicks) {
       if (Files.exists(stat)) {
         throw e;
       }
-      return Optional.empty(); // it has just ended
+      return Optional.empty(); // the process has just exited
     }
     List<String> fields = List.of(text.substring(text.lastIndexOf(')') + 2).split(" ", -1));
-    return fields.getFirst().equals(ENDED)
+    return fields.getFirst().equals(ZOMBIE_STATE)
         ? Optional.empty()
-        : Optional.of(new NetworkOwner(pid, Long.parseLong(fields.get(STARTED))));
+        : Optional.of(new NetworkOwner(pid, Long.parseLong(fields.get(START_TIME_INDEX))));
   }
 }

@@ -8,26 +8,26 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A server as the build packages it. Immutable.
+ * Locates the server artifacts produced by the build. Immutable.
  *
- * @param target the build directory of the module {@code server}, absolute
+ * @param target the absolute build directory of the {@code server} module
  */
 public record PackagedServer(Path target) {
-  /** Makes the path absolute, since a server has a working directory of its own. */
+  /** Makes the path absolute, because the server runs in a different working directory. */
   public PackagedServer {
     target = target.toAbsolutePath().normalize();
   }
 
   /**
-   * Returns the server in the directory that {@code ottla.server.target} names, or else in the
-   * given checkout.
+   * Uses the directory in the {@code ottla.server.target} system property, or else {@code
+   * server/target} in the given checkout.
    */
   public static PackagedServer find(Path checkout) {
     String target = System.getProperty("ottla.server.target");
     return new PackagedServer(target == null ? checkout.resolve("server/target") : Path.of(target));
   }
 
-  /** The class path with the server's main class. */
+  /** Returns the server's class path. */
   public String classPath() {
     return target.resolve("ottla-server.jar")
         + System.getProperty("path.separator")
@@ -35,25 +35,26 @@ public record PackagedServer(Path target) {
         + "/*";
   }
 
-  /** Returns the jars with Ottla's own classes. */
-  public List<Path> ownJars() throws IOException {
+  /** Returns Ottla's jars, excluding third-party dependencies. */
+  public List<Path> ottlaJars() throws IOException {
     List<Path> jars = new ArrayList<>(List.of(target.resolve("ottla-server.jar")));
-    try (DirectoryStream<Path> own = Files.newDirectoryStream(target.resolve("lib"), "ottla-*")) {
-      own.forEach(jars::add);
+    try (DirectoryStream<Path> libraries =
+        Files.newDirectoryStream(target.resolve("lib"), "ottla-*")) {
+      libraries.forEach(jars::add);
     }
     return jars;
   }
 
   /**
-   * The options for a server that runs only for seconds. Java takes its classes from the cache that
-   * the build made. It compiles little, which leaves the processors to others.
+   * Returns JVM options for a short-lived server. They load classes from the build's AOT cache, and
+   * limit JIT compilation to leave CPU for other processes.
    */
   public List<String> jvmOptions() {
     return List.of(
         "--sun-misc-unsafe-memory-access=allow",
         "--enable-native-access=ALL-UNNAMED",
         "-XX:AOTCache=" + target.resolve("ottla-server.aot"),
-        // Java also starts without a usable cache, and need not say so.
+        // The cache is optional, so suppress warnings if it is unusable.
         "-Xlog:cds=off",
         "-Xlog:aot=off",
         "-XX:TieredStopAtLevel=1",

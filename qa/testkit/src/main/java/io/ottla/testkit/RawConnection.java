@@ -16,16 +16,14 @@ import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A connection over which any bytes are sent and answers in HTTP/1.1 are read. One owner at a time.
- */
+/** A socket that sends arbitrary bytes and parses HTTP/1.1 responses. Not thread-safe. */
 public final class RawConnection implements AutoCloseable {
-  private static final int CONNECT_MS = 5_000;
+  private static final int CONNECT_TIMEOUT_MS = 5_000;
   private static final int BUFFER_BYTES = 16 * 1024;
   private static final int NO_CONTENT = 204;
 
-  /** The silence after which no more of a stream is read. */
-  private static final int STREAM_SILENCE_MS = 1_000;
+  /** The idle time after which reading of a streamed body stops. */
+  private static final int STREAM_IDLE_TIMEOUT_MS = 1_000;
 
   private final Socket socket;
   private final InputStream in;
@@ -36,14 +34,15 @@ public final class RawConnection implements AutoCloseable {
   }
 
   /**
-   * An answer. Immutable.
+   * An HTTP response. Immutable.
    *
-   * @param headers the headers by their names in lower case
+   * @param headers the headers, keyed by lower-case name
    * @param body the body; for a stream, the part that was read
-   * @param isLast whether the connection has no further answer
+   * @param closesConnection whether the response has {@code Connection: close}
    */
   @SuppressWarnings("ArrayRecordComponent")
-  public record Answer(int status, Map<String, String> headers, byte[] body, boolean isLast) {
+  public record RawResponse(
+      int status, Map<String, String> headers, byte[] body, boolean closesConnection) {
     /** Returns the media type of the body, without its parameters; empty if there is none. */
     public String mediaType() {
       return headers.getOrDefault("content-type", "").split(";", 2)[0].trim();
@@ -63,14 +62,15 @@ public final class RawConnection implements AutoCloseable {
   /**
    * Opens a connection.
    *
-   * @param patience the longest wait for further bytes of an answer
+   * @param readTimeout the timeout of each socket read
    */
-  public static RawConnection open(InetSocketAddress server, Duration patience) throws IOException {
+  public static RawConnection open(InetSocketAddress server, Duration readTimeout)
+      throws IOException {
     Socket socket = new Socket();
     try {
-      socket.connect(server, CONNECT_MS);
+      socket.connect(server, CONNECT_TIMEOUT_MS);
       socket.setTcpNoDelay(true);
-      socket.setSoTimeout(Math.toIntExact(patience.toMillis()));
+      socket.setSoTimeout(Math.toIntExact(readTimeout.toMillis()));
       return new RawConnection(socket);
     } catch (IOException e) {
       socket.close();
@@ -78,44 +78,46 @@ public final class RawConnection implements AutoCloseable {
     }
   }
 
-  /** Sends bytes. */
+  /** Writes the bytes to the socket verbatim. */
   public void send(byte[] bytes) throws IOException {
     socket.getOutputStream().write(bytes);
   }
 
-  /** Says that nothing more will be sent. Answers can still be read. */
-  public void sendNoMore() throws IOException {
+  /** Half-closes the connection. Responses can still be read. */
+  public void shutdownOutput() throws IOException {
     socket.shutdownOutput();
   }
 
   /**
-   * Reads the next final answer. Returns nothing if the server has closed the connection instead.
+   * Reads the next response, skipping interim (1xx) ones. Returns empty if the server closed the
+   * connection instead.
    *
-   * @throws IOException if the connection ends within an answer, or if the bytes are no answer
+   * @throws IOException if the response is truncated or malformed
    */
-  public Optional<Answer> read() throws IOException {
+  public Optional<RawResponse> read() throws IOException {
     String line = readLine();
     while (line != null && (line.isEmpty() || line.startsWith("HTTP/1.1 1"))) {
-      line = readLine(); // an answer before the final one has only this line and an empty one
+      // An interim response consists of only a status line and a blank line.
+      line = readLine();
     }
     if (line == null) {
       return Optional.empty();
     }
     if (!line.matches("HTTP/1\\.1 [2-5]\\d\\d .*")) {
-      throw new IOException("no answer: " + line);
+      throw new IOException("invalid status line: " + line);
     }
     int status = Integer.parseInt(line.substring(9, 12));
     Map<String, String> headers = new TreeMap<>();
     for (String header = readLine(); !"".equals(header); header = readLine()) {
       if (header == null) {
-        throw new IOException("the connection ends within the headers of an answer");
+        throw new IOException("connection closed in the middle of the response headers");
       }
       int colon = header.indexOf(':');
       headers.put(
           header.substring(0, colon).toLowerCase(Locale.ROOT), header.substring(colon + 1).trim());
     }
     boolean closes = headers.getOrDefault("connection", "").equalsIgnoreCase("close");
-    return Optional.of(new Answer(status, headers, readBody(status, headers), closes));
+    return Optional.of(new RawResponse(status, headers, readBody(status, headers), closes));
   }
 
   private byte[] readBody(int status, Map<String, String> headers) throws IOException {
@@ -128,34 +130,34 @@ public final class RawConnection implements AutoCloseable {
     int lengthBytes = Integer.parseInt(headers.get("content-length"));
     byte[] body = in.readNBytes(lengthBytes);
     if (body.length < lengthBytes) {
-      throw new IOException("the connection ends within an answer");
+      throw new IOException("connection closed in the middle of the response");
     }
     return body;
   }
 
-  /** Reads the chunks of a stream until the server is silent or closes the connection. */
+  /** Reads a chunked body until the connection is idle or closed. */
   private byte[] readStream() throws IOException {
     ByteArrayOutputStream body = new ByteArrayOutputStream();
-    socket.setSoTimeout(STREAM_SILENCE_MS);
+    socket.setSoTimeout(STREAM_IDLE_TIMEOUT_MS);
     try {
       for (String size = readLine(); size != null; size = readLine()) {
         body.write(in.readNBytes(Integer.parseInt(size, 16)));
         in.skipNBytes(2);
       }
     } catch (SocketTimeoutException e) {
-      // The rest of the stream is not waited for.
+      // Return what has arrived so far.
     }
     return body.toByteArray();
   }
 
-  /** Returns the next line without its end; null if the connection has ended before it. */
+  /** Returns the next line without its terminator, or null at the end of the stream. */
   private @Nullable String readLine() throws IOException {
     byte[] line = new byte[128];
     int length = 0;
     for (int next = in.read(); next != '\n'; next = in.read()) {
       if (next < 0) {
         if (length > 0) {
-          throw new IOException("the connection ends within a line");
+          throw new IOException("connection closed in the middle of a line");
         }
         return null;
       }

@@ -4,48 +4,49 @@ import java.time.Duration;
 import java.util.Random;
 
 /**
- * Seeds for random trials: always new ones, as many as fit into a time. So a quick build tries a
- * few, and a long night tries many.
+ * Repeats a randomized test with fresh seeds for a fixed time, so that a regular build covers a few
+ * seeds and a nightly run covers many.
  *
- * <p>{@code -Dottla.trial.seconds=600} gives each test ten minutes instead of two seconds. A failed
- * trial names its seed, and {@code -Dottla.seed=…} repeats this one alone.
+ * <p>{@code -Dottla.trial.seconds=600} gives each test ten minutes instead of two seconds. A
+ * failure reports its seed, and {@code -Dottla.seed=…} reruns only that seed.
  */
 public final class Seeds {
-  private static final Duration TIME =
+  private static final Duration TIME_BUDGET =
       Duration.ofSeconds(Integer.getInteger("ottla.trial.seconds", 2));
 
   private Seeds() {}
 
-  /** What is tried with each seed. */
+  /** The test body, which is run once per seed. */
   @FunctionalInterface
-  public interface Trial {
+  public interface SeededTest {
     void run(long seed) throws Exception;
   }
 
   /**
-   * Runs the trial with one seed after the other until the time is over, at least once.
+   * Runs the test at least once, and then with further seeds until the time budget is spent.
    *
-   * @throws AssertionError if a trial failed; it names the seed, and its cause is the failure
+   * @throws AssertionError with the seed in its message and the failure as its cause, if a run
+   *     fails
    */
-  public static void tryEach(Trial trial) {
-    Long fixed = Long.getLong("ottla.seed");
-    if (fixed != null) {
-      run(trial, fixed);
+  public static void tryEach(SeededTest test) {
+    Long fixedSeed = Long.getLong("ottla.seed");
+    if (fixedSeed != null) {
+      run(test, fixedSeed);
       return;
     }
     Random seeds = new Random(System.nanoTime());
-    long endNanos = System.nanoTime() + TIME.toNanos();
-    int tried = 0;
+    long deadlineNanos = System.nanoTime() + TIME_BUDGET.toNanos();
+    int runs = 0;
     do {
-      run(trial, seeds.nextLong());
-      tried++;
-    } while (System.nanoTime() - endNanos < 0);
-    System.out.println(tried + " seeds tried");
+      run(test, seeds.nextLong());
+      runs++;
+    } while (System.nanoTime() - deadlineNanos < 0);
+    System.out.println(runs + " seeds tried");
   }
 
-  private static void run(Trial trial, long seed) {
+  private static void run(SeededTest test, long seed) {
     try {
-      trial.run(seed);
+      test.run(seed);
     } catch (Exception | AssertionError e) {
       throw new AssertionError("with -Dottla.seed=" + seed + ": " + e.getMessage(), e);
     }

@@ -8,25 +8,28 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The memory of a server's process after a garbage collection. Immutable.
+ * The memory usage of a server process after garbage collection. Immutable.
  *
- * @param heapBytes the used part of the heap, which holds reachable objects
- * @param residentBytes the resident memory of the whole process
+ * @param heapBytes the total size of reachable objects
+ * @param residentBytes the resident set size of the process
  */
 public record ServerMemory(long heapBytes, long residentBytes) {
-  /** The last line of a histogram: the numbers of all objects and of their bytes. */
+  /** Matches the last line of a class histogram: the total instance count and bytes. */
   private static final Pattern TOTAL = Pattern.compile("(?m)^Total +\\d+ +(\\d+)");
 
-  /** A line of a histogram for the gaps that dead objects have left. */
-  private static final Pattern GAPS =
+  /**
+   * Matches histogram lines for filler objects, which the collector leaves in place of dead
+   * objects.
+   */
+  private static final Pattern FILLERS =
       Pattern.compile("(?m)^ *\\d+: +\\d+ +(\\d+) +\\S*jdk\\.internal\\.vm\\.Filler");
 
   /**
-   * Measures a process after two collections, since one may leave objects that another thread was
-   * about to release. Only objects that are in use count, and not what the process allocates
-   * meanwhile.
+   * Measures a process after two collections, since the first may retain objects that another
+   * thread was about to release. Counts only live objects, so concurrent allocation does not
+   * inflate the result.
    */
-  public static ServerMemory of(long pid) throws IOException, InterruptedException {
+  public static ServerMemory measure(long pid) throws IOException, InterruptedException {
     String id = Long.toString(pid);
     String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
     run(List.of(jcmd, id, "GC.run"));
@@ -35,23 +38,27 @@ public record ServerMemory(long heapBytes, long residentBytes) {
     return new ServerMemory(heapBytes, residentKilobytes << 10);
   }
 
-  /** Returns the bytes of all objects that a histogram of {@code jcmd} counts, without the gaps. */
+  /** Returns the total bytes in a {@code jcmd} class histogram, excluding filler objects. */
   static long totalBytes(String histogram) throws IOException {
     Matcher total = TOTAL.matcher(histogram);
     if (!total.find()) {
-      throw new IOException("jcmd does not say how much of the heap is used: " + histogram);
+      throw new IOException("no total in the jcmd class histogram: " + histogram);
     }
-    long gapBytes =
-        GAPS.matcher(histogram).results().mapToLong(gap -> Long.parseLong(gap.group(1))).sum();
-    return Long.parseLong(total.group(1)) - gapBytes;
+    long fillerBytes =
+        FILLERS
+            .matcher(histogram)
+            .results()
+            .mapToLong(filler -> Long.parseLong(filler.group(1)))
+            .sum();
+    return Long.parseLong(total.group(1)) - fillerBytes;
   }
 
   private static String run(List<String> command) throws IOException, InterruptedException {
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String printed = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (process.waitFor() != 0) {
-      throw new IOException(command + " failed: " + printed);
+      throw new IOException(command + " failed: " + output);
     }
-    return printed;
+    return output;
   }
 }

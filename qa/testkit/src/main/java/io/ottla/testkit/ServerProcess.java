@@ -15,8 +15,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A running server: a child process that is ready to be used. Its output goes to a file. One owner
- * at a time.
+ * A server that runs as a child process and has reported that it is ready. Its output is redirected
+ * to a log file. Not thread-safe.
  */
 public final class ServerProcess implements AutoCloseable {
   private static final Pattern READY = Pattern.compile("(?m)^Ottla is ready at (\\S+) .*\\)$");
@@ -25,24 +25,24 @@ public final class ServerProcess implements AutoCloseable {
   private final Process process;
   private final URI url;
   private final Path log;
-  private final Duration startTime;
+  private final Duration startupTime;
 
-  private ServerProcess(Process process, URI url, Path log, Duration startTime) {
+  private ServerProcess(Process process, URI url, Path log, Duration startupTime) {
     this.process = process;
     this.url = url;
     this.log = log;
-    this.startTime = startTime;
+    this.startupTime = startupTime;
   }
 
   /**
-   * The command that starts a server.
+   * The command line that starts a server.
    *
-   * @param launcher a program that runs Java with its arguments, for example a shell that sets a
-   *     limit first; empty to run Java directly
-   * @param classPath the class path with the server's main class
-   * @param jvmOptions the options for Java's command line
-   * @param arguments the server's own arguments, with {@code --port 0} if any free port will do
-   * @param workingDirectory the working directory, which exists
+   * @param launcher a wrapper command for the JVM, such as a shell that sets a resource limit;
+   *     empty for none
+   * @param classPath the server's class path
+   * @param jvmOptions the JVM options
+   * @param arguments the server arguments; {@code --port 0} selects a free port
+   * @param workingDirectory the working directory, which must exist
    * @param log the file to which the output is appended
    */
   public record Command(
@@ -64,26 +64,26 @@ public final class ServerProcess implements AutoCloseable {
       this(List.of(), classPath, jvmOptions, arguments, workingDirectory, log);
     }
 
-    /** Returns the same command with another port, in place of the one that it names. */
-    Command onPort(int port) {
-      List<String> all = new ArrayList<>(arguments);
-      all.set(all.indexOf("--port") + 1, Integer.toString(port));
-      return new Command(launcher, classPath, jvmOptions, all, workingDirectory, log);
+    /** Returns a copy with the value of the existing {@code --port} argument replaced. */
+    Command withPort(int port) {
+      List<String> newArguments = new ArrayList<>(arguments);
+      newArguments.set(newArguments.indexOf("--port") + 1, Integer.toString(port));
+      return new Command(launcher, classPath, jvmOptions, newArguments, workingDirectory, log);
     }
 
-    /** Returns the same command with more arguments for the server. */
-    Command with(String... more) {
-      List<String> all = new ArrayList<>(arguments);
-      all.addAll(List.of(more));
-      return new Command(launcher, classPath, jvmOptions, all, workingDirectory, log);
+    /** Returns a copy with additional server arguments. */
+    Command withArguments(String... extraArguments) {
+      List<String> newArguments = new ArrayList<>(arguments);
+      newArguments.addAll(List.of(extraArguments));
+      return new Command(launcher, classPath, jvmOptions, newArguments, workingDirectory, log);
     }
 
     /**
-     * Creates the command for a server with this program's own class path and options for Java. Its
-     * new directory below {@code ottla-data} holds its log and, in {@code data}, its data. A
-     * temporary directory may be in memory, where forcing writes would cost nothing.
+     * Creates a command that inherits this JVM's class path and options. The server's log and
+     * {@code data} directory go to a new directory under {@code ottla-data}. The system's temporary
+     * directory is avoided because it may be in memory, where fsync is free.
      *
-     * @param prefix the beginning of the directory's name
+     * @param prefix the prefix of the directory name
      */
     public static Command inNewDirectory(String prefix) throws IOException {
       Path parent = Files.createDirectories(Path.of("ottla-data").toAbsolutePath());
@@ -97,8 +97,8 @@ public final class ServerProcess implements AutoCloseable {
     }
 
     /**
-     * Starts the process with the Java that runs this program. Does not wait until the server is
-     * ready.
+     * Starts the process with the current JVM's {@code java} executable. Does not wait for
+     * readiness.
      */
     public Process launch() throws IOException {
       List<String> command = new ArrayList<>(launcher);
@@ -120,8 +120,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Starts a server and waits until it says that it is ready. Ends the server if that takes too
-   * long.
+   * Starts a server and blocks until it prints its ready line.
+   *
+   * @throws IOException if the server exits first, or is killed because the timeout expired
    */
   public static ServerProcess start(Command command, Duration timeout)
       throws IOException, InterruptedException {
@@ -129,33 +130,33 @@ public final class ServerProcess implements AutoCloseable {
     long startedNanos = System.nanoTime();
     Process process = command.launch();
     while (true) {
-      boolean ended = process.waitFor(10, TimeUnit.MILLISECONDS);
-      String printed = printedSince(command.log(), logBytesBefore);
+      boolean exited = process.waitFor(10, TimeUnit.MILLISECONDS);
+      String output = readLogTail(command.log(), logBytesBefore);
       Duration elapsed = Duration.ofNanos(System.nanoTime() - startedNanos);
-      Optional<URI> url = readyUrl(printed);
-      if (url.isPresent() && !ended) {
+      Optional<URI> url = readyUrl(output);
+      if (url.isPresent() && !exited) {
         return new ServerProcess(process, url.get(), command.log(), elapsed);
       }
-      if (ended || elapsed.compareTo(timeout) > 0) {
+      if (exited || elapsed.compareTo(timeout) > 0) {
         process.destroyForcibly();
-        String what =
-            ended
-                ? "the server ended with exit code " + process.exitValue() + " before it was ready"
+        String reason =
+            exited
+                ? "the server exited with code " + process.exitValue() + " before it was ready"
                 : "the server was not ready after " + timeout;
-        throw new IOException(what + "; its log, " + command.log() + ", ends with\n" + printed);
+        throw new IOException(reason + "; its log, " + command.log() + ", ends with\n" + output);
       }
     }
   }
 
-  private static Optional<URI> readyUrl(String printed) {
-    Matcher ready = READY.matcher(printed);
+  private static Optional<URI> readyUrl(String output) {
+    Matcher ready = READY.matcher(output);
     return ready.find() ? Optional.of(URI.create(ready.group(1))) : Optional.empty();
   }
 
-  private static String printedSince(Path log, long bytesBefore) throws IOException {
-    byte[] all = Files.readAllBytes(log);
-    int from = (int) Math.max(bytesBefore, all.length - LOG_TAIL_BYTES);
-    return new String(all, from, all.length - from, StandardCharsets.UTF_8);
+  private static String readLogTail(Path log, long bytesBefore) throws IOException {
+    byte[] bytes = Files.readAllBytes(log);
+    int from = (int) Math.max(bytesBefore, bytes.length - LOG_TAIL_BYTES);
+    return new String(bytes, from, bytes.length - from, StandardCharsets.UTF_8);
   }
 
   public URI url() {
@@ -166,51 +167,46 @@ public final class ServerProcess implements AutoCloseable {
     return process.pid();
   }
 
-  /** The file with the server's own messages. */
+  /** Returns the file that receives the server's output. */
   public Path log() {
     return log;
   }
 
-  /** The time from the launch of the process until the server was ready. */
-  public Duration startTime() {
-    return startTime;
+  /** Returns the time from process launch to readiness. */
+  public Duration startupTime() {
+    return startupTime;
   }
 
-  /** Makes sure that the server does not outlive this process, even if this process ends early. */
+  /** Registers a shutdown hook that kills the server when this JVM exits. */
   public void killAtExit() {
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
   }
 
   /**
-   * Ends the process with SIGKILL, which gives it no chance to do anything. Returns when the
-   * process is gone.
+   * Sends SIGKILL and blocks until the process has exited.
    *
-   * @return the exit code: 137 if this call ended the process
+   * @return the exit code; 137 if this call killed the process
    */
   public int kill() throws InterruptedException {
     return process.destroyForcibly().waitFor();
   }
 
   /**
-   * Asks the process to end with SIGTERM. Returns the exit code, or nothing if the process still
-   * runs after the time-out.
+   * Sends SIGTERM and waits for the process to exit. Returns the exit code, or empty on timeout.
    */
   public Optional<Integer> terminate(Duration timeout) throws InterruptedException {
     process.destroy();
-    return awaitEnd(timeout);
+    return awaitExit(timeout);
   }
 
-  /**
-   * Waits until the process ends by itself. Returns the exit code, or nothing if the process still
-   * runs after the time-out.
-   */
-  public Optional<Integer> awaitEnd(Duration timeout) throws InterruptedException {
+  /** Waits for the process to exit. Returns the exit code, or empty on timeout. */
+  public Optional<Integer> awaitExit(Duration timeout) throws InterruptedException {
     return process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS)
         ? Optional.of(process.exitValue())
         : Optional.empty();
   }
 
-  /** Ends the process with SIGKILL, if it still runs. Returns when the process is gone. */
+  /** Sends SIGKILL if the process is still running, and blocks until it has exited. */
   @Override
   public void close() {
     process.destroyForcibly();

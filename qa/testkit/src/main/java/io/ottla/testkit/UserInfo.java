@@ -5,7 +5,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 import java.util.Optional;
 
-/** The credentials in a server's URL, such as {@code http://name:token@127.0.0.1:8080}. */
+/**
+ * Handles credentials embedded in a server URL, such as {@code http://name:token@127.0.0.1:8080}.
+ */
 public final class UserInfo {
   private UserInfo() {}
 
@@ -16,16 +18,19 @@ public final class UserInfo {
         .map(info -> "Basic " + Base64.getEncoder().encodeToString(info));
   }
 
-  /** Returns the lines of a request's head that depend on the server's URL, each with its end. */
+  /**
+   * Returns the {@code Host} header line and, if the URL has credentials, the {@code Authorization}
+   * line. Each ends in CRLF.
+   */
   public static String headerLines(URI url) {
     return "Host: "
-        + without(url).getAuthority()
+        + strip(url).getAuthority()
         + "\r\n"
         + authorization(url).map(value -> "Authorization: " + value + "\r\n").orElse("");
   }
 
   /** Returns the URL without its credentials. */
-  static URI without(URI url) {
+  static URI strip(URI url) {
     return url.getRawUserInfo() == null
         ? url
         : URI.create(url.toString().replaceFirst("//[^/@]*@", "//"));

@@ -1,7 +1,7 @@
 /**
- * The package holds the tools that tests, the demo and the load runners share: server processes, a
- * fake server, a plain client, a browser and readers of streams. It shares no code with the server,
- * so that its users see what any client sees.
+ * Support code for tests, the demo and load generators: server processes, a fake server, a minimal
+ * HTTP client, a browser driver and stream readers. It has no code in common with the server, so
+ * its users observe the server as any client would.
  */
 @NullMarked
 package io.ottla.testkit;

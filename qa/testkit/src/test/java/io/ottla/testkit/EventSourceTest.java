@@ -12,8 +12,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class EventSourceTest {
-  private static final Duration SOON = Duration.ofSeconds(5);
-  private static final String STREAM = "GET /events";
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
+  private static final String STREAM_REQUEST = "GET /events";
 
   @AutoClose private FakeServer server;
 
@@ -22,45 +22,45 @@ class EventSourceTest {
     server = FakeServer.start();
   }
 
-  private EventSource answered(String body) throws IOException {
-    server.answer(STREAM, 200, body, Map.of("Content-Type", "text/event-stream"));
+  private EventSource openWithBody(String body) throws IOException {
+    server.stub(STREAM_REQUEST, 200, body, Map.of("Content-Type", "text/event-stream"));
     return EventSource.open(server.url(), "/events", "");
   }
 
   @Test
-  void readsEventsAndRemembersTheLastId() throws IOException {
+  void readsEventsAndTracksLastId() throws IOException {
     String body = "retry: 1000\nid: a\n\n:\n\nid: b\ndata: 1\n\ndata: 2\ndata: 3\n\n";
-    try (EventSource source = answered(body)) {
-      assertThat(source.readBlock(SOON)).contains(new Event("message", "a", ""));
+    try (EventSource source = openWithBody(body)) {
+      assertThat(source.readBlock(TIMEOUT)).contains(new Event("message", "a", ""));
       assertThat(source.lastId()).isEqualTo("a");
-      assertThat(source.readEvent(SOON)).contains(new Event("message", "b", "1"));
-      assertThat(source.readEvent(SOON)).contains(new Event("message", "b", "2\n3"));
+      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "b", "1"));
+      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "b", "2\n3"));
       assertThat(source.lastId()).isEqualTo("b");
-      assertThat(source.readEvent(SOON)).isEmpty();
+      assertThat(source.readEvent(TIMEOUT)).isEmpty();
     }
   }
 
   @Test
-  void aTypeIsThatOfItsOwnBlock() throws IOException {
-    try (EventSource source = answered("event: x\n\nevent: problem\ndata: {}\n\ndata: 1\n\n")) {
-      assertThat(source.readEvent(SOON)).contains(new Event("problem", "", "{}"));
-      assertThat(source.readEvent(SOON)).contains(new Event("message", "", "1"));
+  void eventTypeAppliesOnlyToItsBlock() throws IOException {
+    try (EventSource source = openWithBody("event: x\n\nevent: problem\ndata: {}\n\ndata: 1\n\n")) {
+      assertThat(source.readEvent(TIMEOUT)).contains(new Event("problem", "", "{}"));
+      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "", "1"));
     }
   }
 
-  /** The id counts only once the block's empty line has come. */
+  /** An id takes effect only when the blank line that ends its block has arrived. */
   @Test
-  void aBlockThatIsCutDoesNotCount() throws IOException {
-    try (EventSource source = answered("id: a\ndata: 1\n\nid: b\ndata: 2\n")) {
-      assertThat(source.readEvent(SOON)).contains(new Event("message", "a", "1"));
-      assertThat(source.readEvent(SOON)).isEmpty();
+  void ignoresTruncatedBlock() throws IOException {
+    try (EventSource source = openWithBody("id: a\ndata: 1\n\nid: b\ndata: 2\n")) {
+      assertThat(source.readEvent(TIMEOUT)).contains(new Event("message", "a", "1"));
+      assertThat(source.readEvent(TIMEOUT)).isEmpty();
       assertThat(source.lastId()).isEqualTo("a");
     }
   }
 
   @Test
-  void refusesAnAnswerThatIsNoStreamOfEvents() {
-    server.answer(STREAM, 503, "{}", Map.of("Content-Type", "application/problem+json"));
+  void rejectsResponseThatIsNotEventStream() {
+    server.stub(STREAM_REQUEST, 503, "{}", Map.of("Content-Type", "application/problem+json"));
 
     assertThatThrownBy(() -> EventSource.open(server.url(), "/events", ""))
         .hasMessageContaining("503");

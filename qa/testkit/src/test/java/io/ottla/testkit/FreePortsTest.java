@@ -14,40 +14,43 @@ import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 
 class FreePortsTest {
-  /** The lowest port that Linux gives to an outgoing connection. */
-  private static final int LOWEST_OUTGOING = 32_768;
+  /** Start of the default ephemeral port range of Linux. */
+  private static final int MIN_EPHEMERAL_PORT = 32_768;
 
   @Test
-  void nobodyElseGetsAPortWhileItsServerIsDown() throws Exception {
+  void allocatesDistinctPortsBelowEphemeralRange() throws Exception {
     List<Integer> ports = new ArrayList<>();
-    try (ExecutorService callers = Executors.newFixedThreadPool(4)) {
-      List<Future<List<Integer>>> found = new ArrayList<>();
+    try (ExecutorService executor = Executors.newFixedThreadPool(4)) {
+      List<Future<List<Integer>>> futures = new ArrayList<>();
       for (int i = 0; i < 20; i++) {
-        found.add(callers.submit(() -> FreePorts.find(3)));
+        futures.add(executor.submit(() -> FreePorts.find(3)));
       }
-      for (Future<List<Integer>> three : found) {
-        ports.addAll(three.get());
+      for (Future<List<Integer>> future : futures) {
+        ports.addAll(future.get());
       }
     }
 
-    assertThat(ports).hasSize(60).doesNotHaveDuplicates().allMatch(port -> port < LOWEST_OUTGOING);
+    assertThat(ports)
+        .hasSize(60)
+        .doesNotHaveDuplicates()
+        .allMatch(port -> port < MIN_EPHEMERAL_PORT);
   }
 
   @Test
-  void aPortOnWhichSomebodyListensIsLeftOut() throws IOException {
-    try (ServerSocket taken = listenOnTheNext()) {
-      assertThat(FreePorts.find(3)).doesNotContain(taken.getLocalPort());
+  void skipsPortThatIsInUse() throws IOException {
+    try (ServerSocket boundSocket = bindNextPort()) {
+      assertThat(FreePorts.find(3)).doesNotContain(boundSocket.getLocalPort());
     }
   }
 
-  /** Listens on the port that would be found next. */
-  private static ServerSocket listenOnTheNext() throws IOException {
+  /** Binds the port that would be allocated next. */
+  private static ServerSocket bindNextPort() throws IOException {
     while (true) {
-      int next = FreePorts.find(1).getFirst() + 1;
+      int nextPort = FreePorts.find(1).getFirst() + 1;
       try {
-        return new ServerSocket(next, 1, InetAddress.getLoopbackAddress());
+        return new ServerSocket(nextPort, 1, InetAddress.getLoopbackAddress());
       } catch (BindException e) {
-        // Another process has found this port since, and its server listens there.
+        // Another process has allocated and bound this port in the meantime.
       }
     }
   }

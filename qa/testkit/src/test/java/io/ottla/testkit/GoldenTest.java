@@ -12,44 +12,45 @@ import org.junit.jupiter.api.io.TempDir;
 class GoldenTest {
   @TempDir private Path directory;
 
-  private Golden with(byte[] bytes) {
+  private Golden goldenWith(byte[] bytes) {
     Golden golden = new Golden(directory.resolve("known"), directory.resolve("made"));
     golden.add("sample", bytes);
     return golden;
   }
 
-  private void accept(byte[] bytes) throws IOException {
-    assertThatThrownBy(with(bytes)::verify).hasMessageContaining("missing");
+  private void createGoldenFile(byte[] bytes) throws IOException {
+    assertThatThrownBy(goldenWith(bytes)::verify).hasMessageContaining("missing");
     Files.move(directory.resolve("made"), directory.resolve("known"));
-    with(bytes).verify();
+    goldenWith(bytes).verify();
   }
 
   @Test
-  void eachChangedByteIsFoundAlsoAmongZeros() throws IOException {
+  void detectsAnyChangedByteEvenAmongZeros() throws IOException {
     byte[] bytes = new byte[100];
     bytes[3] = -1;
-    accept(bytes);
+    createGoldenFile(bytes);
 
     for (int i = 0; i < bytes.length; i++) {
       byte[] changed = bytes.clone();
       changed[i] ^= 1;
-      assertThatThrownBy(with(changed)::verify, "byte %d", i).isInstanceOf(AssertionError.class);
+      assertThatThrownBy(goldenWith(changed)::verify, "byte %d", i)
+          .isInstanceOf(AssertionError.class);
     }
   }
 
   @Test
-  void aFailureNamesTheLineAndLeavesTheFileAlone() throws IOException {
-    accept(new byte[] {'a', '\n', 'b'});
+  void mismatchReportsLineAndLeavesGoldenFileUnchanged() throws IOException {
+    createGoldenFile(new byte[] {'a', '\n', 'b'});
 
-    assertThatThrownBy(with(new byte[] {'a', '\n', 'c'})::verify)
+    assertThatThrownBy(goldenWith(new byte[] {'a', '\n', 'c'})::verify)
         .hasMessageContaining("line 3 of a golden file has changed\nwas: b\nnow: c");
     assertThat(directory.resolve("known")).hasContent("== sample, 3 bytes\na\nb\n\n");
   }
 
   @Test
-  void aLineEndAtTheEndCounts() throws IOException {
-    accept(new byte[] {'a'});
+  void detectsAddedTrailingNewline() throws IOException {
+    createGoldenFile(new byte[] {'a'});
 
-    assertThatThrownBy(with(new byte[] {'a', '\n'})::verify).hasMessageContaining("2 bytes");
+    assertThatThrownBy(goldenWith(new byte[] {'a', '\n'})::verify).hasMessageContaining("2 bytes");
   }
 }

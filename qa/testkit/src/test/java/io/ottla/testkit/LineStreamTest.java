@@ -19,11 +19,11 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Against a socket that says what the test makes it say. */
+/** Tests {@link LineStream} against a socket that sends scripted responses. */
 class LineStreamTest {
-  private static final Duration SOON = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  private final BlockingQueue<String> pieces = new LinkedBlockingQueue<>();
+  private final BlockingQueue<String> fragments = new LinkedBlockingQueue<>();
   @AutoClose private ServerSocket server;
 
   @BeforeEach
@@ -32,78 +32,79 @@ class LineStreamTest {
   }
 
   @Test
-  void readsTheLinesOfAChunkedBodyHoweverItIsCut() throws IOException, InterruptedException {
-    String head = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nOttla-Consumer-Id: 7\r\n\r\n";
+  void readsLinesAcrossChunkBoundaries() throws IOException, InterruptedException {
+    String headers =
+        "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\nOttla-Consumer-Id: 7\r\n\r\n";
     String body = "3\r\none\r\n6\r\n\ntwo\n\n\r\n4;x=y\r\nlast\r\n0\r\n\r\n";
-    try (LineStream lines = answered(head + body)) {
+    try (LineStream lines = openWithResponse(headers + body)) {
       assertThat(lines.status()).isEqualTo(200);
       assertThat(lines.header("ottla-consumer-id")).contains("7");
-      assertThat(lines.readLine(SOON)).contains("one");
-      assertThat(lines.readLine(SOON)).contains("two");
-      assertThat(lines.readLine(SOON)).contains("");
-      assertThat(lines.readLine(SOON)).contains("last");
-      assertThat(lines.readLine(SOON)).isEmpty();
+      assertThat(lines.readLine(TIMEOUT)).contains("one");
+      assertThat(lines.readLine(TIMEOUT)).contains("two");
+      assertThat(lines.readLine(TIMEOUT)).contains("");
+      assertThat(lines.readLine(TIMEOUT)).contains("last");
+      assertThat(lines.readLine(TIMEOUT)).isEmpty();
     }
   }
 
   @Test
-  void readsABodyOfKnownLength() throws IOException, InterruptedException {
-    try (LineStream lines = answered("HTTP/1.1 404 No\r\nContent-Length: 4\r\n\r\na\nbc")) {
+  void readsBodyWithContentLength() throws IOException, InterruptedException {
+    try (LineStream lines = openWithResponse("HTTP/1.1 404 No\r\nContent-Length: 4\r\n\r\na\nbc")) {
       assertThat(lines.status()).isEqualTo(404);
-      assertThat(lines.readLine(SOON)).contains("a");
-      assertThat(lines.readLine(SOON)).contains("bc");
-      assertThat(lines.readLine(SOON)).isEmpty();
+      assertThat(lines.readLine(TIMEOUT)).contains("a");
+      assertThat(lines.readLine(TIMEOUT)).contains("bc");
+      assertThat(lines.readLine(TIMEOUT)).isEmpty();
     }
   }
 
   @Test
-  void saysThatAnAnswerWasCut() throws IOException, InterruptedException {
-    String answer = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nab\n";
-    try (LineStream lines = answered(answer)) {
-      assertThat(lines.readLine(SOON)).contains("ab");
-      assertThatThrownBy(() -> lines.readLine(SOON)).isInstanceOf(EOFException.class);
+  void throwsEofOnTruncatedResponse() throws IOException, InterruptedException {
+    String response = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\nab\n";
+    try (LineStream lines = openWithResponse(response)) {
+      assertThat(lines.readLine(TIMEOUT)).contains("ab");
+      assertThatThrownBy(() -> lines.readLine(TIMEOUT)).isInstanceOf(EOFException.class);
     }
   }
 
   @Test
-  void losesNothingWhenNothingComesForAWhile() throws IOException, InterruptedException {
-    pieces.put("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nab");
+  void keepsPartialInputAcrossReadTimeouts() throws IOException, InterruptedException {
+    fragments.put("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n4\r\nab");
     try (LineStream lines = open()) {
       assertThatThrownBy(() -> lines.readLine(Duration.ofMillis(20)))
           .isInstanceOf(SocketTimeoutException.class);
-      pieces.put("c\n\r\n1");
-      assertThat(lines.readLine(SOON)).contains("abc");
+      fragments.put("c\n\r\n1");
+      assertThat(lines.readLine(TIMEOUT)).contains("abc");
       assertThatThrownBy(() -> lines.readLine(Duration.ofMillis(20)))
           .isInstanceOf(SocketTimeoutException.class);
-      pieces.put("0\r\n0123456789abcde\n\r\n");
-      assertThat(lines.readLine(SOON)).contains("0123456789abcde");
+      fragments.put("0\r\n0123456789abcde\n\r\n");
+      assertThat(lines.readLine(TIMEOUT)).contains("0123456789abcde");
     }
   }
 
-  /** The whole answer at once, and then the connection's end. */
-  private LineStream answered(String answer) throws IOException, InterruptedException {
-    pieces.put(answer);
-    pieces.put("");
+  /** Opens a stream whose server sends the entire response at once and then closes its output. */
+  private LineStream openWithResponse(String response) throws IOException, InterruptedException {
+    fragments.put(response);
+    fragments.put("");
     return open();
   }
 
   private LineStream open() throws IOException {
     URI url = URI.create("http://127.0.0.1:" + server.getLocalPort());
-    Thread.ofVirtual().start(this::answer);
+    Thread.ofVirtual().start(this::serveFragments);
     return LineStream.open(url, "/events", Map.of("Accept", "application/x-ndjson"));
   }
 
-  private void answer() {
+  private void serveFragments() {
     try (Socket client = server.accept()) {
-      String piece = pieces.take();
-      while (!piece.isEmpty()) {
-        client.getOutputStream().write(piece.getBytes(StandardCharsets.US_ASCII));
-        piece = pieces.take();
+      String fragment = fragments.take();
+      while (!fragment.isEmpty()) {
+        client.getOutputStream().write(fragment.getBytes(StandardCharsets.US_ASCII));
+        fragment = fragments.take();
       }
       client.shutdownOutput();
       client.getInputStream().readAllBytes();
     } catch (IOException e) {
-      // The test closes the connection, and the server, when it has seen enough.
+      // Expected: the test closes the connection and the server socket when it is done.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -12,13 +12,13 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What is left of an attacker that was killed. Only root can see it. */
+/** Tests the cleanup of network namespaces left by a killed test process. Requires root. */
 class MachineNetworkTest {
-  private static final long SOON_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
 
-  /** Another process with a machine of its own, on which a program runs. */
-  private record Owner(Process process, String space, ProcessHandle program) {
-    static Owner start() throws IOException {
+  /** A child process that owns a network namespace and runs a program in it. */
+  private record NetworkOwner(Process process, String namespace, ProcessHandle program) {
+    static NetworkOwner start() throws IOException {
       Process process =
           new ProcessBuilder(
                   Path.of(System.getProperty("java.home"), "bin", "java").toString(),
@@ -27,27 +27,30 @@ class MachineNetworkTest {
                   MachineNetworkTest.class.getName())
               .redirectErrorStream(true)
               .start();
-      BufferedReader printed = process.inputReader(StandardCharsets.UTF_8);
-      String space = printed.readLine();
-      return new Owner(
-          process, space, ProcessHandle.of(Long.parseLong(printed.readLine())).orElseThrow());
+      BufferedReader output = process.inputReader(StandardCharsets.UTF_8);
+      String namespace = output.readLine();
+      return new NetworkOwner(
+          process, namespace, ProcessHandle.of(Long.parseLong(output.readLine())).orElseThrow());
     }
 
-    boolean hasMachine() throws IOException {
+    boolean namespaceExists() throws IOException {
       Process list = new ProcessBuilder("ip", "netns", "list").start();
       return new String(list.getInputStream().readAllBytes(), StandardCharsets.UTF_8)
           .lines()
-          .anyMatch(line -> line.split(" ", 2)[0].equals(space));
+          .anyMatch(line -> line.split(" ", 2)[0].equals(namespace));
     }
 
-    void end() throws InterruptedException {
-      process.destroy(); // it removes its machine
+    void stop() throws InterruptedException {
+      process.destroy(); // a clean shutdown removes the namespace
       process.waitFor();
       program.destroyForcibly();
     }
   }
 
-  /** Makes a machine, lets a program run there, and waits until it is ended. */
+  /**
+   * Runs the child process: creates a network namespace, starts a program in it, prints the
+   * namespace and the program's pid, and waits until terminated.
+   */
   public static void main(String[] arguments) throws IOException, InterruptedException {
     MachineNetwork network = MachineNetwork.create(1);
     List<String> command = new ArrayList<>(network.launcher(1));
@@ -59,25 +62,25 @@ class MachineNetworkTest {
   }
 
   @Test
-  void theNextNetworkRemovesWhatAKilledProcessHasLeftAndNothingOfALivingOne() throws Exception {
-    assumeThat(MachineNetwork.isPossible()).as("root, ip, nft and tc are needed").isTrue();
-    Owner killed = Owner.start();
-    Owner living = Owner.start();
+  void createRemovesNamespacesOfDeadProcessesOnly() throws Exception {
+    assumeThat(MachineNetwork.isSupported()).as("requires root, ip, nft and tc").isTrue();
+    NetworkOwner killed = NetworkOwner.start();
+    NetworkOwner running = NetworkOwner.start();
     try {
       killed.process().destroyForcibly().waitFor();
       assertThat(killed.program().isAlive()).isTrue();
-      assertThat(killed.hasMachine()).isTrue();
+      assertThat(killed.namespaceExists()).isTrue();
 
       MachineNetwork.create(1).close();
 
-      killed.program().onExit().get(SOON_SECONDS, TimeUnit.SECONDS);
-      assertThat(killed.hasMachine()).isFalse();
-      assertThat(living.program().isAlive()).isTrue();
-      assertThat(living.hasMachine()).isTrue();
+      killed.program().onExit().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      assertThat(killed.namespaceExists()).isFalse();
+      assertThat(running.program().isAlive()).isTrue();
+      assertThat(running.namespaceExists()).isTrue();
     } finally {
       killed.program().destroyForcibly();
-      living.end();
+      running.stop();
     }
-    assertThat(living.hasMachine()).isFalse();
+    assertThat(running.namespaceExists()).isFalse();
   }
 }

@@ -9,21 +9,21 @@ import org.junit.jupiter.api.Test;
 
 class SeedsTest {
   @Test
-  void aFailureNamesTheSeedThatRepeatsIt() {
-    List<Long> tried = new ArrayList<>();
+  void failureReportsSeedThatReproducesIt() {
+    List<Long> usedSeeds = new ArrayList<>();
 
     assertThatThrownBy(
             () ->
                 Seeds.tryEach(
                     seed -> {
-                      tried.add(seed);
-                      if (tried.size() == 3) {
+                      usedSeeds.add(seed);
+                      if (usedSeeds.size() == 3) {
                         throw new IllegalStateException("wrong");
                       }
                     }))
         .isInstanceOf(AssertionError.class)
-        .hasMessage("with -Dottla.seed=%d: wrong", tried.getLast());
+        .hasMessage("with -Dottla.seed=%d: wrong", usedSeeds.getLast());
 
-    assertThat(tried).hasSize(3).doesNotHaveDuplicates();
+    assertThat(usedSeeds).hasSize(3).doesNotHaveDuplicates();
   }
 }

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 class ServerMemoryTest {
   @Test
-  void allObjectsInUseCountWithoutTheGapsBetweenThem() throws IOException {
+  void totalBytesExcludesFillerObjects() throws IOException {
     String histogram =
         """
         7832:

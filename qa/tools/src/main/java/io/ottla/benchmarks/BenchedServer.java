@@ -42,7 +42,7 @@ final class BenchedServer {
    */
   Duration startAgain() throws IOException, InterruptedException {
     process = start(command, Duration.ofMinutes(5));
-    return process.startTime();
+    return process.startupTime();
   }
 
   Path dataDirectory() {

@@ -56,11 +56,11 @@ final class IdleBench implements Callable<Integer> {
     BenchedTopic topic = site.createTopic("idle");
     try (Selector selector = Selector.open()) {
       close(subscribe(site, topic, selector, FIRST));
-      ServerMemory before = ServerMemory.of(site.pid());
+      ServerMemory before = ServerMemory.measure(site.pid());
       long startNanos = System.nanoTime();
       List<Subscriber> subscribers = subscribe(site, topic, selector, count);
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      ServerMemory after = ServerMemory.of(site.pid());
+      ServerMemory after = ServerMemory.measure(site.pid());
       close(subscribers);
       System.out.printf(Locale.ROOT, "%,d subscribers, all there after %.1f s%n", count, seconds);
       print("heap", before.heapBytes(), after.heapBytes());

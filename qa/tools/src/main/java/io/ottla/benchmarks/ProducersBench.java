@@ -72,7 +72,7 @@ final class ProducersBench implements Callable<Integer> {
   }
 
   private void print(String when, BenchedServer server) throws IOException, InterruptedException {
-    ServerMemory memory = ServerMemory.of(server.pid());
+    ServerMemory memory = ServerMemory.measure(server.pid());
     System.out.printf(
         Locale.ROOT,
         "%-9s %8.1f MB of heap, %8.1f MB resident%n",

@@ -64,7 +64,7 @@ public final class Main implements Callable<Integer> {
     DemoServer server = DemoServer.start(keep);
     report.line(
         "server     %s, process %d".formatted(server.process().url(), server.process().pid()));
-    report.line("ready in   %d ms".formatted(server.process().startTime().toMillis()));
+    report.line("ready in   %d ms".formatted(server.process().startupTime().toMillis()));
     report.line("directory  %s".formatted(server.directory()));
     try {
       return tour(

@@ -1,7 +1,7 @@
 package io.ottla.demo;
 
 import io.ottla.testkit.Api;
-import io.ottla.testkit.CuttingProxy;
+import io.ottla.testkit.DisconnectingProxy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -67,8 +67,8 @@ final class RetryChapter {
    * description of the result.
    */
   private String loseTheAnswer(ObjectNode request) throws IOException, InterruptedException {
-    try (CuttingProxy network =
-            CuttingProxy.open(target.api().url(), new BreaksAfter("HTTP/1.1 ".length()));
+    try (DisconnectingProxy network =
+            DisconnectingProxy.open(target.api().url(), new BreaksAfter("HTTP/1.1 ".length()));
         Api api = new Api(network.url(), TIMEOUT)) {
       return "answered with " + api.post("/events", request).status();
     } catch (IOException e) {
@@ -77,14 +77,14 @@ final class RetryChapter {
   }
 
   /** Lets requests through, and cuts answers after a number of bytes. */
-  private record BreaksAfter(long answerBytes) implements CuttingProxy.Cuts {
+  private record BreaksAfter(long responseBytes) implements DisconnectingProxy.DisconnectPolicy {
     @Override
     public long requestBytes() {
       return NEVER;
     }
 
     @Override
-    public boolean abrupt() {
+    public boolean shouldReset() {
       return true;
     }
   }

@@ -224,7 +224,7 @@ public final class ClientsAttack {
     try {
       LockSupport.parkNanos(READERS_FORGOTTEN.toNanos());
       beginJournalFiles(loaded.server().dataDirectory(), api);
-      return ServerMemory.of(loaded.server().pid()).heapBytes();
+      return ServerMemory.measure(loaded.server().pid()).heapBytes();
     } finally {
       loaded.workload().site().goOn();
     }

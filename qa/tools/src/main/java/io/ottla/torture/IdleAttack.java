@@ -81,7 +81,7 @@ public final class IdleAttack {
     Neighbour neighbour = new Neighbour(api, TOPIC);
     neighbour.work(time.toNanos() / 2); // so that Java has compiled what it uses
     Service peace = neighbour.work(time.toNanos());
-    long heapBytes = ServerMemory.of(server.pid()).heapBytes();
+    long heapBytes = ServerMemory.measure(server.pid()).heapBytes();
     Map<Kind, Integer> counts =
         Map.of(Kind.IDLE, idle(), Kind.SENDS_SLOWLY, 1_000, Kind.READS_SLOWLY, 100);
     SlowConnections connections =
@@ -93,14 +93,14 @@ public final class IdleAttack {
       // Slow readers are closed early if others need the memory for answers.
       checkServed(api, counts.get(Kind.IDLE) + counts.get(Kind.SENDS_SLOWLY));
       crowded = neighbour.work(time.toNanos());
-      heldBytes = ServerMemory.of(server.pid()).heapBytes() - heapBytes;
+      heldBytes = ServerMemory.measure(server.pid()).heapBytes() - heapBytes;
     }
     Run.say("connections: %s; seen to be closed: %s", counts, connections.closed());
     Run.say("heap held for them: %.0f MB", heldBytes / 1e6);
     judge(peace, crowded);
     HeapWatch.expectFreed(
         run,
-        () -> ServerMemory.of(server.pid()).heapBytes(),
+        () -> ServerMemory.measure(server.pid()).heapBytes(),
         heapBytes,
         KEPT_BYTES,
         "closed connections");

@@ -50,7 +50,7 @@ public final class NodesAttack {
    * @return false if this machine cannot be divided into several
    */
   public boolean attack() throws IOException, InterruptedException {
-    if (!MachineNetwork.isPossible()) {
+    if (!MachineNetwork.isSupported()) {
       return false;
     }
     try (Workspace workspace = run.workspace();

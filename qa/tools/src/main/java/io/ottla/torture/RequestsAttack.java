@@ -6,7 +6,7 @@ import io.ottla.testkit.ServerMemory;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
 import io.ottla.testkit.openapi.Operation;
-import io.ottla.testkit.openapi.RequestMaker;
+import io.ottla.testkit.openapi.RequestGenerator;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.hostile.MalformedRequests;
 import io.ottla.torture.hostile.SteadyClient;
@@ -81,7 +81,7 @@ public final class RequestsAttack {
     MalformedRequests malformed = new MalformedRequests(address, description, run.findings());
     malformed.send(requests / WARM_UP, THREADS, run.random().split());
     cleanUp(api);
-    long heapBytes = ServerMemory.of(server.pid()).heapBytes();
+    long heapBytes = ServerMemory.measure(server.pid()).heapBytes();
     long beganNanos = System.nanoTime();
     SteadyClient neighbour = SteadyClient.start(address, NEIGHBOUR, run.findings());
     try (neighbour) {
@@ -99,7 +99,7 @@ public final class RequestsAttack {
     checkNeighbour(api, neighbour);
     HeapWatch.expectFreed(
         run,
-        () -> ServerMemory.of(server.pid()).heapBytes(),
+        () -> ServerMemory.measure(server.pid()).heapBytes(),
         heapBytes,
         KEPT_BYTES,
         "old requests");
@@ -108,13 +108,13 @@ public final class RequestsAttack {
   /** Sends the description's examples, which create what later requests name. */
   private static void runExamples(InetSocketAddress address, ApiDescription description)
       throws IOException {
-    RequestMaker maker = new RequestMaker(description, Set.of());
+    RequestGenerator maker = new RequestGenerator(description, Set.of());
     for (Operation operation : description.operations()) {
       if (!operation.method().equals("DELETE") && !WITHOUT_EXAMPLE.contains(operation.id())) {
         for (ApiRequest example : maker.examples(operation)) {
           try (RawConnection connection = RawConnection.open(address, PATIENCE)) {
             connection.send(example.bytes(address.getHostString()));
-            Optional<RawConnection.Answer> answer = connection.read();
+            Optional<RawConnection.RawResponse> answer = connection.read();
             if (answer.isEmpty() || answer.get().status() >= 300) {
               throw new IOException("an example of the API does not work: " + example + answer);
             }
@@ -137,7 +137,7 @@ public final class RequestsAttack {
       }
     }
     for (JsonNode group : api.get("/group?all=true").expect(200).required("groups")) {
-      String path = "/group/" + Api.encoded(group.required("group").asString());
+      String path = "/group/" + Api.urlEncode(group.required("group").asString());
       for (JsonNode member : api.get(path).body().path("members")) {
         api.delete("/consumer/" + member.required("member_id").asString());
       }

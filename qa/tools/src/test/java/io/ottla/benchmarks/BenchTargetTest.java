@@ -12,7 +12,7 @@ class BenchTargetTest {
   @Test
   void aFailedMeasurementLeavesNoClusterBehind() throws IOException {
     try (FakeServer server = FakeServer.start()) {
-      server.answer("POST /cluster", 201, "{}");
+      server.stub("POST /cluster", 201, "{}");
       BenchTarget target =
           CommandLine.populateCommand(new BenchTarget(), "--url", server.url().toString());
 

@@ -25,7 +25,7 @@ import io.ottla.storage.record.CorruptBatchException;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -177,7 +177,7 @@ class SegmentCorruptionTest {
     try (var deployment = open(3)) {
       publish(deployment, 20);
       awaitReplicas(deployment);
-      for (int round = 0; round < Effort.of(10, 60); round++) {
+      for (int round = 0; round < TestScale.of(10, 60); round++) {
         int corrupted = 1 + random.nextInt(3);
         String description = corruptRandomly(random, segmentFile(corrupted));
         publish(deployment, 2);

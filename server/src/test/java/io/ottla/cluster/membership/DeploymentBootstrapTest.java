@@ -7,7 +7,7 @@ import io.ottla.cluster.directory.identity.NodeFile;
 import io.ottla.cluster.directory.identity.NodeFiles;
 import io.ottla.platform.disk.SimulatedDisk;
 import io.ottla.replication.api.ReplicationSettings;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.InstantSource;
@@ -125,7 +125,7 @@ class DeploymentBootstrapTest {
 
   @Test
   void allNodesJoinSameDeploymentInAnyStepOrder() throws IOException {
-    for (int seed = 1; seed <= Effort.of(30, 400); seed++) {
+    for (int seed = 1; seed <= TestScale.of(30, 400); seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       nodes.clear();
       for (String address : JOIN_LIST) {

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.RawConnection;
-import io.ottla.testkit.RawConnection.Answer;
+import io.ottla.testkit.RawConnection.RawResponse;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -106,11 +106,11 @@ class MaliciousBodiesTest {
           connection.send((head + payload.headers + "\r\n").getBytes(ISO_8859_1));
           send(connection, payload);
 
-          Answer response = connection.read().orElseThrow();
+          RawResponse response = connection.read().orElseThrow();
 
           assertThat(response.status()).as(path + " " + response).isEqualTo(payload.status);
           assertThat(response.mediaType()).isEqualTo("application/problem+json");
-          if (response.isLast()) {
+          if (response.closesConnection()) {
             assertThat(connection.read()).isEqualTo(Optional.empty());
           }
         }

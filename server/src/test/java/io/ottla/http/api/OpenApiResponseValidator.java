@@ -4,7 +4,7 @@ import com.networknt.schema.Error;
 import com.networknt.schema.Schema;
 import com.networknt.schema.SchemaRegistry;
 import com.networknt.schema.SpecificationVersion;
-import io.ottla.testkit.RawConnection.Answer;
+import io.ottla.testkit.RawConnection.RawResponse;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.Operation;
 import java.util.ArrayList;
@@ -60,7 +60,7 @@ final class OpenApiResponseValidator {
   /**
    * Returns the ways in which a response violates the description, or an empty list if it conforms.
    */
-  List<String> validate(Operation operation, Answer response) {
+  List<String> validate(Operation operation, RawResponse response) {
     Map<String, JsonNode> responseSpecs = operation.responses();
     JsonNode responseSpec =
         responseSpecs.getOrDefault(
@@ -114,7 +114,7 @@ final class OpenApiResponseValidator {
    * allowed codes and the presence of {@code appended}.
    */
   private static List<String> validateProblem(
-      Operation operation, JsonNode content, Answer response) {
+      Operation operation, JsonNode content, RawResponse response) {
     JsonNode problem = MAPPER.readTree(response.body());
     List<String> violations = new ArrayList<>();
     if (problem.path("status").asInt() != response.status()) {
@@ -129,7 +129,7 @@ final class OpenApiResponseValidator {
     return violations;
   }
 
-  private List<String> validateHeaders(JsonNode responseSpec, Answer response) {
+  private List<String> validateHeaders(JsonNode responseSpec, RawResponse response) {
     Set<String> documented = new TreeSet<>();
     responseSpec
         .path("headers")

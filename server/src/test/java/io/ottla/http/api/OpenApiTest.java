@@ -4,14 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.ottla.testkit.RawConnection;
-import io.ottla.testkit.RawConnection.Answer;
+import io.ottla.testkit.RawConnection.RawResponse;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
-import io.ottla.testkit.openapi.ApiRequest.Place;
+import io.ottla.testkit.openapi.ApiRequest.Location;
 import io.ottla.testkit.openapi.Operation;
-import io.ottla.testkit.openapi.RequestMaker;
-import io.ottla.testkit.openapi.RequestMaker.Changed;
-import io.ottla.testkit.openapi.RequestMaker.Kind;
+import io.ottla.testkit.openapi.RequestGenerator;
+import io.ottla.testkit.openapi.RequestGenerator.Kind;
+import io.ottla.testkit.openapi.RequestGenerator.Mutation;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -53,14 +53,14 @@ class OpenApiTest {
       Pattern.compile("must be (from|a|at least|true|one of) |Unknown field|is out of range");
 
   private static ApiDescription api;
-  private static RequestMaker generator;
+  private static RequestGenerator generator;
   private static OpenApiResponseValidator validator;
   private static RawConnection connection;
 
   @BeforeAll
   static void runExamples() throws IOException {
     api = ApiDescription.parse(DEPLOYMENT.api().get("/openapi.yaml").text());
-    generator = new RequestMaker(api, FIXED_FIELDS);
+    generator = new RequestGenerator(api, FIXED_FIELDS);
     validator = new OpenApiResponseValidator(api);
     for (Operation operation : api.operations()) {
       if (!operation.method().equals(DELETE)
@@ -79,7 +79,7 @@ class OpenApiTest {
   }
 
   private static void assertSucceeds(ApiRequest example) throws IOException {
-    Answer response = sendWithRetry(example);
+    RawResponse response = sendWithRetry(example);
     assertThat(response.status()).as("%s returned %s", example, response).isBetween(200, 299);
   }
 
@@ -96,8 +96,8 @@ class OpenApiTest {
     int sent = 0;
     for (Operation operation : api.operations()) {
       for (ApiRequest example : generator.examples(operation)) {
-        for (Changed mutation : generator.changes(example)) {
-          Answer response = send(mutation.request());
+        for (Mutation mutation : generator.mutations(example)) {
+          RawResponse response = send(mutation.request());
           sent++;
           boolean conforms =
               mutation.kind() == Kind.ALLOWED
@@ -117,20 +117,23 @@ class OpenApiTest {
   void everyEventFormatIsDocumented() throws IOException {
     ApiRequest single = generator.examples(api.operation("publish")).getFirst();
     ApiRequest batch = generator.examples(api.operation("publish")).get(1);
-    send(batch.with(Place.BODY, "results", "\"partitions\""));
-    send(batch.with(Place.QUERY, "results", "partitions"));
-    send(single.without(Place.BODY, "value").with(Place.BODY, "value_base64", "\"/w==\""));
-    send(single.with(Place.BODY, "header_list", "[{\"name\":\"a\",\"value_base64\":\"/w==\"}]"));
+    send(batch.with(Location.BODY, "results", "\"partitions\""));
+    send(batch.with(Location.QUERY, "results", "partitions"));
+    send(single.without(Location.BODY, "value").with(Location.BODY, "value_base64", "\"/w==\""));
+    send(single.with(Location.BODY, "header_list", "[{\"name\":\"a\",\"value_base64\":\"/w==\"}]"));
     for (ApiRequest read : generator.examples(api.operation("read"))) {
-      ApiRequest ndjson = read.with(Place.HEADER, "Accept", "application/x-ndjson");
+      ApiRequest ndjson = read.with(Location.HEADER, "Accept", "application/x-ndjson");
       send(ndjson);
-      send(ndjson.with(Place.QUERY, "cursors", "true"));
-      send(ndjson.with(Place.QUERY, "follow", "true"));
-      send(read.with(Place.HEADER, "Accept", "text/event-stream"));
-      send(read.with(Place.HEADER, "Accept", "text/plain"));
+      send(ndjson.with(Location.QUERY, "cursors", "true"));
+      send(ndjson.with(Location.QUERY, "follow", "true"));
+      send(read.with(Location.HEADER, "Accept", "text/event-stream"));
+      send(read.with(Location.HEADER, "Accept", "text/plain"));
     }
     send(
-        generator.examples(api.operation("read")).getLast().with(Place.QUERY, "offset", "1000000"));
+        generator
+            .examples(api.operation("read"))
+            .getLast()
+            .with(Location.QUERY, "offset", "1000000"));
 
     assertThat(validator.validated())
         .contains(
@@ -163,7 +166,7 @@ class OpenApiTest {
         generator
             .examples(api.operation("commitOffsets"))
             .getFirst()
-            .with(Place.BODY, CONSUMER_ID, consumer);
+            .with(Location.BODY, CONSUMER_ID, consumer);
 
     assertThat(send(commit).text()).contains(POSITION_LOST);
     assertThat(sendWithRetry(commit).text()).contains("\"committed\":[{\"topic\":\"moved\"");
@@ -175,9 +178,9 @@ class OpenApiTest {
    * have the consumer's position, so the consumer polls from its committed offset and retries the
    * commit.
    */
-  private static Answer sendWithRetry(ApiRequest request) throws IOException {
+  private static RawResponse sendWithRetry(ApiRequest request) throws IOException {
     long startNanos = System.nanoTime();
-    Answer response = send(request);
+    RawResponse response = send(request);
     while (response.status() == 409
         && response.text().contains(POSITION_LOST)
         && System.nanoTime() - startNanos < TIMEOUT.toNanos()) {
@@ -189,7 +192,7 @@ class OpenApiTest {
 
   private static ApiRequest pollRequestFor(ApiRequest commit) {
     String consumer =
-        commit.fields(Place.BODY).stream()
+        commit.fields(Location.BODY).stream()
             .filter(field -> field.name().equals(CONSUMER_ID))
             .findFirst()
             .orElseThrow()
@@ -197,13 +200,13 @@ class OpenApiTest {
     return generator
         .examples(api.operation("read"))
         .getFirst()
-        .without(Place.QUERY, "topic")
-        .with(Place.QUERY, CONSUMER_ID, consumer);
+        .without(Location.QUERY, "topic")
+        .with(Location.QUERY, CONSUMER_ID, consumer);
   }
 
   /** Sends a request and asserts that the response conforms to the description. */
-  private static Answer send(ApiRequest request) throws IOException {
-    Optional<Answer> response = Optional.empty();
+  private static RawResponse send(ApiRequest request) throws IOException {
+    Optional<RawResponse> response = Optional.empty();
     if (connection != null) {
       connection.send(request.bytes("127.0.0.1"));
       response = connection.read();
@@ -217,7 +220,7 @@ class OpenApiTest {
     }
     assertThat(response).as("%s", request).isPresent();
     DEPLOYMENT.disableKafkaPorts();
-    if (response.get().isLast()) {
+    if (response.get().closesConnection()) {
       connection.close();
       connection = null;
     }

@@ -11,7 +11,7 @@ import io.ottla.http.json.KeyPointer;
 import io.ottla.http.json.RandomJson;
 import io.ottla.http.json.Utf8;
 import io.ottla.platform.result.ErrorDetail;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,7 +30,7 @@ import tools.jackson.databind.ObjectMapper;
 /** Tests the parsing of NDJSON lines as events and as values, using Jackson as the oracle. */
 class LinesTest {
   private static final EventLine PARSER = new EventLine();
-  private static final int LINE_COUNT = Effort.of(1_000, 8_000);
+  private static final int LINE_COUNT = TestScale.of(1_000, 8_000);
   private static final ObjectMapper MAPPER = new ObjectMapper();
   private static final String MUTATION_CHARS = "{}[]\",:.-+e019 \t\\/ubnrtlsf\u0001\u007fé€";
 

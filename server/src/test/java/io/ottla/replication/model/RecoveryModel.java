@@ -2,7 +2,7 @@ package io.ottla.replication.model;
 
 import io.ottla.replication.model.Replica.Copy;
 import io.ottla.replication.model.Replica.Role;
-import io.ottla.testkit.Explorer;
+import io.ottla.testkit.ModelChecker;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.Set;
  * leadership, but any leader in the model may also act as a follower. A replica that receives a
  * higher term rejects lower ones, but any replica in the model may also ignore them.
  */
-final class RecoveryModel implements Explorer.Model<Group> {
+final class RecoveryModel implements ModelChecker.Model<Group> {
   private final Set<SafetyRule> rules;
   private final Bounds bounds;
   private final Map<Replica, Replica> internedReplicas = new HashMap<>();
@@ -49,7 +49,8 @@ final class RecoveryModel implements Explorer.Model<Group> {
   /**
    * A transition and the processes involved, numbered from 1. {@code peer} is 0 for a local step.
    */
-  record Step(String name, int actor, int peer, Group after) implements Explorer.Transition<Group> {
+  record Step(String name, int actor, int peer, Group after)
+      implements ModelChecker.Transition<Group> {
     @Override
     public String toString() {
       return name + " " + actor + (peer == 0 ? "" : " " + peer) + "\n      " + after;
@@ -66,22 +67,22 @@ final class RecoveryModel implements Explorer.Model<Group> {
   }
 
   @Override
-  public boolean isBroken(Group state) {
+  public boolean violatesInvariant(Group state) {
     return !state.violation().isEmpty();
   }
 
   @Override
-  public Group shared(Group state) {
+  public Group intern(Group state) {
     return state.intern(internedReplicas);
   }
 
   @Override
-  public Group start() {
+  public Group initialState() {
     return Group.initial(bounds.maxTerm());
   }
 
   @Override
-  public List<Step> steps(Group state) {
+  public List<Step> transitions(Group state) {
     List<Step> steps = new ArrayList<>();
     for (int process = 0; process < state.replicas().size(); process++) {
       startElection(state, process, steps);

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.replication.model.RecoveryModel.Bounds;
 import io.ottla.replication.model.RecoveryModel.Loss;
-import io.ottla.testkit.Explorer;
-import io.ottla.testkit.Explorer.Found;
+import io.ottla.testkit.ModelChecker;
+import io.ottla.testkit.ModelChecker.Result;
 import java.util.EnumSet;
 import java.util.Set;
 import org.junit.jupiter.api.Tag;
@@ -32,7 +32,7 @@ class RecoveryModelTest {
           SafetyRule.ALL_PEERS_REPORT_TERM,
           SafetyRule.VOTES_FOR_ITSELF);
 
-  private static Found explore(
+  private static Result explore(
       Set<SafetyRule> disabledRules, int maxTerm, int maxEntries, Loss loss) {
     Bounds bounds =
         new Bounds(
@@ -40,8 +40,8 @@ class RecoveryModelTest {
             Integer.getInteger("ottla.model.entries", maxEntries),
             Integer.getInteger("ottla.model.lost", 1),
             loss);
-    Found result =
-        Explorer.explore(
+    Result result =
+        ModelChecker.explore(
             new RecoveryModel(EnumSet.complementOf(EnumSet.copyOf(disabledRules)), bounds));
     System.out.printf("%s without %s: %,d states%n", bounds, disabledRules, result.states());
     return result;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.ottla.state.group.model.Group;
 import io.ottla.state.group.model.MemberClient;
 import io.ottla.state.group.model.TopicPartition;
-import io.ottla.testkit.Effort;
 import io.ottla.testkit.Seeds;
+import io.ottla.testkit.TestScale;
 import java.util.HashMap;
 import java.util.IntSummaryStatistics;
 import java.util.List;
@@ -59,7 +59,7 @@ class AssignorTest {
 
   @Test
   void convergesAfterManyMembersJoinAndLeave() {
-    int members = Effort.of(300, 1_100);
+    int members = TestScale.of(300, 1_100);
     HttpGroupTestContext context = new HttpGroupTestContext().withTopic("liked", 100);
     for (int i = 0; i < members; i++) {
       context.applyNow(

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.replication.api.Entry;
 import io.ottla.storage.record.Compression;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -236,7 +236,7 @@ class MetadataStateMachineTest {
   @Test
   void restoresCheckpointWithManyConsumers() throws IOException {
     initialize(0, 3);
-    int count = Effort.of(10_000, 150_000);
+    int count = TestScale.of(10_000, 150_000);
 
     for (int i = 0; i < count; i++) {
       apply(new MetadataCommand.RegisterConsumer(Optional.empty()));

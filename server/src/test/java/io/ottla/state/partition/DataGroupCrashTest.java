@@ -15,7 +15,7 @@ import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
 import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  */
 class DataGroupCrashTest {
   private static final Path BROKER_DIR = Path.of("/data/c1/broker-1");
-  private static final int RUNS = Effort.of(20, 80);
+  private static final int RUNS = TestScale.of(20, 80);
   private static final int STEPS = 150;
 
   @Test

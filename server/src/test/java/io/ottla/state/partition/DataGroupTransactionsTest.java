@@ -30,7 +30,7 @@ import io.ottla.storage.log.RetainedOffsets;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -175,7 +175,7 @@ class DataGroupTransactionsTest {
   @Test
   void readersSeeExactlyTheCommittedRecords() throws IOException {
     List<Producer> producers = List.of(new Producer("a"), new Producer("b"), new Producer("c"));
-    for (int step = Effort.of(2000, 10_000); step > 0; step--) {
+    for (int step = TestScale.of(2000, 10_000); step > 0; step--) {
       int group = 1 + random.nextInt(3);
       Producer producer = producers.get(random.nextInt(3));
       switch (random.nextInt(12)) {

@@ -8,7 +8,7 @@ import io.ottla.state.producer.IdDedupToken.Fingerprint;
 import io.ottla.state.producer.IdWindow;
 import io.ottla.storage.record.Compression;
 import io.ottla.storage.record.RecordBatchBuilder;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -59,7 +59,7 @@ class EventIdTrackerTest {
     int duplicates = 0;
     int evicted = 0;
 
-    for (int step = 0; step < Effort.of(4_000, 100_000); step++) {
+    for (int step = 0; step < TestScale.of(4_000, 100_000); step++) {
       nowMs +=
           random.nextInt(500) == 0
               ? random.nextLong(2 * EventIdTracker.WINDOW_MS)

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.ottla.state.producer.SequenceDedupToken.Mark;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -52,7 +52,7 @@ class SequenceWindowTest {
 
   @Test
   void retainsHighestSequencesRegardlessOfArrivalOrder() throws IOException {
-    for (int run = 0; run < Effort.of(3, 16); run++) {
+    for (int run = 0; run < TestScale.of(3, 16); run++) {
       SequenceWindow window = new SequenceWindow(memory);
       Model model = new Model();
       long newest = 0;

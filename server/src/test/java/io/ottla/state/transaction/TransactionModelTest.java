@@ -2,7 +2,7 @@ package io.ottla.state.transaction;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.ottla.testkit.Explorer;
+import io.ottla.testkit.ModelChecker;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -46,14 +46,14 @@ class TransactionModelTest {
   private static List<String> counterexamples(BrokenRule brokenRule) {
     var results =
         List.of(
-            Explorer.explore(new OutboxModel(brokenRule)),
-            Explorer.explore(new FenceModel(brokenRule)));
+            ModelChecker.explore(new OutboxModel(brokenRule)),
+            ModelChecker.explore(new FenceModel(brokenRule)));
     System.out.println(
-        brokenRule + ", states: " + results.stream().map(Explorer.Found::states).toList());
+        brokenRule + ", states: " + results.stream().map(ModelChecker.Result::states).toList());
     return results.stream().flatMap(result -> result.counterexample().stream()).toList();
   }
 
-  private record NamedStep<S>(String name, S after) implements Explorer.Transition<S> {}
+  private record NamedStep<S>(String name, S after) implements ModelChecker.Transition<S> {}
 
   /**
    * State of the outbox model. Parts up to {@code committed} are committed; those above {@code
@@ -66,22 +66,22 @@ class TransactionModelTest {
    * Checks that each part is applied exactly once and in order, before it is removed from the
    * outbox.
    */
-  private record OutboxModel(BrokenRule brokenRule) implements Explorer.Model<OutboxState> {
+  private record OutboxModel(BrokenRule brokenRule) implements ModelChecker.Model<OutboxState> {
     private static final int PARTS = 4;
 
     @Override
-    public OutboxState start() {
+    public OutboxState initialState() {
       return new OutboxState(0, 0, Set.of(), List.of());
     }
 
     @Override
-    public boolean isBroken(OutboxState state) {
+    public boolean violatesInvariant(OutboxState state) {
       return state.acked > state.applied.size()
           || !state.applied.equals(rangeClosed(1, state.applied.size()));
     }
 
     @Override
-    public List<NamedStep<OutboxState>> steps(OutboxState state) {
+    public List<NamedStep<OutboxState>> transitions(OutboxState state) {
       List<NamedStep<OutboxState>> steps = new ArrayList<>();
       if (state.committed < PARTS) {
         steps.add(
@@ -141,17 +141,17 @@ class TransactionModelTest {
    * Checks that each write is completed by the end marker of its own transaction. Markers go
    * through the outbox, so they arrive exactly once and in order.
    */
-  private record FenceModel(BrokenRule brokenRule) implements Explorer.Model<FenceState> {
+  private record FenceModel(BrokenRule brokenRule) implements ModelChecker.Model<FenceState> {
     private static final int TRANSACTIONS = 5;
 
     @Override
-    public FenceState start() {
+    public FenceState initialState() {
       return new FenceState(
           new CoordinatorState(1, false, List.of()), Set.of(), new ParticipantState(0, 0, false));
     }
 
     @Override
-    public boolean isBroken(FenceState state) {
+    public boolean violatesInvariant(FenceState state) {
       int open = state.participant.open;
       boolean isHanging =
           open != 0
@@ -161,7 +161,7 @@ class TransactionModelTest {
     }
 
     @Override
-    public List<NamedStep<FenceState>> steps(FenceState state) {
+    public List<NamedStep<FenceState>> transitions(FenceState state) {
       List<NamedStep<FenceState>> steps = new ArrayList<>();
       CoordinatorState coordinator = state.coordinator;
       if (coordinator.number <= TRANSACTIONS) {

@@ -12,7 +12,7 @@ import io.ottla.storage.segment.OpenFileCache;
 import io.ottla.storage.segment.ReadResult;
 import io.ottla.storage.segment.SegmentNames;
 import io.ottla.storage.segment.SegmentSummary;
-import io.ottla.testkit.Effort;
+import io.ottla.testkit.TestScale;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -148,7 +148,7 @@ class LogDamageTest {
       Path path = logFile(baseOffset);
       byte[] intact = disk.readAll(path);
       // A stride of 7 bits covers every byte and every bit position.
-      for (int bit = 0; bit < intact.length * 8; bit += Effort.of(7, 1)) {
+      for (int bit = 0; bit < intact.length * 8; bit += TestScale.of(7, 1)) {
         Logs.overwrite(disk, path, flipBit(intact, bit));
         int failedReads = 0;
         try (PartitionLog log = restore()) {

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.ottla.client.OttlaException;
 import io.ottla.client.TopicPartition;
 import io.ottla.testkit.FakeServer;
-import io.ottla.testkit.FakeServer.Received;
+import io.ottla.testkit.FakeServer.RecordedRequest;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -62,7 +62,7 @@ class OttlaAdminTest {
   void failsOverToNextNodeWhenUnreachable() throws IOException {
     FakeServer stoppedServer = FakeServer.start();
     stoppedServer.close();
-    server.answer("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
+    server.stub("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
 
     try (OttlaAdmin twoNodeAdmin = new OttlaAdmin(stoppedServer.url() + "," + server.url())) {
       assertThat(twoNodeAdmin.listClusters()).hasSize(1);
@@ -73,8 +73,8 @@ class OttlaAdminTest {
   void doesNotRetrySentRequestOnAnotherNode() throws IOException {
     try (FakeServer otherServer = FakeServer.start();
         OttlaAdmin twoNodeAdmin = new OttlaAdmin(server.url() + "," + otherServer.url())) {
-      server.answer("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
-      otherServer.answer("GET /cluster", 200, "{\"clusters\":[]}");
+      server.stub("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
+      otherServer.stub("GET /cluster", 200, "{\"clusters\":[]}");
 
       assertThatThrownBy(() -> twoNodeAdmin.createCluster("c1", Settings.NONE))
           .isInstanceOf(OttlaException.class);
@@ -92,12 +92,12 @@ class OttlaAdminTest {
     try (FakeServer otherServer = FakeServer.start();
         OttlaAdmin oneNodeAdmin = new OttlaAdmin(server.url().toString());
         OttlaAdmin twoNodeAdmin = new OttlaAdmin(server.url() + "," + otherServer.url())) {
-      server.answer(
+      server.stub(
           "GET /cluster",
           200,
           "{\"clusters\":[]}",
           Map.of("Ottla-Node", otherServer.url().toString()));
-      otherServer.answer("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
+      otherServer.stub("POST /cluster", 503, "{\"code\":\"not_committed\",\"detail\":\"?\"}");
 
       oneNodeAdmin.listClusters();
       oneNodeAdmin.listClusters();
@@ -116,7 +116,7 @@ class OttlaAdminTest {
     String node =
         "{\"id\":2,\"url\":\"http://h:8080\",\"state\":\"up\",\"leading\":true,"
             + "\"voter\":true,\"draining\":false,\"brokers\":[{\"id\":2}]}";
-    server.answer("GET /node", 200, "{\"nodes\":[" + node + "]}");
+    server.stub("GET /node", 200, "{\"nodes\":[" + node + "]}");
 
     assertThat(admin.listNodes())
         .containsExactly(new NodeDescription(2, "http://h:8080", "up", true, false, true, 1, node));
@@ -124,7 +124,7 @@ class OttlaAdminTest {
 
   @Test
   void createClusterSendsOnlySpecifiedSettings() {
-    server.answer("POST /cluster", 201, CLUSTER);
+    server.stub("POST /cluster", 201, CLUSTER);
 
     ClusterDescription cluster =
         admin.createCluster(
@@ -144,7 +144,7 @@ class OttlaAdminTest {
 
   @Test
   void descriptionPreservesRawJsonWithUnknownFields() {
-    server.answer("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
+    server.stub("GET /cluster", 200, "{\"clusters\":[" + CLUSTER + "]}");
 
     assertThat(admin.listClusters()).singleElement().extracting("json").isEqualTo(CLUSTER);
   }
@@ -154,7 +154,7 @@ class OttlaAdminTest {
     String topics =
         ",\"topics\":[{\"name\":\"liked\",\"partitions\":[{\"partition\":0,\"leader\":2,"
             + "\"replicas\":[2],\"start_offset\":0,\"end_offset\":1}]}]}";
-    server.answer("GET /cluster/c1", 200, CLUSTER.substring(0, CLUSTER.length() - 1) + topics);
+    server.stub("GET /cluster/c1", 200, CLUSTER.substring(0, CLUSTER.length() - 1) + topics);
 
     ClusterDescription cluster = admin.describeCluster("c1");
 
@@ -166,7 +166,7 @@ class OttlaAdminTest {
 
   @Test
   void deletesCluster() {
-    server.answer("DELETE /cluster/c1", 204, "");
+    server.stub("DELETE /cluster/c1", 204, "");
 
     admin.deleteCluster("c1");
 
@@ -175,15 +175,15 @@ class OttlaAdminTest {
 
   @Test
   void stopsCrashesAndStartsBroker() {
-    server.answer("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
-    server.answer("POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
+    server.stub("POST /cluster/c1/brokers/2/stop", 200, "{\"id\":2,\"state\":\"stopped\"}");
+    server.stub("POST /cluster/c1/brokers/2/start", 200, "{\"id\":2,\"state\":\"running\"}");
 
     BrokerState clean = admin.stopBroker("c1", 2, BrokerState.StopMode.CLEAN);
     admin.stopBroker("c1", 2, BrokerState.StopMode.CRASH);
     BrokerState started = admin.startBroker("c1", 2);
 
     assertThat(server.received())
-        .extracting(Received::body)
+        .extracting(RecordedRequest::body)
         .containsExactly("{\"mode\":\"clean\"}", "{\"mode\":\"crash\"}", "");
     assertThat(clean.state()).isEqualTo("stopped");
     assertThat(started.state()).isEqualTo("running");
@@ -191,7 +191,7 @@ class OttlaAdminTest {
 
   @Test
   void createTopicSendsSpecifiedSettings() {
-    server.answer("POST /topic", 201, TOPIC);
+    server.stub("POST /topic", 201, TOPIC);
 
     admin.createTopic("c1", "liked", Settings.NONE.with("partitions", 3));
 
@@ -201,8 +201,8 @@ class OttlaAdminTest {
 
   @Test
   void listsTopics() {
-    server.answer("GET /topic", 200, "{\"topics\":[" + TOPIC + "]}");
-    server.answer("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
+    server.stub("GET /topic", 200, "{\"topics\":[" + TOPIC + "]}");
+    server.stub("GET /topic?cluster=c1", 200, "{\"topics\":[]}");
 
     assertThat(admin.listTopics(null)).extracting(TopicDescription::name).containsExactly("liked");
     assertThat(admin.listTopics("c1")).isEmpty();
@@ -210,7 +210,7 @@ class OttlaAdminTest {
 
   @Test
   void describesTopicWithLeaderlessPartition() {
-    server.answer("GET /topic/liked?cluster=c%201", 200, TOPIC);
+    server.stub("GET /topic/liked?cluster=c%201", 200, TOPIC);
 
     TopicDescription topic = admin.describeTopic("c 1", "liked");
 
@@ -228,7 +228,7 @@ class OttlaAdminTest {
 
   @Test
   void altersTopic() {
-    server.answer("PATCH /topic/liked", 200, TOPIC);
+    server.stub("PATCH /topic/liked", 200, TOPIC);
 
     admin.alterTopic("c1", "liked", Settings.NONE.with("compression", "none"));
 
@@ -237,7 +237,7 @@ class OttlaAdminTest {
 
   @Test
   void deletesTopic() {
-    server.answer("DELETE /topic/liked?cluster=c1", 204, "");
+    server.stub("DELETE /topic/liked?cluster=c1", 204, "");
 
     admin.deleteTopic("c1", "liked");
 
@@ -246,13 +246,13 @@ class OttlaAdminTest {
 
   @Test
   void listsDescribesAndDeletesGroups() {
-    server.answer(
+    server.stub(
         "GET /group",
         200,
         "{\"groups\":[{\"group\":\"g1\",\"cluster\":\"c1\",\"state\":\"stable\","
             + "\"generation\":4,\"members\":1}]}");
-    server.answer("GET /group/g1?cluster=c1", 200, GROUP);
-    server.answer("DELETE /group/g1", 204, "");
+    server.stub("GET /group/g1?cluster=c1", 200, GROUP);
+    server.stub("DELETE /group/g1", 204, "");
 
     List<GroupListing> groups = admin.listGroups(null);
     GroupDescription group = admin.describeGroup("c1", "g1");
@@ -271,8 +271,8 @@ class OttlaAdminTest {
     String response =
         "{\"group\":\"g1\",\"partitions\":[{\"topic\":\"liked\",\"partition\":0,"
             + "\"position\":null,\"committed\":5,\"end_offset\":9,\"lag\":4}]}";
-    server.answer("GET /offset?cluster=c1&group=g1&topic=liked", 200, response);
-    server.answer("GET /offset?consumer_id=7", 200, response);
+    server.stub("GET /offset?cluster=c1&group=g1&topic=liked", 200, response);
+    server.stub("GET /offset?consumer_id=7", 200, response);
 
     GroupOffsets groupOffsets = admin.groupOffsets("c1", "g1", "liked");
 
@@ -283,7 +283,7 @@ class OttlaAdminTest {
 
   @Test
   void commitsCurrentPositionsOrExplicitOffsets() {
-    server.answer("POST /offset", 200, COMMITTED);
+    server.stub("POST /offset", 200, COMMITTED);
 
     admin.commitOffsets(7);
     CommittedOffsets committed = admin.commitOffsets(7, Map.of(new TopicPartition("liked", 0), 5L));
@@ -297,7 +297,7 @@ class OttlaAdminTest {
 
   @Test
   void resetsGroupToEarliestOrExplicitOffsets() {
-    server.answer("POST /offset", 200, COMMITTED);
+    server.stub("POST /offset", 200, COMMITTED);
 
     admin.resetOffsets(null, "g1", "liked", "earliest");
     admin.resetOffsets("c1", "g1", "liked", Map.of(2, 6L));
@@ -312,9 +312,9 @@ class OttlaAdminTest {
 
   @Test
   void readinessIncludesReasonsWhenNotReady() {
-    server.answer("GET /health/live", 200, "{\"status\":\"live\"}");
-    server.answer("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");
-    server.answer("GET /health/ready", 200, "{\"status\":\"ready\"}");
+    server.stub("GET /health/live", 200, "{\"status\":\"live\"}");
+    server.stub("GET /health/ready", 503, "{\"code\":\"not_ready\",\"reasons\":[\"a\",\"b\"]}");
+    server.stub("GET /health/ready", 200, "{\"status\":\"ready\"}");
 
     assertThat(admin.isLive()).isTrue();
     assertThat(admin.readiness().reasons()).containsExactly("a", "b");
@@ -323,7 +323,7 @@ class OttlaAdminTest {
 
   @Test
   void errorResponseThrowsExceptionWithCode() {
-    server.answer(
+    server.stub(
         "GET /topic/nope",
         404,
         "{\"status\":404,\"code\":\"topic_not_found\",\"detail\":\"there is no topic nope\"}");
@@ -337,7 +337,7 @@ class OttlaAdminTest {
 
   @Test
   void missingResponseFieldIsNamedInException() {
-    server.answer("POST /offset", 200, "{\"committed\":[]}");
+    server.stub("POST /offset", 200, "{\"committed\":[]}");
 
     assertThatThrownBy(() -> admin.commitOffsets(7))
         .isInstanceOf(OttlaException.class)

@@ -42,9 +42,9 @@ class OttlaReaderTest {
             "{\"topic\":\"liked\",\"partition\":2,\"timestamp\":1,\"offset\":7,\"value\":[1,\n\r"
                 + "2]}",
             "{\"topic\":\"liked\",\"partition\":2,\"timestamp\":1,\"offset\":8,\"value\":\"]\"}");
-    server.answer(
+    server.stub(
         QUERY + "&partition=2&offset=7", 200, "{\"events\":" + events + ",\"next_offset\":9}");
-    server.answer(
+    server.stub(
         QUERY + "&partition=2&from=latest", 200, "{\"next_offset\":9,\"events\":[],\"new\":{}}");
 
     Page fromOffset = reader.read(REQUEST, 2, 7);
@@ -64,11 +64,11 @@ class OttlaReaderTest {
   @Test
   void memberResumesFromCursorAndLeavesGroup() {
     String response = "{\"consumer_id\":4,\"events\":[],\"cursor\":\"%s\"}";
-    server.answer(
+    server.stub(
         QUERY + "&group=g1&from=earliest&auto_commit=false", 200, response.replace("%s", "abc"));
-    server.answer(
+    server.stub(
         QUERY + "&consumer_id=4&cursor=abc&auto_commit=false", 200, response.replace("%s", "def"));
-    server.answer("DELETE /consumer/4", 204, "");
+    server.stub("DELETE /consumer/4", 204, "");
 
     Page next = reader.poll(REQUEST, reader.join(REQUEST, "g1", "earliest"));
     reader.leave(next.consumerId());
@@ -79,7 +79,7 @@ class OttlaReaderTest {
 
   @Test
   void rejectsMalformedResponse() {
-    server.answer(QUERY + "&partition=2&offset=7", 200, "{\"events\":[");
+    server.stub(QUERY + "&partition=2&offset=7", 200, "{\"events\":[");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 2, 7))
         .isInstanceOf(OttlaException.class)
@@ -88,8 +88,8 @@ class OttlaReaderTest {
 
   @Test
   void emptyResponseRequiresLeaderAndNextOffset() {
-    server.answer(QUERY + "&partition=1&offset=7", 200, "{\"events\":[]}");
-    server.answer(
+    server.stub(QUERY + "&partition=1&offset=7", 200, "{\"events\":[]}");
+    server.stub(
         QUERY + "&partition=2&offset=7", 200, "{\"events\":[],\"next_offset\":7,\"leader\":false}");
 
     assertThatThrownBy(() -> reader.read(REQUEST, 1, 7))

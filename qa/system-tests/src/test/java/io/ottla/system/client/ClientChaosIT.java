@@ -12,7 +12,7 @@ import io.ottla.client.producer.ProducerRecord;
 import io.ottla.client.producer.RecordMetadata;
 import io.ottla.system.TestServer;
 import io.ottla.testkit.Api;
-import io.ottla.testkit.CuttingProxy;
+import io.ottla.testkit.DisconnectingProxy;
 import io.ottla.testkit.ServerProcess;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -40,7 +40,7 @@ class ClientChaosIT {
     TestServer files = new TestServer(directory);
     ServerProcess server = files.start();
     RandomCuts cuts = new RandomCuts(seed);
-    try (CuttingProxy proxy = CuttingProxy.open(server.url(), cuts)) {
+    try (DisconnectingProxy proxy = DisconnectingProxy.open(server.url(), cuts)) {
       createTopic(server);
       List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
       try (OttlaProducer producer = new OttlaProducer(config(proxy))) {
@@ -57,8 +57,8 @@ class ClientChaosIT {
         }
       }
 
-      assertThat(proxy.requestCuts()).as("requests cut, seed %d", seed).isGreaterThan(10);
-      assertThat(proxy.answerCuts()).as("answers cut, seed %d", seed).isGreaterThan(10);
+      assertThat(proxy.requestDisconnects()).as("requests cut, seed %d", seed).isGreaterThan(10);
+      assertThat(proxy.responseDisconnects()).as("answers cut, seed %d", seed).isGreaterThan(10);
       cuts.reading();
       assertEachIsThereOnce(sent, proxy, seed);
     } finally {
@@ -73,7 +73,7 @@ class ClientChaosIT {
     }
   }
 
-  private static ProducerConfig config(CuttingProxy proxy) {
+  private static ProducerConfig config(DisconnectingProxy proxy) {
     return ProducerConfig.builder(proxy.url().toString())
         .maxRequestSize(64 * 1024)
         .bufferMemory(1024 * 1024)
@@ -84,7 +84,7 @@ class ClientChaosIT {
 
   /** Reads through the same proxy, so that answers to polls are lost as well. */
   private static void assertEachIsThereOnce(
-      List<CompletableFuture<RecordMetadata>> sent, CuttingProxy proxy, long seed)
+      List<CompletableFuture<RecordMetadata>> sent, DisconnectingProxy proxy, long seed)
       throws Exception {
     Map<String, Integer> lastOfKey = new HashMap<>();
     Map<TopicPartition, Long> next = new HashMap<>();
@@ -118,7 +118,7 @@ class ClientChaosIT {
    * Cuts every connection, after several requests on average while records are sent, and after
    * several polls while they are read. Thread-safe.
    */
-  private static final class RandomCuts implements CuttingProxy.Cuts {
+  private static final class RandomCuts implements DisconnectingProxy.DisconnectPolicy {
     private static final int MEAN_REQUEST_BYTES = 120_000;
     private static final int MEAN_ANSWER_BYTES = 1_500;
     private static final int MEAN_POLL_BYTES = 300_000;
@@ -141,12 +141,12 @@ class ClientChaosIT {
     }
 
     @Override
-    public synchronized long answerBytes() {
+    public synchronized long responseBytes() {
       return (long) (meanAnswerBytes * random.nextExponential());
     }
 
     @Override
-    public synchronized boolean abrupt() {
+    public synchronized boolean shouldReset() {
       return random.nextBoolean();
     }
   }

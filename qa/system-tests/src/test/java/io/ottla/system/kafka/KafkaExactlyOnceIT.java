@@ -3,7 +3,7 @@ package io.ottla.system.kafka;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.ottla.testkit.KafkaCluster;
-import io.ottla.testkit.ProducerTrial;
+import io.ottla.testkit.ProducerFaultScenario;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 /**
  * Kafka's producer while brokers, the server and connections fail. With idempotence, which it has
  * unless told otherwise, each record is stored once and in the order of sending. Without it, none
- * is lost. The client never reports an error. {@link ProducerTrial} names the properties that make
- * this longer.
+ * is lost. The client never reports an error. {@link ProducerFaultScenario} names the properties
+ * that make this longer.
  */
 @Tag("slow")
 class KafkaExactlyOnceIT {
@@ -32,17 +32,17 @@ class KafkaExactlyOnceIT {
 
   @Test
   void faultsLoseAndDoubleNothing() throws IOException, InterruptedException {
-    try (ProducerTrial trial = ProducerTrial.start(directory)) {
+    try (ProducerFaultScenario trial = ProducerFaultScenario.start(directory)) {
       KafkaCluster server = trial.cluster();
       server.createTopic(AT_LEAST_ONCE, 1);
       try (NumberedWriter once =
-              NumberedWriter.start(server, ProducerTrial.TOPIC, trial.random(), true);
+              NumberedWriter.start(server, ProducerFaultScenario.TOPIC, trial.random(), true);
           NumberedWriter atLeastOnce =
               NumberedWriter.start(server, AT_LEAST_ONCE, trial.random(), false)) {
-        ProducerTrial.Outcome outcome = trial.run(once);
+        ProducerFaultScenario.Outcome outcome = trial.run(once);
         long alsoSent = atLeastOnce.finish();
 
-        assertThat(numbers(server, ProducerTrial.TOPIC).toArray())
+        assertThat(numbers(server, ProducerFaultScenario.TOPIC).toArray())
             .as("%s", outcome)
             .isEqualTo(LongStream.range(0, outcome.sent()).toArray());
         long[] found = numbers(server, AT_LEAST_ONCE).toArray();

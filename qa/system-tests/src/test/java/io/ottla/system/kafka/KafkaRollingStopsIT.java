@@ -32,7 +32,7 @@ class KafkaRollingStopsIT {
         for (int broker = 1; broker <= KafkaCluster.BROKERS; broker++) {
           server.stop(broker);
           writer.awaitAcks(5_000);
-          server.revive(broker);
+          server.restart(broker);
           awaitWhole(server);
         }
         writer.awaitAcks(5_000);

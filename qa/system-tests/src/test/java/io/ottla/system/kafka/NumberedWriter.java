@@ -2,7 +2,7 @@ package io.ottla.system.kafka;
 
 import io.ottla.testkit.KafkaCluster;
 import io.ottla.testkit.LoadPause;
-import io.ottla.testkit.ProducerTrial;
+import io.ottla.testkit.ProducerFaultScenario;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -20,7 +20,7 @@ import org.awaitility.Awaitility;
  * Sends the numbers from 0 to one partition, in this order, with Kafka's producer. Many small
  * batches are under way at once. One thread sends; the others may ask how far it is.
  */
-final class NumberedWriter implements ProducerTrial.Sender, AutoCloseable {
+final class NumberedWriter implements ProducerFaultScenario.Sender, AutoCloseable {
   private static final int MAX_UNANSWERED = 2_000;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration PAUSE = Duration.ofNanos(100_000);

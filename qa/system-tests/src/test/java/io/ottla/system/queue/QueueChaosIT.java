@@ -83,7 +83,7 @@ class QueueChaosIT {
           server::url,
           server.bootstrapServers(),
           () -> {
-            server.killAndStartAgain();
+            server.killAndRestart();
             return null;
           });
     }

@@ -10,7 +10,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.dataformat.yaml.YAMLMapper;
 
-/** A description of an HTTP API in OpenAPI 3.1. Immutable. */
+/** A parsed OpenAPI 3.1 description. Immutable. */
 public final class ApiDescription {
   private static final Set<String> METHODS = Set.of("get", "post", "patch", "put", "delete");
 
@@ -21,29 +21,30 @@ public final class ApiDescription {
     this.root = root;
   }
 
-  /** Reads a description. */
+  /** Parses a description in YAML. */
   public static ApiDescription parse(String yaml) {
     ApiDescription description = new ApiDescription(new YAMLMapper().readTree(yaml));
     description
         .root
         .required("paths")
         .forEachEntry(
-            (path, item) ->
-                item.forEachEntry(
+            (path, pathItem) ->
+                pathItem.forEachEntry(
                     (method, operation) -> {
                       if (METHODS.contains(method)) {
                         description.operations.add(
-                            description.operation(method, path, item, operation));
+                            description.parseOperation(method, path, pathItem, operation));
                       }
                     }));
     return description;
   }
 
-  private Operation operation(String method, String path, JsonNode item, JsonNode operation) {
+  private Operation parseOperation(
+      String method, String path, JsonNode pathItem, JsonNode operation) {
     List<Parameter> parameters = new ArrayList<>();
-    for (JsonNode owner : List.of(item, operation)) {
+    for (JsonNode owner : List.of(pathItem, operation)) {
       for (JsonNode parameter : owner.path("parameters")) {
-        parameters.add(parameter(resolve(parameter)));
+        parameters.add(parseParameter(resolve(parameter)));
       }
     }
     Map<String, JsonNode> bodies = new LinkedHashMap<>();
@@ -65,7 +66,7 @@ public final class ApiDescription {
         responses);
   }
 
-  private Parameter parameter(JsonNode parameter) {
+  private Parameter parseParameter(JsonNode parameter) {
     JsonNode example = parameter.path("example");
     return new Parameter(
         parameter.required("name").asString(),
@@ -75,24 +76,27 @@ public final class ApiDescription {
         example.isMissingNode() ? null : example.asString());
   }
 
-  /** All operations, in the order of the description. */
+  /** Returns all operations, in document order. */
   public List<Operation> operations() {
     return List.copyOf(operations);
   }
 
-  /** Returns the operation with that id. */
+  /** Returns the operation with the given {@code operationId}, which must exist. */
   public Operation operation(String id) {
-    return operations.stream().filter(one -> one.id().equals(id)).findFirst().orElseThrow();
+    return operations.stream()
+        .filter(operation -> operation.id().equals(id))
+        .findFirst()
+        .orElseThrow();
   }
 
-  /** The whole description. */
+  /** Returns the root of the document. */
   public JsonNode root() {
     return root;
   }
 
   /**
-   * Follows the reference of an object, if it has one. Members beside the reference count before
-   * those of the object that it leads to.
+   * Resolves the node's {@code $ref}, if any. Sibling properties of the reference override those of
+   * its target.
    */
   public JsonNode resolve(JsonNode node) {
     JsonNode reference = node.path("$ref");

@@ -8,14 +8,15 @@ import java.util.List;
 import java.util.StringJoiner;
 
 /**
- * A request that was made from a description. Names may occur twice. Immutable.
+ * A request generated from an OpenAPI description. Field names may be duplicated. Immutable.
  *
- * @param path the parameters of the path, as text
- * @param query the parameters of the query, as text
- * @param headers the headers, without those about the body
- * @param mediaType the type of the body; empty if there is no body
- * @param members the members of a JSON body, as JSON; empty for other bodies
- * @param otherBody the body if it is no JSON object
+ * @param path the path parameters, as text
+ * @param query the query parameters, as text
+ * @param headers the headers, excluding {@code Content-Type} and {@code Content-Length}
+ * @param mediaType the media type of the body; empty if there is no body
+ * @param bodyFields the fields of a JSON object body, with JSON-encoded values; empty for other
+ *     bodies
+ * @param rawBody the body, if it is not a JSON object
  */
 public record ApiRequest(
     Operation operation,
@@ -23,84 +24,85 @@ public record ApiRequest(
     List<Field> query,
     List<Field> headers,
     String mediaType,
-    List<Field> members,
-    String otherBody) {
+    List<Field> bodyFields,
+    String rawBody) {
   /** The media type of JSON. */
   public static final String JSON = "application/json";
 
-  /** A name with its value. */
+  /** A name-value pair. */
   public record Field(String name, String value) {}
 
-  /** The places of a request's fields. */
-  public enum Place {
+  /** The part of a request that contains a field. */
+  public enum Location {
     PATH,
     QUERY,
     HEADER,
     BODY
   }
 
-  /** Returns the same request without fields of that name in that place. */
-  public ApiRequest without(Place place, String name) {
-    return with(place, fields(place).stream().filter(field -> !field.name().equals(name)).toList());
+  /** Returns a copy without any field of this name at the location. */
+  public ApiRequest without(Location location, String name) {
+    return with(
+        location, fields(location).stream().filter(field -> !field.name().equals(name)).toList());
   }
 
-  /** Returns the same request with one more field, even if it has one of that name. */
-  public ApiRequest and(Place place, String name, String value) {
-    List<Field> fields = new ArrayList<>(fields(place));
+  /** Returns a copy with an additional field, keeping existing fields of the same name. */
+  public ApiRequest withAdded(Location location, String name, String value) {
+    List<Field> fields = new ArrayList<>(fields(location));
     fields.add(new Field(name, value));
-    return with(place, fields);
+    return with(location, fields);
   }
 
-  /** Returns the same request with that value instead of others of that name. */
-  public ApiRequest with(Place place, String name, String value) {
-    return without(place, name).and(place, name, value);
+  /** Returns a copy with the field set, replacing existing fields of the same name. */
+  public ApiRequest with(Location location, String name, String value) {
+    return without(location, name).withAdded(location, name, value);
   }
 
-  /** Returns the fields in that place. */
-  public List<Field> fields(Place place) {
-    return switch (place) {
+  /** Returns the fields at the location. */
+  public List<Field> fields(Location location) {
+    return switch (location) {
       case PATH -> path;
       case QUERY -> query;
       case HEADER -> headers;
-      case BODY -> members;
+      case BODY -> bodyFields;
     };
   }
 
-  private ApiRequest with(Place place, List<Field> fields) {
+  private ApiRequest with(Location location, List<Field> fields) {
     return new ApiRequest(
         operation,
-        place == Place.PATH ? fields : path,
-        place == Place.QUERY ? fields : query,
-        place == Place.HEADER ? fields : headers,
+        location == Location.PATH ? fields : path,
+        location == Location.QUERY ? fields : query,
+        location == Location.HEADER ? fields : headers,
         mediaType,
-        place == Place.BODY ? fields : members,
-        otherBody);
+        location == Location.BODY ? fields : bodyFields,
+        rawBody);
   }
 
   /** Returns the path and the query, percent-encoded. */
   public String target() {
     String target = operation.path();
     for (Field field : path) {
-      target = target.replace("{" + field.name() + "}", Api.encoded(field.value()));
+      target = target.replace("{" + field.name() + "}", Api.urlEncode(field.value()));
     }
     StringJoiner joined = new StringJoiner("&", "?", "").setEmptyValue("");
     query.forEach(
-        field -> joined.add(Api.encoded(field.name()) + "=" + Api.encoded(field.value())));
+        field -> joined.add(Api.urlEncode(field.name()) + "=" + Api.urlEncode(field.value())));
     return target + joined;
   }
 
   /** Returns the body; empty if there is none. */
   public byte[] body() {
-    if (!mediaType.equals(JSON) || !otherBody.isEmpty()) {
-      return otherBody.getBytes(StandardCharsets.UTF_8);
+    if (!mediaType.equals(JSON) || !rawBody.isEmpty()) {
+      return rawBody.getBytes(StandardCharsets.UTF_8);
     }
     StringJoiner joined = new StringJoiner(",", "{", "}");
-    members.forEach(member -> joined.add("\"" + member.name() + "\":" + member.value()));
+    bodyFields.forEach(field -> joined.add("\"" + field.name() + "\":" + field.value()));
     return joined.toString().getBytes(StandardCharsets.UTF_8);
   }
 
   /**
-   * Returns the request as it is sent over a connection (RFC 9112).
+   * Serializes the request in the HTTP/1.1 wire format (RFC 9112).
    *
    * @param host the value of the {@code Host} header
    */
@@ -116,10 +118,10 @@ public record ApiRequest(
       head.append("Content-Length: ").append(body.length).append("\r\n");
     }
     head.append("\r\n");
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
-    all.writeBytes(head.toString().getBytes(StandardCharsets.UTF_8));
-    all.writeBytes(body);
-    return all.toByteArray();
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.writeBytes(head.toString().getBytes(StandardCharsets.UTF_8));
+    out.writeBytes(body);
+    return out.toByteArray();
   }
 
   @Override

@@ -5,11 +5,11 @@ import java.util.Map;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A method of a path. Immutable.
+ * An OpenAPI operation: one HTTP method on one path. Immutable.
  *
- * @param queries the queries of further examples, each an object: {@code x-example-queries}
- * @param bodies the media type objects of the request's body, by media type
- * @param responses the response objects by status; {@code default} stands for all others
+ * @param queries additional example queries from {@code x-example-queries}, each a JSON object
+ * @param bodies the request body's Media Type Objects, by media type
+ * @param responses the Response Objects by status; {@code default} covers all other statuses
  */
 public record Operation(
     String id,

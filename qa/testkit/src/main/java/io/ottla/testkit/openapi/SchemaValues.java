@@ -12,15 +12,15 @@ import tools.jackson.databind.node.JsonNodeFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Values that a schema allows, with those at its bounds, and values that it does not allow. The
- * lists are the same each time. Immutable.
+ * Generates valid values, including boundary values, and invalid values for a JSON schema.
+ * Deterministic and immutable.
  */
 final class SchemaValues {
   private static final JsonNodeFactory JSON = JsonNodeFactory.instance;
-  private static final int USUAL_NUMBER = 7;
+  private static final int DEFAULT_NUMBER = 7;
 
-  /** A text that no pattern and no format of the description allows. */
-  private static final String WRONG_TEXT = "?? no such word ??";
+  /** A string that matches no pattern or format in the API description. */
+  private static final String INVALID_STRING = "?? no such word ??";
 
   private final ApiDescription api;
 
@@ -28,7 +28,7 @@ final class SchemaValues {
     this.api = api;
   }
 
-  /** Returns values that the schema allows; none if the description has no example of them. */
+  /** Returns valid values. Empty if none can be generated and the schema has no examples. */
   List<JsonNode> allowed(JsonNode reference) {
     JsonNode schema = api.resolve(reference);
     List<JsonNode> values = new ArrayList<>();
@@ -40,7 +40,7 @@ final class SchemaValues {
     Set<String> types = types(schema);
     if (types.isEmpty()) {
       values.addAll(
-          List.of(JSON.numberNode(USUAL_NUMBER), JSON.stringNode("text"), JSON.nullNode()));
+          List.of(JSON.numberNode(DEFAULT_NUMBER), JSON.stringNode("text"), JSON.nullNode()));
       values.add(JSON.objectNode().set("a", JSON.arrayNode().add(true)));
     }
     if (types.contains("boolean")) {
@@ -50,11 +50,11 @@ final class SchemaValues {
       List<String> bounds = Stream.of("minimum", "maximum").filter(schema::has).toList();
       bounds.forEach(bound -> values.add(schema.get(bound)));
       if (bounds.isEmpty()) {
-        values.add(JSON.numberNode(USUAL_NUMBER));
+        values.add(JSON.numberNode(DEFAULT_NUMBER));
       }
     }
     if (types.contains("string") && !schema.has("pattern")) {
-      values.addAll(texts(schema));
+      values.addAll(allowedStrings(schema));
     }
     if (types.contains("array")) {
       for (JsonNode item : allowed(schema.required("items"))) {
@@ -62,49 +62,52 @@ final class SchemaValues {
       }
     }
     if (types.contains("object")) {
-      values.addAll(objects(schema));
+      values.addAll(allowedObjects(schema));
     }
     return values;
   }
 
-  private static List<JsonNode> texts(JsonNode schema) {
+  private static List<JsonNode> allowedStrings(JsonNode schema) {
     if (schema.path("format").asString("").equals("uuid")) {
       return List.of(JSON.stringNode("cf092abb-8db2-408b-b857-3137efb4e2f2"));
     }
     if (schema.has("contentEncoding")) {
       return List.of(JSON.stringNode("AP/+"));
     }
-    int longest = schema.path("maxLength").asInt(USUAL_NUMBER);
-    return List.of(JSON.stringNode("n"), JSON.stringNode("ü".repeat(Math.min(longest, 249))));
+    int maxLength = schema.path("maxLength").asInt(DEFAULT_NUMBER);
+    return List.of(JSON.stringNode("n"), JSON.stringNode("ü".repeat(Math.min(maxLength, 249))));
   }
 
-  /** Returns an object with the required members alone, and one for each other member. */
-  private List<JsonNode> objects(JsonNode schema) {
-    ObjectNode smallest = JSON.objectNode();
+  /**
+   * Returns a minimal object with only the required properties, plus one variant per optional
+   * property.
+   */
+  private List<JsonNode> allowedObjects(JsonNode schema) {
+    ObjectNode minimal = JSON.objectNode();
     for (JsonNode name : schema.path("required")) {
       List<JsonNode> member = allowed(schema.path("properties").path(name.asString()));
-      smallest.set(name.asString(), member.isEmpty() ? JSON.stringNode("n") : member.getFirst());
+      minimal.set(name.asString(), member.isEmpty() ? JSON.stringNode("n") : member.getFirst());
     }
-    List<JsonNode> objects = new ArrayList<>(List.of(smallest));
+    List<JsonNode> objects = new ArrayList<>(List.of(minimal));
     schema
         .path("properties")
         .forEachEntry(
             (name, member) -> {
-              if (!smallest.has(name)) {
+              if (!minimal.has(name)) {
                 allowed(member).stream()
                     .limit(1)
-                    .forEach(value -> objects.add(smallest.deepCopy().set(name, value)));
+                    .forEach(value -> objects.add(minimal.deepCopy().set(name, value)));
               }
             });
     if (schema.path("additionalProperties").isObject()) {
       for (JsonNode value : allowed(schema.get("additionalProperties"))) {
-        objects.add(smallest.deepCopy().set("other", value));
+        objects.add(minimal.deepCopy().set("other", value));
       }
     }
     return objects;
   }
 
-  /** Returns values that the schema does not allow. */
+  /** Returns values that violate the schema. */
   List<JsonNode> forbidden(JsonNode reference) {
     JsonNode schema = api.resolve(reference);
     Set<String> types = types(schema);
@@ -112,18 +115,18 @@ final class SchemaValues {
     if (types.isEmpty()) {
       return values;
     }
-    forbidType(types, "boolean", JSON.booleanNode(true), values);
-    forbidType(types, "string", JSON.stringNode("text"), values);
-    forbidType(types, "array", JSON.arrayNode().add(1), values);
-    forbidType(types, "object", JSON.objectNode().put("a", 1), values);
+    addIfTypeForbidden(types, "boolean", JSON.booleanNode(true), values);
+    addIfTypeForbidden(types, "string", JSON.stringNode("text"), values);
+    addIfTypeForbidden(types, "array", JSON.arrayNode().add(1), values);
+    addIfTypeForbidden(types, "object", JSON.objectNode().put("a", 1), values);
     if (!types.contains("number")) {
       values.add(JSON.numberNode(1.5));
-      forbidType(types, "integer", JSON.numberNode(USUAL_NUMBER), values);
+      addIfTypeForbidden(types, "integer", JSON.numberNode(DEFAULT_NUMBER), values);
     }
     for (String text : forbiddenNumbers(schema, types)) {
       values.add(JSON.numberNode(new BigInteger(text)));
     }
-    for (String text : forbiddenTexts(schema, types)) {
+    for (String text : forbiddenStrings(schema, types)) {
       values.add(JSON.stringNode(text));
     }
     if (types.contains("array")) {
@@ -137,14 +140,14 @@ final class SchemaValues {
     return values;
   }
 
-  private static void forbidType(
+  private static void addIfTypeForbidden(
       Set<String> allowed, String type, JsonNode value, List<JsonNode> values) {
     if (!allowed.contains(type)) {
       values.add(value);
     }
   }
 
-  /** Returns the whole numbers next to the bounds, and one with more digits than any has. */
+  /** Returns the integers just outside the bounds, and one that overflows every integer type. */
   private static List<String> forbiddenNumbers(JsonNode schema, Set<String> types) {
     List<String> numbers = new ArrayList<>();
     if (types.contains("integer") || types.contains("number")) {
@@ -159,32 +162,32 @@ final class SchemaValues {
     return numbers;
   }
 
-  private static List<String> forbiddenTexts(JsonNode schema, Set<String> types) {
-    List<String> texts = new ArrayList<>();
+  private static List<String> forbiddenStrings(JsonNode schema, Set<String> types) {
+    List<String> strings = new ArrayList<>();
     if (types.contains("string")) {
-      boolean anyText =
+      boolean unconstrained =
           !schema.has("enum")
               && !schema.has("pattern")
               && !schema.has("contentEncoding")
               && !schema.has("format");
-      if (!anyText) {
-        texts.add(WRONG_TEXT);
+      if (!unconstrained) {
+        strings.add(INVALID_STRING);
       }
       if (schema.has("maxLength")) {
-        texts.add("n".repeat(schema.get("maxLength").asInt() + 1));
+        strings.add("n".repeat(schema.get("maxLength").asInt() + 1));
       }
       if (schema.path("minLength").asInt(0) > 0) {
-        texts.add("");
+        strings.add("");
       }
     }
-    return texts;
+    return strings;
   }
 
   private List<JsonNode> forbiddenObjects(JsonNode schema) {
     List<JsonNode> objects = new ArrayList<>();
-    ObjectNode smallest = (ObjectNode) objects(schema).getFirst();
+    ObjectNode minimal = (ObjectNode) allowedObjects(schema).getFirst();
     for (JsonNode name : schema.path("required")) {
-      objects.add(smallest.deepCopy().without(name.asString()));
+      objects.add(minimal.deepCopy().without(name.asString()));
     }
     schema
         .path("properties")
@@ -192,38 +195,39 @@ final class SchemaValues {
             (name, member) ->
                 forbidden(member).stream()
                     .limit(1)
-                    .forEach(value -> objects.add(smallest.deepCopy().set(name, value))));
-    JsonNode others = schema.path("additionalProperties");
-    if (others.isBoolean() && !others.asBoolean()) {
-      objects.add(smallest.deepCopy().put("no_such_member", 1));
-    } else if (others.isObject()) {
-      forbidden(others).forEach(value -> objects.add(smallest.deepCopy().set("other", value)));
+                    .forEach(value -> objects.add(minimal.deepCopy().set(name, value))));
+    JsonNode additionalProperties = schema.path("additionalProperties");
+    if (additionalProperties.isBoolean() && !additionalProperties.asBoolean()) {
+      objects.add(minimal.deepCopy().put("no_such_member", 1));
+    } else if (additionalProperties.isObject()) {
+      forbidden(additionalProperties)
+          .forEach(value -> objects.add(minimal.deepCopy().set("other", value)));
     }
     return objects;
   }
 
   /**
-   * Returns texts that stand for no allowed value where every value is text, as in a query. Any
-   * text is a string.
+   * Returns invalid values for locations where all values are text, such as a query string. A
+   * string schema cannot have a type mismatch there, so only its constraints are violated.
    */
-  List<String> forbiddenTexts(JsonNode reference) {
+  List<String> forbiddenStrings(JsonNode reference) {
     JsonNode schema = api.resolve(reference);
     Set<String> types = types(schema);
-    List<String> texts = new ArrayList<>(forbiddenNumbers(schema, types));
+    List<String> strings = new ArrayList<>(forbiddenNumbers(schema, types));
     if (types.contains("string")) {
-      texts.clear();
-      texts.addAll(forbiddenTexts(schema, types));
+      strings.clear();
+      strings.addAll(forbiddenStrings(schema, types));
     } else {
-      texts.addAll(List.of("", "text", "1x", "[1]", "+", "NaN"));
+      strings.addAll(List.of("", "text", "1x", "[1]", "+", "NaN"));
     }
-    return texts;
+    return strings;
   }
 
   private static Set<String> types(JsonNode schema) {
     Set<String> types = new TreeSet<>();
     JsonNode type = schema.path("type");
-    if (type instanceof ArrayNode several) {
-      several.forEach(one -> types.add(one.asString()));
+    if (type instanceof ArrayNode typeArray) {
+      typeArray.forEach(element -> types.add(element.asString()));
     } else if (!type.isMissingNode()) {
       types.add(type.asString());
     }

@@ -1,6 +1,6 @@
 /**
- * Requests that are made from a description of an HTTP API in OpenAPI 3.1: its examples, and what
- * differs from them in one field or in many. Used by tests and by the attacks of {@code torture}.
+ * Generates HTTP requests from an OpenAPI 3.1 description: its examples, and mutations of them in
+ * one or more fields. Used by tests and by the fault scenarios of {@code torture}.
  */
 @NullMarked
 package io.ottla.testkit.openapi;

@@ -35,7 +35,7 @@ final class ClockReaders {
   /** Writes each changed class into the directory, as a file that has the class's name. */
   static void write(PackagedServer server, Path directory) throws IOException {
     Files.createDirectories(directory);
-    for (Path path : server.ownJars()) {
+    for (Path path : server.ottlaJars()) {
       try (JarFile jar = new JarFile(path.toFile())) {
         for (JarEntry entry : Collections.list(jar.entries())) {
           if (entry.getName().startsWith("io/ottla/") && entry.getName().endsWith(".class")) {

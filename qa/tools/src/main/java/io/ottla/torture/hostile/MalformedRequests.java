@@ -4,7 +4,7 @@ import io.ottla.testkit.RawConnection;
 import io.ottla.testkit.openapi.ApiDescription;
 import io.ottla.testkit.openapi.ApiRequest;
 import io.ottla.testkit.openapi.Operation;
-import io.ottla.testkit.openapi.RequestMaker;
+import io.ottla.testkit.openapi.RequestGenerator;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.Findings;
 import java.io.IOException;
@@ -43,7 +43,7 @@ public final class MalformedRequests {
   private final String host;
   private final Findings findings;
   private final Answers answers;
-  private final RequestMaker maker;
+  private final RequestGenerator maker;
   private final List<ApiRequest> examples = new ArrayList<>();
   private final LongAdder unanswered = new LongAdder();
 
@@ -56,7 +56,7 @@ public final class MalformedRequests {
     this.host = server.getHostString() + ":" + server.getPort();
     this.findings = findings;
     this.answers = new Answers(findings);
-    this.maker = new RequestMaker(api, UNTOUCHED);
+    this.maker = new RequestGenerator(api, UNTOUCHED);
     for (Operation operation : api.operations()) {
       if (!operation.id().equals(LAST)) {
         examples.addAll(maker.examples(operation));
@@ -86,7 +86,11 @@ public final class MalformedRequests {
   private byte[] next(SplittableRandom random) {
     ApiRequest request = examples.get(random.nextInt(examples.size()));
     for (int i = random.nextInt(1, MOST_CHANGES + 1); i > 0; i--) {
-      request = maker.change(request, random).map(RequestMaker.Changed::request).orElse(request);
+      request =
+          maker
+              .randomMutation(request, random)
+              .map(RequestGenerator.Mutation::request)
+              .orElse(request);
     }
     byte[] bytes = request.bytes(host);
     return random.nextBoolean() ? bytes : ByteMutations.mutate(bytes, random);
@@ -96,7 +100,7 @@ public final class MalformedRequests {
     try (RawConnection connection = connect()) {
       try {
         connection.send(request);
-        connection.sendNoMore();
+        connection.shutdownOutput();
       } catch (IOException e) {
         // The server may have answered and closed before it had read everything.
       }
@@ -114,14 +118,14 @@ public final class MalformedRequests {
   /** Reads all answers. Bytes that are no answer are a finding, and so is silence. */
   private void judge(byte[] request, RawConnection connection) {
     try {
-      Optional<RawConnection.Answer> answer = connection.read();
+      Optional<RawConnection.RawResponse> answer = connection.read();
       if (answer.isEmpty()) {
         unanswered.increment();
       }
       while (answer.isPresent()) {
         String text = "HTTP/1.1 " + answer.get().status() + " \n" + answer.get().text();
         answers.add(shown(request), Answer.parse(text));
-        answer = answer.get().isLast() ? Optional.empty() : connection.read();
+        answer = answer.get().closesConnection() ? Optional.empty() : connection.read();
       }
     } catch (SocketTimeoutException e) {
       findings.add(Anomaly.UNEXPECTED_ANSWER, shown(request) + " was never answered");

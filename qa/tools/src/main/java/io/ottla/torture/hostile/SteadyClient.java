@@ -66,7 +66,7 @@ public final class SteadyClient implements AutoCloseable {
         "POST /events HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n"
             .formatted(host, body.length());
     connection.send((head + body).getBytes(StandardCharsets.US_ASCII));
-    Optional<RawConnection.Answer> answer = connection.read();
+    Optional<RawConnection.RawResponse> answer = connection.read();
     if (answer.isEmpty()) {
       throw new IOException("the server closed it");
     }

@@ -133,8 +133,8 @@ public final class NodeFaults {
     count("one node cut off");
     for (AttackedNode each : nodes) {
       if (each != victim) {
-        network.deafen(victim.id(), each.id());
-        network.deafen(each.id(), victim.id());
+        network.blockInbound(victim.id(), each.id());
+        network.blockInbound(each.id(), victim.id());
       }
     }
     sleep(run.time(1_000, 10_000));
@@ -145,9 +145,9 @@ public final class NodeFaults {
       throws IOException, InterruptedException {
     boolean bothWays = run.random().nextBoolean();
     count(bothWays ? "two nodes cut from each other" : "one node deaf to another");
-    network.deafen(victim.id(), other.id());
+    network.blockInbound(victim.id(), other.id());
     if (bothWays) {
-      network.deafen(other.id(), victim.id());
+      network.blockInbound(other.id(), victim.id());
     }
     sleep(run.time(1_000, 10_000));
     return false;
@@ -155,14 +155,14 @@ public final class NodeFaults {
 
   private boolean losePackets(AttackedNode victim) throws IOException, InterruptedException {
     count("packets lost");
-    network.lose(victim.id(), 2 + run.random().nextInt(30));
+    network.injectPacketLoss(victim.id(), 2 + run.random().nextInt(30));
     sleep(run.time(1_000, 8_000));
     return false;
   }
 
   private boolean slow(AttackedNode victim) throws IOException, InterruptedException {
     count("a slow line");
-    network.slow(victim.id(), 500 + run.random().nextInt(4_000));
+    network.limitBandwidth(victim.id(), 500 + run.random().nextInt(4_000));
     sleep(run.time(1_000, 8_000));
     return false;
   }

@@ -177,7 +177,7 @@ public final class AttackedServer {
    * the time is over.
    */
   public Optional<Integer> awaitEnd(Duration timeout) throws InterruptedException {
-    return started().awaitEnd(timeout);
+    return started().awaitExit(timeout);
   }
 
   /**

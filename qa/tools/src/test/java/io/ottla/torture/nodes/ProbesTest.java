@@ -26,9 +26,9 @@ class ProbesTest {
   void oneAcks() throws IOException {
     leading =
         FakeServer.start()
-            .answer(PUBLISH, 201, "{\"partition\":2,\"offset\":7}")
-            .answer(READ, 200, "{\"events\":[{\"offset\":7}]}");
-    deposed = FakeServer.start().answer(PUBLISH, 503, "{}");
+            .stub(PUBLISH, 201, "{\"partition\":2,\"offset\":7}")
+            .stub(READ, 200, "{\"events\":[{\"offset\":7}]}");
+    deposed = FakeServer.start().stub(PUBLISH, 503, "{}");
   }
 
   private void probe() {
@@ -40,7 +40,7 @@ class ProbesTest {
 
   @Test
   void anAnswerWithoutAnEventThatAnotherNodeHasAckedIsStale() {
-    deposed.answer(READ, 200, "{\"events\":[]}");
+    deposed.stub(READ, 200, "{\"events\":[]}");
 
     probe();
 
@@ -50,7 +50,7 @@ class ProbesTest {
 
   @Test
   void anAnswerThatNoLeaderHasGivenMayLackIt() {
-    deposed.answer(READ, 200, "{\"events\":[],\"leader\":false}");
+    deposed.stub(READ, 200, "{\"events\":[],\"leader\":false}");
 
     probe();
 

@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.ottla.testkit.Api;
-import io.ottla.testkit.CuttingProxy;
+import io.ottla.testkit.DisconnectingProxy;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.MachineNetwork;
 import io.ottla.torture.nodes.AttackedNode;
@@ -86,7 +86,7 @@ class BankIT {
 
   private void open(List<String> jvmOptions) throws Exception {
     System.out.println("seed " + seed + ", in " + directory);
-    assumeTrue(MachineNetwork.isPossible(), "only root may give each node a network of its own");
+    assumeTrue(MachineNetwork.isSupported(), "only root may give each node a network of its own");
     MachineNetwork network = MachineNetwork.create(3);
     opened.add(network);
     for (int id = 1; id <= 3; id++) {
@@ -113,22 +113,22 @@ class BankIT {
           .expect(201);
     }
     for (AttackedNode node : nodes) {
-      CuttingProxy proxy =
-          CuttingProxy.open(
+      DisconnectingProxy proxy =
+          DisconnectingProxy.open(
               node.url(),
-              new CuttingProxy.Cuts() {
+              new DisconnectingProxy.DisconnectPolicy() {
                 @Override
                 public long requestBytes() {
-                  return CuttingProxy.Cuts.NEVER;
+                  return DisconnectingProxy.DisconnectPolicy.NEVER;
                 }
 
                 @Override
-                public long answerBytes() {
+                public long responseBytes() {
                   return ThreadLocalRandom.current().nextInt(20_000);
                 }
 
                 @Override
-                public boolean abrupt() {
+                public boolean shouldReset() {
                   return true;
                 }
               });

@@ -24,7 +24,7 @@ import io.ottla.state.partition.PartitionRead;
 import io.ottla.storage.record.RecordBatch;
 import io.ottla.storage.record.RecordBatches;
 import io.ottla.storage.record.StoredRecord;
-import io.ottla.testkit.CuttingProxy;
+import io.ottla.testkit.DisconnectingProxy;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
@@ -169,7 +169,7 @@ class IdempotentProducerFaultTest {
     for (BrokerEndpoint endpoint : awaitEndpoints(cluster)) {
       int port = endpoint.port().getAsInt();
       closeAfterTest(
-          CuttingProxy.open(
+          DisconnectingProxy.open(
               new InetSocketAddress(PROXY_HOST, port), port, new RandomDisconnects(seed)));
     }
     return cluster;
@@ -184,7 +184,7 @@ class IdempotentProducerFaultTest {
   }
 
   /** Drops each connection after a random number of bytes, usually enough for several requests. */
-  private record RandomDisconnects(Random random) implements CuttingProxy.Cuts {
+  private record RandomDisconnects(Random random) implements DisconnectingProxy.DisconnectPolicy {
     RandomDisconnects(long seed) {
       this(new Random(seed));
     }
@@ -195,12 +195,12 @@ class IdempotentProducerFaultTest {
     }
 
     @Override
-    public long answerBytes() {
+    public long responseBytes() {
       return 1_000L + random.nextInt(20_000);
     }
 
     @Override
-    public boolean abrupt() {
+    public boolean shouldReset() {
       return random.nextBoolean();
     }
   }
