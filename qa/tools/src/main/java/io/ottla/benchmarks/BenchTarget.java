@@ -9,41 +9,47 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /**
- * The server that is measured, and a cluster made for the measurement. The server runs already, or
- * is started for the measurement.
+ * Sets up the target of a benchmark: an existing or newly started server, and a temporary cluster
+ * on it.
  */
 final class BenchTarget {
   @Option(
       names = "--url",
-      description = "Measure the server that runs there instead of starting one.")
+      description = "Benchmark the server at this URL instead of starting one.")
   private @Nullable URI url;
 
-  @Option(names = "--brokers", defaultValue = "3", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--brokers",
+      defaultValue = "3",
+      description = "Number of brokers. Default: ${DEFAULT-VALUE}.")
   private int brokers;
 
-  @Option(names = "--partitions", defaultValue = "3", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--partitions",
+      defaultValue = "3",
+      description = "Number of partitions per topic. Default: ${DEFAULT-VALUE}.")
   private int partitions;
 
-  /** A measurement in a cluster of its own. */
+  /** A benchmark that runs in a dedicated cluster. */
   @FunctionalInterface
   interface Measurement {
-    /** Measures and returns whether everything added up. */
-    boolean measure(BenchSite site) throws IOException, InterruptedException;
+    /** Runs the benchmark and returns whether its correctness checks passed. */
+    boolean measure(BenchCluster benchCluster) throws IOException, InterruptedException;
   }
 
   /**
-   * The server and the cluster of a measurement.
+   * The temporary cluster of a benchmark, and its server.
    *
-   * @param pid the process id of the server, if it was started for the measurement; −1 if not
+   * @param pid the server's process id; -1 if the benchmark did not start the server
    */
-  record BenchSite(Api api, String cluster, int brokers, int partitions, long pid)
+  record BenchCluster(Api api, String cluster, int brokers, int partitions, long pid)
       implements AutoCloseable {
     InetSocketAddress address() {
       return new InetSocketAddress(api.url().getHost(), api.url().getPort());
     }
 
-    BenchedTopic createTopic(String suffix) throws IOException, InterruptedException {
-      return BenchedTopic.create(api, cluster, cluster + "-" + suffix, partitions);
+    BenchTopic createTopic(String suffix) throws IOException, InterruptedException {
+      return BenchTopic.create(api, cluster, cluster + "-" + suffix, partitions);
     }
 
     /** Deletes the cluster. */
@@ -53,7 +59,8 @@ final class BenchTarget {
         api.delete("/cluster/" + cluster).expect(204);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
-        throw new InterruptedIOException("the cluster " + cluster + " may not be deleted");
+        throw new InterruptedIOException(
+            "interrupted while deleting cluster " + cluster + "; it may still exist");
       }
     }
   }
@@ -63,7 +70,7 @@ final class BenchTarget {
     if (url != null) {
       return run(url, -1, measurement);
     }
-    BenchedServer server = BenchedServer.start();
+    BenchServer server = BenchServer.start();
     try {
       return run(server.url(), server.pid(), measurement);
     } finally {
@@ -77,8 +84,8 @@ final class BenchTarget {
     try (Api api = new Api(server)) {
       api.post("/cluster", Api.object().put("name", cluster).put("num_brokers", brokers))
           .expect(201);
-      try (BenchSite site = new BenchSite(api, cluster, brokers, partitions, pid)) {
-        return measurement.measure(site) ? 0 : 1;
+      try (BenchCluster benchCluster = new BenchCluster(api, cluster, brokers, partitions, pid)) {
+        return measurement.measure(benchCluster) ? 0 : 1;
       }
     }
   }

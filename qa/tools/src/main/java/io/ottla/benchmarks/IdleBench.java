@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import io.ottla.benchmarks.load.EventScanner;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.Subscriber;
@@ -19,19 +19,15 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code ./ottla bench idle}: measures the memory that subscribers take while they have nothing to
- * read.
- */
+/** {@code ./ottla bench idle}: measures the server memory used by idle subscribers. */
 @Command(
     name = "idle",
-    description = "Measures the memory that idle subscribers take. Starts a server of its own.")
+    description = "Measures the server memory used by idle subscribers. Starts its own server.")
 final class IdleBench implements Callable<Integer> {
   /**
-   * The number of subscribers that come and go first, so that classes loaded only once are not
-   * counted.
+   * Subscribers opened and closed before measuring, to exclude the one-time cost of class loading.
    */
-  private static final int FIRST = 50;
+  private static final int WARM_UP_SUBSCRIBERS = 50;
 
   @Spec private CommandSpec command;
 
@@ -40,59 +36,60 @@ final class IdleBench implements Callable<Integer> {
   @Option(
       names = "--subscribers",
       defaultValue = "1000",
-      description = "How many streams, each a consumer of its own. Default: ${DEFAULT-VALUE}.")
-  private int count;
+      description = "Number of streams, each with its own consumer. Default: ${DEFAULT-VALUE}.")
+  private int subscriberCount;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     if (!target.startsServer()) {
       throw new ParameterException(
-          command.commandLine(), "the memory of a server that runs elsewhere is not seen");
+          command.commandLine(), "cannot measure the memory of an external server");
     }
     return target.run(this::measure);
   }
 
-  private boolean measure(BenchSite site) throws IOException, InterruptedException {
-    BenchedTopic topic = site.createTopic("idle");
+  private boolean measure(BenchCluster site) throws IOException, InterruptedException {
+    BenchTopic topic = site.createTopic("idle");
     try (Selector selector = Selector.open()) {
-      close(subscribe(site, topic, selector, FIRST));
+      close(subscribe(site, topic, selector, WARM_UP_SUBSCRIBERS));
       ServerMemory before = ServerMemory.measure(site.pid());
       long startNanos = System.nanoTime();
-      List<Subscriber> subscribers = subscribe(site, topic, selector, count);
+      List<Subscriber> subscribers = subscribe(site, topic, selector, subscriberCount);
       double seconds = (System.nanoTime() - startNanos) / 1e9;
       ServerMemory after = ServerMemory.measure(site.pid());
       close(subscribers);
-      System.out.printf(Locale.ROOT, "%,d subscribers, all there after %.1f s%n", count, seconds);
+      System.out.printf(
+          Locale.ROOT, "%,d subscribers connected in %.1f s%n", subscriberCount, seconds);
       print("heap", before.heapBytes(), after.heapBytes());
       print("resident", before.residentBytes(), after.residentBytes());
     }
     return true;
   }
 
-  private void print(String what, long beforeBytes, long afterBytes) {
+  private void print(String label, long beforeBytes, long afterBytes) {
     System.out.printf(
         Locale.ROOT,
         "%-9s %8.1f MB before, %8.1f MB after, %8.1f kB per subscriber%n",
-        what,
+        label,
         beforeBytes / 1e6,
         afterBytes / 1e6,
-        (afterBytes - beforeBytes) / 1e3 / count);
+        (afterBytes - beforeBytes) / 1e3 / subscriberCount);
   }
 
-  /** Opens subscribers and returns them when every stream has begun. */
+  /** Opens {@code count} subscribers and blocks until all of their streams have started. */
   private static List<Subscriber> subscribe(
-      BenchSite site, BenchedTopic topic, Selector selector, int wanted) throws IOException {
+      BenchCluster site, BenchTopic topic, Selector selector, int count) throws IOException {
     List<Subscriber> subscribers = new ArrayList<>();
     byte[] buffer = new byte[65_536];
     String host = site.api().url().getAuthority();
     String path = "/events?topic=" + topic.name() + "&cluster=" + topic.cluster();
-    for (int i = 0; i < wanted; i++) {
+    for (int i = 0; i < count; i++) {
       EventScanner scanner = EventScanner.of(topic.name(), site.partitions());
       subscribers.add(Subscriber.open(site.address(), selector, host, path, scanner));
     }
-    while (!subscribers.stream().allMatch(Subscriber::hasBegun)) {
-      if (selector.select(LoadResult.PATIENCE.toMillis()) == 0) {
-        throw new IOException("not every stream has begun within " + LoadResult.PATIENCE);
+    while (!subscribers.stream().allMatch(Subscriber::hasStarted)) {
+      if (selector.select(LoadResult.RESPONSE_TIMEOUT.toMillis()) == 0) {
+        throw new IOException("not all streams started within " + LoadResult.RESPONSE_TIMEOUT);
       }
       for (SelectionKey key : selector.selectedKeys()) {
         ((Subscriber) key.attachment()).read(buffer);

@@ -1,13 +1,13 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import io.ottla.benchmarks.load.EventSource;
 import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.RequestRing;
 import io.ottla.benchmarks.load.Scenario;
 import io.ottla.benchmarks.nodes.NodesBench;
-import io.ottla.benchmarks.race.RaceBench;
+import io.ottla.benchmarks.race.KafkaComparisonBench;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,7 +21,11 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ScopeType;
 
-/** {@code ./ottla bench}: exits with 0 only if every answer was 201 and every count adds up. */
+/**
+ * Entry point of {@code ./ottla bench}. Without a subcommand, it runs the publish benchmark, and
+ * exits with 0 only if every response was a 201 and the stored event counts match the acknowledged
+ * ones.
+ */
 @Command(
     name = "./ottla bench",
     scope = ScopeType.INHERIT,
@@ -37,10 +41,10 @@ import picocli.CommandLine.ScopeType;
       TransactBench.class,
       RestartBench.class,
       NodesBench.class,
-      RaceBench.class
+      KafkaComparisonBench.class
     },
     description =
-        "Measures how fast a server takes events. Every connection has one request in flight.")
+        "Measures publish throughput and latency. Each connection has one request in flight.")
 public final class Main implements Callable<Integer> {
   @Mixin private BenchTarget target;
 
@@ -54,43 +58,44 @@ public final class Main implements Callable<Integer> {
   @Option(
       names = "--seconds",
       defaultValue = "10",
-      description = "How long each scenario is measured. Default: ${DEFAULT-VALUE}.")
+      description = "Measurement time per scenario, in seconds. Default: ${DEFAULT-VALUE}.")
   private int seconds;
 
   @Option(
       names = "--warm-up",
       defaultValue = "5",
-      description = "Seconds before the measurement of each. Default: ${DEFAULT-VALUE}.")
+      description = "Warm-up time per scenario, in seconds. Default: ${DEFAULT-VALUE}.")
   private int warmUpSeconds;
 
   @Option(
       names = "--value-size",
       description =
-          "Bytes of random letters per value, which hardly compress. Default: the lines of"
-              + " examples/earthquakes.ndjson.")
+          "Value size in bytes. The values are random letters, which compress poorly. Default:"
+              + " use the lines of examples/earthquakes.ndjson.")
   private @Nullable Integer valueBytes;
 
   @Option(
       names = "--keyed",
-      description = "Give every event a key. Default: none, so partitions take turns.")
+      description =
+          "Give every event a key. Default: no keys, so partitions are chosen round-robin.")
   private boolean keyed;
 
   private Main() {}
 
   public static void main(String[] arguments) {
     Locale.setDefault(Locale.ROOT);
-    CommandLine commands = new CommandLine(new Main());
-    commands.registerConverter(Scenario.class, Scenario::parse);
-    System.exit(commands.execute(arguments));
+    CommandLine commandLine = new CommandLine(new Main());
+    commandLine.registerConverter(Scenario.class, Scenario::parse);
+    System.exit(commandLine.execute(arguments));
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    EventSource events = events();
+    EventSource events = createEventSource();
     return target.run(site -> measure(site, events));
   }
 
-  private boolean measure(BenchSite site, EventSource events)
+  private boolean measure(BenchCluster site, EventSource events)
       throws IOException, InterruptedException {
     System.out.printf(
         "%s: %d brokers, %d partitions, values of %.0f bytes, %s, %d s each after %d s of"
@@ -104,22 +109,22 @@ public final class Main implements Callable<Integer> {
         warmUpSeconds);
     System.out.printf(
         "%-12s %12s %9s %9s %9s  %s%n", "load", "events/s", "MB/s", "p50 ms", "p99 ms", "");
-    boolean right = true;
+    boolean passed = true;
     for (Scenario scenario : scenarios) {
-      right &= measure(site, scenario, events);
+      passed &= measure(site, scenario, events);
     }
-    return right;
+    return passed;
   }
 
-  private boolean measure(BenchSite site, Scenario scenario, EventSource events)
+  private boolean measure(BenchCluster site, Scenario scenario, EventSource events)
       throws IOException, InterruptedException {
-    BenchedTopic topic = site.createTopic(scenario.name());
+    BenchTopic topic = site.createTopic(scenario.name());
     RequestRing requests =
         RequestRing.of(site.api().url(), topic.name(), scenario.eventsPerRequest(), events);
     LoadResult result =
         new LoadLoop(site.address(), requests, scenario)
             .run(Duration.ofSeconds(warmUpSeconds), Duration.ofSeconds(seconds));
-    String complaint = topic.complaint(result, scenario.eventsPerRequest());
+    String error = topic.verifyCounts(result, scenario.eventsPerRequest());
     System.out.printf(
         "%-12s %,12.0f %9.1f %9.2f %9.2f  %s%n",
         scenario.name(),
@@ -127,15 +132,15 @@ public final class Main implements Callable<Integer> {
         result.eventsPerSecond() * events.meanValueBytes() / 1e6,
         result.latencyMillis(50),
         result.latencyMillis(99),
-        complaint);
-    return complaint.isEmpty();
+        error);
+    return error.isEmpty();
   }
 
-  private EventSource events() throws IOException {
+  private EventSource createEventSource() throws IOException {
     if (valueBytes != null) {
       return EventSource.random(valueBytes, System.nanoTime(), keyed);
     }
-    Path home = Path.of(System.getProperty("ottla.home", "."));
-    return EventSource.fromFile(home.resolve("examples/earthquakes.ndjson"), "net", keyed);
+    Path ottlaHome = Path.of(System.getProperty("ottla.home", "."));
+    return EventSource.fromFile(ottlaHome.resolve("examples/earthquakes.ndjson"), "net", keyed);
   }
 }

@@ -17,80 +17,89 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code ./ottla bench producers}: measures the memory in which partitions remember their
- * producers.
+ * {@code ./ottla bench producers}: measures the server memory used by per-partition producer state.
  */
 @Command(
     name = "producers",
     description =
-        "Has many registered producers write to every partition, and measures the server's memory"
-            + " before, after, and after SIGKILL and a start. Starts a server of its own.")
+        "Writes to every partition from many idempotent producers. Measures server memory before"
+            + " the writes, after them, and after a SIGKILL and restart. Starts its own server.")
 final class ProducersBench implements Callable<Integer> {
   private static final String NAME = "bench";
   private static final int CONNECTIONS = 8;
 
-  @Option(names = "--brokers", defaultValue = "3", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--brokers",
+      defaultValue = "3",
+      description = "Number of brokers. Default: ${DEFAULT-VALUE}.")
   private int brokers;
 
-  @Option(names = "--producers", defaultValue = "1000", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--producers",
+      defaultValue = "1000",
+      description = "Number of producers. Default: ${DEFAULT-VALUE}.")
   private int producers;
 
-  @Option(names = "--partitions", defaultValue = "100", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--partitions",
+      defaultValue = "100",
+      description = "Number of partitions. Default: ${DEFAULT-VALUE}.")
   private int partitions;
 
   @Option(
       names = "--requests",
       defaultValue = "5",
       description =
-          "How many each producer sends, with an event for every partition."
-              + " Default: ${DEFAULT-VALUE}.")
+          "Requests per producer, each with one event for every partition. Default:"
+              + " ${DEFAULT-VALUE}.")
   private int requests;
 
   @Override
   public Integer call() throws IOException, InterruptedException, ExecutionException {
-    BenchedServer server = BenchedServer.start();
+    BenchServer server = BenchServer.start();
     try {
       try (Api api = api(server)) {
         api.post("/cluster", Api.object().put("name", NAME).put("num_brokers", brokers))
             .expect(201);
-        BenchedTopic.create(api, NAME, NAME, partitions);
-        print("before", server);
+        BenchTopic.create(api, NAME, NAME, partitions);
+        printMemory("before", server);
         publish(api);
       }
-      print("after", server);
+      printMemory("after", server);
       server.kill();
-      server.startAgain();
-      print("restarted", server);
+      server.restart();
+      printMemory("restarted", server);
       return 0;
     } finally {
       server.stop();
     }
   }
 
-  private static Api api(BenchedServer server) {
+  private static Api api(BenchServer server) {
     return new Api(server.url());
   }
 
-  private void print(String when, BenchedServer server) throws IOException, InterruptedException {
+  private void printMemory(String label, BenchServer server)
+      throws IOException, InterruptedException {
     ServerMemory memory = ServerMemory.measure(server.pid());
     System.out.printf(
         Locale.ROOT,
         "%-9s %8.1f MB of heap, %8.1f MB resident%n",
-        when,
+        label,
         memory.heapBytes() / 1e6,
         memory.residentBytes() / 1e6);
   }
 
-  /** Has all producers publish. Fails if an answer is not 201. */
+  /** Runs all producers to completion. Fails on any response other than 201. */
   private void publish(Api api) throws InterruptedException, ExecutionException {
     long startNanos = System.nanoTime();
-    try (ExecutorService connections = Executors.newFixedThreadPool(CONNECTIONS)) {
-      List<Future<Void>> all = new ArrayList<>();
+    try (ExecutorService executor = Executors.newFixedThreadPool(CONNECTIONS)) {
+      List<Future<Void>> futures = new ArrayList<>();
       for (int producer = 0; producer < producers; producer++) {
-        all.add(connections.submit(() -> publishAsOne(api)));
+        futures.add(executor.submit(() -> runProducer(api)));
       }
-      for (Future<Void> each : all) {
-        each.get();
+      for (Future<Void> future : futures) {
+        future.get();
       }
     }
     System.out.printf(
@@ -102,15 +111,15 @@ final class ProducersBench implements Callable<Integer> {
         (System.nanoTime() - startNanos) / 1e9);
   }
 
-  private Void publishAsOne(Api api) throws IOException, InterruptedException {
-    long id =
+  private Void runProducer(Api api) throws IOException, InterruptedException {
+    long producerId =
         api.post("/producer", Api.object().put("name", NAME))
             .expect(201)
             .path("producer_id")
             .asLong();
     for (int sequence = 1; sequence <= requests; sequence++) {
       ObjectNode body =
-          Api.object().put("topic", NAME).put("producer_id", id).put("sequence", sequence);
+          Api.object().put("topic", NAME).put("producer_id", producerId).put("sequence", sequence);
       ArrayNode events = body.putArray("events");
       for (int partition = 0; partition < partitions; partition++) {
         events.addObject().put("partition", partition).put("value", sequence);

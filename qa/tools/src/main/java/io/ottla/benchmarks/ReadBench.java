@@ -1,13 +1,13 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
-import io.ottla.benchmarks.load.AnswerDecoder;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import io.ottla.benchmarks.load.EventReader;
 import io.ottla.benchmarks.load.EventScanner;
 import io.ottla.benchmarks.load.EventSource;
 import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.RequestRing;
+import io.ottla.benchmarks.load.ResponseDecoder;
 import io.ottla.benchmarks.load.Scenario;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,18 +18,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./ottla bench read}: measures how fast one client reads a full topic. */
+/** {@code ./ottla bench read}: measures how fast one client reads an entire topic. */
 @Command(
     name = "read",
     description =
-        "Measures how fast one client reads a full topic: as a stream of lines, as answers of"
-            + " lines, as JSON polls, and as one stream per partition without a consumer.")
+        "Measures how fast one client reads an entire topic: as an NDJSON stream, with NDJSON"
+            + " polls, with JSON polls, and as one stream per partition without a consumer.")
 final class ReadBench implements Callable<Integer> {
   private static final Scenario LOAD = new Scenario("load", 8, 500);
   private static final String NDJSON = "application/x-ndjson";
   private static final String JSON = "application/json";
 
-  /** The limits of an answer. The bytes are reached first, not the count. */
+  /** Per-response limits, chosen so that the byte limit is reached before the event limit. */
   private static final String LIMITS = "&max_events=100000&max_bytes=1048576";
 
   @Mixin private BenchTarget target;
@@ -40,13 +40,13 @@ final class ReadBench implements Callable<Integer> {
   @Option(
       names = "--events",
       defaultValue = "2000000",
-      description = "At least so many are read. Default: ${DEFAULT-VALUE}.")
+      description = "Minimum number of events to read. Default: ${DEFAULT-VALUE}.")
   private long events;
 
   @Option(
       names = "--value-size",
       defaultValue = "125",
-      description = "Bytes of random letters per value. Default: ${DEFAULT-VALUE}.")
+      description = "Value size in bytes (random letters). Default: ${DEFAULT-VALUE}.")
   private int valueBytes;
 
   @Override
@@ -54,9 +54,9 @@ final class ReadBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(BenchSite site) throws IOException, InterruptedException {
-    BenchedTopic topic = site.createTopic("read");
-    long[] endOffsets = load(site, topic);
+  private boolean measure(BenchCluster site) throws IOException, InterruptedException {
+    BenchTopic topic = site.createTopic("read");
+    long[] endOffsets = fillTopic(site, topic);
     long total = 0;
     for (long endOffset : endOffsets) {
       total += endOffset;
@@ -70,20 +70,22 @@ final class ReadBench implements Callable<Integer> {
         site.partitions());
     System.out.printf("%-18s %12s %9s  %s%n", "reader", "events/s", "MB/s", "");
     String path = "/events?topic=" + topic.name() + "&cluster=" + topic.cluster();
-    long all = total;
-    boolean right = true;
+    long totalEvents = total;
+    boolean passed = true;
     for (int round = 1; round <= ROUNDS; round++) {
       System.out.println("round " + round);
-      right &= run(site, topic, "lines, following", all, r -> follow(r, path, all));
-      right &= run(site, topic, "lines", all, r -> poll(r, path, NDJSON, all));
-      right &= run(site, topic, "json", all, r -> poll(r, path, JSON, all));
-      right &= runStateless(site, topic, path, endOffsets, all);
+      passed &=
+          run(site, topic, "lines, streaming", totalEvents, r -> follow(r, path, totalEvents));
+      passed &= run(site, topic, "lines", totalEvents, r -> poll(r, path, NDJSON, totalEvents));
+      passed &= run(site, topic, "json", totalEvents, r -> poll(r, path, JSON, totalEvents));
+      passed &= runStateless(site, topic, path, endOffsets, totalEvents);
     }
-    return right;
+    return passed;
   }
 
   /** Fills the topic and returns its end offsets. */
-  private long[] load(BenchSite site, BenchedTopic topic) throws IOException, InterruptedException {
+  private long[] fillTopic(BenchCluster site, BenchTopic topic)
+      throws IOException, InterruptedException {
     EventSource source = EventSource.random(valueBytes, System.nanoTime(), false);
     RequestRing requests =
         RequestRing.of(site.api().url(), topic.name(), LOAD.eventsPerRequest(), source);
@@ -91,75 +93,76 @@ final class ReadBench implements Callable<Integer> {
     while (stored < events) {
       LoadResult result =
           new LoadLoop(site.address(), requests, LOAD).run(Duration.ZERO, Duration.ofSeconds(1));
-      if (!result.otherStatuses().isEmpty()) {
-        throw new IOException("answers other than 201: " + result.otherStatuses());
+      if (!result.errorCounts().isEmpty()) {
+        throw new IOException("responses other than 201: " + result.errorCounts());
       }
       stored += result.ackedEvents();
     }
     return topic.endOffsets();
   }
 
-  /** The connection and the scanner with which everything is read. */
-  private record Reading(EventReader reader, EventScanner scanner) {}
+  /** The connection and event scanner used for one pass over the topic. */
+  private record ReadSession(EventReader reader, EventScanner scanner) {}
 
-  /** A way to read until everything is read. */
+  /** A way of reading the topic to its end. */
   @FunctionalInterface
-  private interface Method {
-    void read(Reading reading) throws IOException;
+  private interface ReadStrategy {
+    void read(ReadSession session) throws IOException;
   }
 
   private static boolean run(
-      BenchSite site, BenchedTopic topic, String name, long total, Method method) {
+      BenchCluster site, BenchTopic topic, String name, long total, ReadStrategy strategy) {
     EventScanner scanner = EventScanner.of(topic.name(), site.partitions());
     long startNanos = System.nanoTime();
     try (EventReader reader = EventReader.open(site.address(), site.api().url().getAuthority())) {
-      method.read(new Reading(reader, scanner));
-      return print(name, scanner.events(), total, reader.bodyBytes(), startNanos, "");
+      strategy.read(new ReadSession(reader, scanner));
+      return printResult(name, scanner.events(), total, reader.bodyBytes(), startNanos, "");
     } catch (IOException e) {
-      return print(name, scanner.events(), total, 0, startNanos, e.getMessage());
+      return printResult(name, scanner.events(), total, 0, startNanos, e.getMessage());
     }
   }
 
-  private static void follow(Reading reading, String path, long total) throws IOException {
-    EventScanner scanner = reading.scanner();
-    reading
+  private static void follow(ReadSession session, String path, long total) throws IOException {
+    EventScanner scanner = session.scanner();
+    session
         .reader()
         .get(path + "&follow=true", NDJSON, scanner::scan, () -> scanner.events() >= total);
   }
 
-  private static void poll(Reading reading, String path, String accept, long total)
+  private static void poll(ReadSession session, String path, String accept, long total)
       throws IOException {
-    EventScanner scanner = reading.scanner();
+    EventScanner scanner = session.scanner();
     CursorTail tail = new CursorTail();
-    String next = path + LIMITS;
+    String nextPath = path + LIMITS;
     while (scanner.events() < total) {
-      long before = scanner.events();
-      AnswerDecoder answer =
-          reading
+      long eventsBefore = scanner.events();
+      ResponseDecoder response =
+          session
               .reader()
               .get(
-                  next,
+                  nextPath,
                   accept,
                   (bytes, from, to) -> {
                     scanner.scan(bytes, from, to);
-                    tail.take(bytes, from, to);
+                    tail.append(bytes, from, to);
                   },
                   () -> false);
-      if (scanner.events() == before) {
-        throw new IOException("an answer without events, " + (total - before) + " before the end");
+      if (scanner.events() == eventsBefore) {
+        throw new IOException(
+            "empty response with " + (total - eventsBefore) + " events left to read");
       }
-      String cursor = accept.equals(JSON) ? tail.cursor() : answer.header("ottla-cursor");
-      next = path + LIMITS + "&cursor=" + cursor;
+      String cursor = accept.equals(JSON) ? tail.cursor() : response.header("ottla-cursor");
+      nextPath = path + LIMITS + "&cursor=" + cursor;
     }
   }
 
-  /** Reads one partition after the other, each over a connection of its own. */
+  /** Reads the partitions sequentially without a consumer, using a new connection for each. */
   private static boolean runStateless(
-      BenchSite site, BenchedTopic topic, String path, long[] endOffsets, long total) {
+      BenchCluster site, BenchTopic topic, String path, long[] endOffsets, long total) {
     EventScanner scanner = EventScanner.of(topic.name(), site.partitions());
     long startNanos = System.nanoTime();
     long bodyBytes = 0;
-    String complaint = "";
+    String error = "";
     for (int p = 0; p < endOffsets.length; p++) {
       int partition = p;
       String query = path + "&partition=" + partition + "&offset=0&follow=true";
@@ -171,51 +174,53 @@ final class ReadBench implements Callable<Integer> {
             () -> scanner.nextOffset(partition) >= endOffsets[partition]);
         bodyBytes += reader.bodyBytes();
       } catch (IOException e) {
-        complaint = e.getMessage();
+        error = e.getMessage();
       }
     }
-    return print("no consumer", scanner.events(), total, bodyBytes, startNanos, complaint);
+    return printResult("no consumer", scanner.events(), total, bodyBytes, startNanos, error);
   }
 
-  private static boolean print(
-      String name, long events, long total, long bodyBytes, long startNanos, String complaint) {
+  private static boolean printResult(
+      String name, long events, long total, long bodyBytes, long startNanos, String error) {
     double seconds = (System.nanoTime() - startNanos) / 1e9;
-    String said =
-        complaint.isEmpty() && events != total ? events + " read instead of " + total : complaint;
+    String message =
+        error.isEmpty() && events != total
+            ? "read " + events + " events, expected " + total
+            : error;
     System.out.printf(
         Locale.ROOT,
         "%-18s %,12.0f %9.1f  %s%n",
         name,
         events / seconds,
         bodyBytes / seconds / 1e6,
-        said);
-    return said.isEmpty();
+        message);
+    return message.isEmpty();
   }
 
-  /** The end of a body, which holds a poll's cursor. */
+  /** Retains the last bytes of a JSON poll response, which contain the cursor. */
   private static final class CursorTail {
-    private static final int KEPT_BYTES = 8_192;
-    private static final String NAME = "\"cursor\":\"";
+    private static final int TAIL_BYTES = 8_192;
+    private static final String CURSOR_PREFIX = "\"cursor\":\"";
 
-    private final byte[] kept = new byte[KEPT_BYTES];
+    private final byte[] buffer = new byte[TAIL_BYTES];
     private int count;
 
-    void take(byte[] bytes, int from, int to) {
-      int added = Math.min(to - from, KEPT_BYTES);
-      int old = Math.min(count, KEPT_BYTES - added);
-      System.arraycopy(kept, count - old, kept, 0, old);
-      System.arraycopy(bytes, to - added, kept, old, added);
-      count = old + added;
+    void append(byte[] bytes, int from, int to) {
+      int added = Math.min(to - from, TAIL_BYTES);
+      int retained = Math.min(count, TAIL_BYTES - added);
+      System.arraycopy(buffer, count - retained, buffer, 0, retained);
+      System.arraycopy(bytes, to - added, buffer, retained, added);
+      count = retained + added;
     }
 
     String cursor() throws IOException {
-      String text = new String(kept, 0, count, StandardCharsets.US_ASCII);
-      int name = text.lastIndexOf(NAME);
-      if (name < 0) {
-        throw new IOException("a poll without a cursor: …" + text);
+      String text = new String(buffer, 0, count, StandardCharsets.US_ASCII);
+      int prefixIndex = text.lastIndexOf(CURSOR_PREFIX);
+      if (prefixIndex < 0) {
+        throw new IOException("poll response has no cursor: …" + text);
       }
-      int begin = name + NAME.length();
-      return text.substring(begin, text.indexOf('"', begin));
+      int start = prefixIndex + CURSOR_PREFIX.length();
+      return text.substring(start, text.indexOf('"', start));
     }
   }
 }

@@ -29,56 +29,62 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * {@code ./ottla bench restart}: measures how long a server with much data takes to be ready after
- * a kill.
+ * {@code ./ottla bench restart}: measures the crash recovery time of a server with a large data
+ * set.
  */
 @Command(
     name = "restart",
     description =
-        "Fills a topic, kills the server with SIGKILL and measures how long it takes to be ready"
-            + " again. Starts a server of its own. Needs the disk space that is asked for.")
+        "Fills a topic, kills the server with SIGKILL and measures the time until it is ready"
+            + " again. Starts its own server. Requires free disk space for --gigabytes.")
 final class RestartBench implements Callable<Integer> {
   private static final String CLUSTER = "bench";
   private static final int CONNECTIONS = 8;
   private static final int EVENTS_PER_REQUEST = 20;
   private static final int VALUE_BYTES = 40_000;
-  private static final Duration FILL_ROUND = Duration.ofSeconds(5);
+  private static final Duration FILL_CHECK_INTERVAL = Duration.ofSeconds(5);
 
-  @Option(names = "--brokers", defaultValue = "3", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--brokers",
+      defaultValue = "3",
+      description = "Number of brokers. Default: ${DEFAULT-VALUE}.")
   private int brokers;
 
-  @Option(names = "--partitions", defaultValue = "1000", description = "Default: ${DEFAULT-VALUE}.")
+  @Option(
+      names = "--partitions",
+      defaultValue = "1000",
+      description = "Number of partitions. Default: ${DEFAULT-VALUE}.")
   private int partitions;
 
   @Option(
       names = "--gigabytes",
       defaultValue = "20",
-      description = "Closed segments of all brokers together. Default: ${DEFAULT-VALUE}.")
+      description = "Total size of closed segments across all brokers. Default: ${DEFAULT-VALUE}.")
   private double gigabytes;
 
   @Option(
       names = "--segment-bytes",
       defaultValue = "1048576",
-      description = "When a segment is closed. Default: ${DEFAULT-VALUE}.")
+      description = "Size at which a segment is rolled. Default: ${DEFAULT-VALUE}.")
   private int segmentBytes;
 
   @Option(
       names = "--restarts",
       defaultValue = "3",
-      description = "How often it is killed and started. Default: ${DEFAULT-VALUE}.")
+      description = "Number of times to kill and restart the server. Default: ${DEFAULT-VALUE}.")
   private int restarts;
 
   @Option(
       names = "--rest",
       defaultValue = "60",
       description =
-          "Seconds without load before each kill, in which a checkpoint is taken; with 0 what came"
-              + " last is read from the journals. Default: ${DEFAULT-VALUE}.")
-  private int restSeconds;
+          "Idle time before each kill, in seconds, which allows a checkpoint to be taken. With"
+              + " 0, the latest writes are replayed from the journals. Default: ${DEFAULT-VALUE}.")
+  private int idleSeconds;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    BenchedServer server = BenchedServer.start();
+    BenchServer server = BenchServer.start();
     try {
       return measure(server) ? 0 : 1;
     } finally {
@@ -86,8 +92,8 @@ final class RestartBench implements Callable<Integer> {
     }
   }
 
-  private boolean measure(BenchedServer server) throws IOException, InterruptedException {
-    BenchedTopic topic = createTopic(server);
+  private boolean measure(BenchServer server) throws IOException, InterruptedException {
+    BenchTopic topic = createTopic(server);
     long startNanos = System.nanoTime();
     long acked = fill(server, topic);
     System.out.printf(
@@ -95,33 +101,33 @@ final class RestartBench implements Callable<Integer> {
         "%,d events acknowledged in %.0f s: %s%n",
         acked,
         (System.nanoTime() - startNanos) / 1e9,
-        Stored.in(server.dataDirectory()));
+        SegmentStats.scan(server.dataDirectory()));
     topic.api().close();
-    boolean right = true;
+    boolean passed = true;
     for (int restart = 1; restart <= restarts; restart++) {
-      TimeUnit.SECONDS.sleep(restSeconds);
+      TimeUnit.SECONDS.sleep(idleSeconds);
       server.kill();
-      Duration ready = server.startAgain();
+      Duration startupTime = server.restart();
       try (Api api = api(server)) {
-        long stored = Arrays.stream(new BenchedTopic(api, CLUSTER, CLUSTER).endOffsets()).sum();
-        right &= stored >= acked;
+        long stored = Arrays.stream(new BenchTopic(api, CLUSTER, CLUSTER).endOffsets()).sum();
+        passed &= stored >= acked;
         System.out.printf(
             Locale.ROOT,
             "restart %d: ready after %.2f s, %,d events stored%s%n",
             restart,
-            ready.toMillis() / 1e3,
+            startupTime.toMillis() / 1e3,
             stored,
             stored < acked ? ", FEWER THAN ACKNOWLEDGED" : "");
       }
     }
-    return right;
+    return passed;
   }
 
-  private static Api api(BenchedServer server) {
+  private static Api api(BenchServer server) {
     return new Api(server.url());
   }
 
-  private BenchedTopic createTopic(BenchedServer server) throws IOException, InterruptedException {
+  private BenchTopic createTopic(BenchServer server) throws IOException, InterruptedException {
     Api api = api(server);
     api.post("/cluster", Api.object().put("name", CLUSTER).put("num_brokers", brokers)).expect(201);
     ObjectNode topic =
@@ -132,78 +138,79 @@ final class RestartBench implements Callable<Integer> {
             .put("segment_bytes", segmentBytes)
             .put("compression", "none");
     api.post("/topic", topic).expect(201);
-    return new BenchedTopic(api, CLUSTER, CLUSTER);
+    return new BenchTopic(api, CLUSTER, CLUSTER);
   }
 
   /**
-   * Publishes until the closed segments have the wanted size. Returns the number of acknowledged
-   * events.
+   * Publishes until the closed segments reach the target size, and returns the number of
+   * acknowledged events.
    */
-  private long fill(BenchedServer server, BenchedTopic topic)
-      throws IOException, InterruptedException {
+  private long fill(BenchServer server, BenchTopic topic) throws IOException, InterruptedException {
     InetSocketAddress address =
         new InetSocketAddress(server.url().getHost(), server.url().getPort());
     var load = new Scenario("fill", CONNECTIONS, EVENTS_PER_REQUEST);
     EventSource events = EventSource.random(VALUE_BYTES, 1, false);
     RequestRing requests = RequestRing.of(server.url(), topic.name(), EVENTS_PER_REQUEST, events);
     long acked = 0;
-    while (Stored.in(server.dataDirectory()).closedBytes() < gigabytes * 1e9) {
-      LoadResult result = new LoadLoop(address, requests, load).run(Duration.ZERO, FILL_ROUND);
+    while (SegmentStats.scan(server.dataDirectory()).closedBytes() < gigabytes * 1e9) {
+      LoadResult result =
+          new LoadLoop(address, requests, load).run(Duration.ZERO, FILL_CHECK_INTERVAL);
       acked += result.ackedEvents();
-      if (!result.otherStatuses().isEmpty()) {
-        throw new IOException("answers other than 201: " + result.otherStatuses());
+      if (!result.errorCounts().isEmpty()) {
+        throw new IOException("responses other than 201: " + result.errorCounts());
       }
     }
     return acked;
   }
 
   /**
-   * The number and the size of the closed segments below a directory. One segment of each partition
-   * is open.
+   * Count and total size of the closed segments under a directory. Excludes the active segment of
+   * each partition.
    */
-  private record Stored(long closedSegments, long closedBytes) {
+  private record SegmentStats(long closedSegments, long closedBytes) {
     private static final Pattern SEGMENT = Pattern.compile("[0-9]{20}\\.log");
 
     /**
-     * Measures the segments below a directory. Journals come and go in the meantime; files that are
-     * gone do not count.
+     * Scans a directory tree. Files that are deleted concurrently, such as journal files, are
+     * skipped.
      */
-    static Stored in(Path directory) throws IOException {
+    static SegmentStats scan(Path directory) throws IOException {
       Map<Path, List<Long>> segmentBytes = new HashMap<>();
       Files.walkFileTree(
           directory,
           new SimpleFileVisitor<>() {
             @Override
-            public FileVisitResult visitFile(Path file, BasicFileAttributes found) {
+            public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
               if (SEGMENT.matcher(file.getFileName().toString()).matches()) {
                 segmentBytes
                     .computeIfAbsent(file.getParent(), _ -> new ArrayList<>())
-                    .add(found.size());
+                    .add(attributes.size());
               }
               return FileVisitResult.CONTINUE;
             }
 
             @Override
-            public FileVisitResult visitFileFailed(Path file, IOException gone) {
+            public FileVisitResult visitFileFailed(Path file, IOException e) {
               return FileVisitResult.CONTINUE;
             }
           });
       return segmentBytes.values().stream()
-          .map(Stored::ofPartition)
-          .reduce(new Stored(0, 0), Stored::plus);
+          .map(SegmentStats::ofPartition)
+          .reduce(new SegmentStats(0, 0), SegmentStats::plus);
     }
 
     /**
-     * Leaves out the smallest segment of a partition. It is the open one, or about as large as the
-     * open one.
+     * Sums all segments of a partition but the smallest, which is either the active segment or
+     * about the same size.
      */
-    private static Stored ofPartition(List<Long> segmentBytes) {
-      long all = segmentBytes.stream().mapToLong(Long::longValue).sum();
-      return new Stored(segmentBytes.size() - 1, all - Collections.min(segmentBytes));
+    private static SegmentStats ofPartition(List<Long> segmentBytes) {
+      long totalBytes = segmentBytes.stream().mapToLong(Long::longValue).sum();
+      return new SegmentStats(segmentBytes.size() - 1, totalBytes - Collections.min(segmentBytes));
     }
 
-    private Stored plus(Stored other) {
-      return new Stored(closedSegments + other.closedSegments, closedBytes + other.closedBytes);
+    private SegmentStats plus(SegmentStats other) {
+      return new SegmentStats(
+          closedSegments + other.closedSegments, closedBytes + other.closedBytes);
     }
 
     @Override

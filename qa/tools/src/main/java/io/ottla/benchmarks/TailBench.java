@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -10,12 +10,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./ottla bench tail}: measures how soon subscribers get published events. */
+/** {@code ./ottla bench tail}: measures end-to-end latency from publisher to subscribers. */
 @Command(
     name = "tail",
     description =
-        "Measures the time from publishing an event to its arrival at every subscriber, at a fixed"
-            + " rate.")
+        "Publishes at a fixed rate and measures the end-to-end latency to each subscriber.")
 final class TailBench implements Callable<Integer> {
   @Mixin private BenchTarget target;
 
@@ -23,29 +22,30 @@ final class TailBench implements Callable<Integer> {
       names = "--rate",
       defaultValue = "5000",
       description =
-          "Events per second, "
+          "Events per second, sent in requests of "
               + TailLoop.EVENTS_PER_REQUEST
-              + " in a request."
-              + " Default: ${DEFAULT-VALUE}.")
+              + ". Default: ${DEFAULT-VALUE}.")
   private int rate;
 
   @Option(
       names = "--subscribers",
       split = ",",
       defaultValue = "1,100",
-      description = "How many streams, each a consumer of its own. Default: ${DEFAULT-VALUE}.")
-  private List<Integer> subscribers;
+      description =
+          "Subscriber counts to measure. Each subscriber has its own stream and consumer."
+              + " Default: ${DEFAULT-VALUE}.")
+  private List<Integer> subscriberCounts;
 
   @Option(
       names = "--seconds",
       defaultValue = "10",
-      description = "How long each is measured. Default: ${DEFAULT-VALUE}.")
+      description = "Measurement time per subscriber count, in seconds. Default: ${DEFAULT-VALUE}.")
   private int seconds;
 
   @Option(
       names = "--warm-up",
       defaultValue = "5",
-      description = "Seconds before the measurement of each. Default: ${DEFAULT-VALUE}.")
+      description = "Warm-up time before each measurement, in seconds. Default: ${DEFAULT-VALUE}.")
   private int warmUpSeconds;
 
   @Override
@@ -53,7 +53,7 @@ final class TailBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(BenchSite site) throws IOException, InterruptedException {
+  private boolean measure(BenchCluster site) throws IOException, InterruptedException {
     System.out.printf(
         Locale.ROOT,
         "%s: %,d events/s, %d s each after %d s of warm-up%n",
@@ -64,9 +64,9 @@ final class TailBench implements Callable<Integer> {
     System.out.printf(
         "%11s %12s %12s %9s %9s %9s  %s%n",
         "subscribers", "sent/s", "delivered/s", "p50 ms", "p99 ms", "max ms", "");
-    boolean right = true;
-    for (int count : subscribers) {
-      BenchedTopic topic = site.createTopic("tail-" + count);
+    boolean passed = true;
+    for (int count : subscriberCounts) {
+      BenchTopic topic = site.createTopic("tail-" + count);
       TailLoop loop = new TailLoop(site, topic, rate, count);
       TailLoop.TailResult result =
           loop.run(Duration.ofSeconds(warmUpSeconds), Duration.ofSeconds(seconds));
@@ -79,9 +79,9 @@ final class TailBench implements Callable<Integer> {
           result.latencyMillis(50),
           result.latencyMillis(99),
           result.latencyMillis(100),
-          result.complaint());
-      right &= result.complaint().isEmpty();
+          result.error());
+      passed &= result.error().isEmpty();
     }
-    return right;
+    return passed;
   }
 }

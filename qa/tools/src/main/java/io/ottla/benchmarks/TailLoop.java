@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import io.ottla.benchmarks.load.EventScanner;
 import io.ottla.benchmarks.load.LoadConnection;
 import io.ottla.benchmarks.load.LoadResult;
@@ -18,11 +18,12 @@ import java.util.concurrent.locks.LockSupport;
 import org.HdrHistogram.Histogram;
 
 /**
- * Publishes at a fixed rate and reads all subscribers' streams, from one thread. A selector takes
- * the least from the machine, which the server shares.
+ * Publishes at a fixed rate and reads the streams of all subscribers. Uses one selector thread, to
+ * leave as much CPU as possible to the server on the same machine.
  *
- * <p>The load is open: a request is due at its time, whatever happened to the one before. Its
- * events carry that time, so that waiting for a connection counts as latency. One owner at a time.
+ * <p>The load is open-loop: each request has a scheduled send time that does not depend on earlier
+ * responses. Its events carry that time, so waiting for a free connection counts as latency. Not
+ * thread-safe.
  */
 final class TailLoop {
   static final int EVENTS_PER_REQUEST = 5;
@@ -31,29 +32,32 @@ final class TailLoop {
   private static final int READ_BUFFER_BYTES = 262_144;
   private static final int PADDING_CHARS = 80;
 
-  /** The shortest wait of a selector, which waits for whole milliseconds. */
+  /** Minimum selector timeout, since {@code select} has millisecond resolution. */
   private static final long MIN_SELECT_NANOS = 1_000_000;
 
-  /** The longest piece of a shorter wait. The selector is asked after each piece. */
-  private static final long SHORT_WAIT_NANOS = 100_000;
+  /**
+   * Sub-millisecond waits park for at most this long at a time, and poll the selector in between.
+   */
+  private static final long MAX_PARK_NANOS = 100_000;
 
-  private final BenchSite site;
-  private final BenchedTopic topic;
+  private final BenchCluster site;
+  private final BenchTopic topic;
   private final int rate;
   private final int subscriberCount;
-  private final Histogram latencyNanos = new Histogram(LoadResult.PATIENCE.toNanos() * 4, 3);
+  private final Histogram latencyNanos =
+      new Histogram(LoadResult.RESPONSE_TIMEOUT.toNanos() * 4, 3);
   private final List<Subscriber> subscribers = new ArrayList<>();
-  private final ArrayDeque<LoadConnection> idle = new ArrayDeque<>();
+  private final ArrayDeque<LoadConnection> idleConnections = new ArrayDeque<>();
   private final List<LoadConnection> connections = new ArrayList<>();
   private final byte[] streamBuffer = new byte[READ_BUFFER_BYTES];
-  private final byte[] answerBuffer = new byte[READ_BUFFER_BYTES];
-  private long fromNanos;
-  private long untilNanos;
+  private final byte[] responseBuffer = new byte[READ_BUFFER_BYTES];
+  private long measureStartNanos;
+  private long measureEndNanos;
   private long nowNanos;
   private long sentEvents;
-  private long otherAnswers;
+  private long errorResponses;
 
-  TailLoop(BenchSite site, BenchedTopic topic, int rate, int subscriberCount) {
+  TailLoop(BenchCluster site, BenchTopic topic, int rate, int subscriberCount) {
     this.site = site;
     this.topic = topic;
     this.rate = rate;
@@ -63,34 +67,34 @@ final class TailLoop {
   /**
    * The result of a run.
    *
-   * @param complaint what is wrong with the counts; empty if nothing
+   * @param error describes error responses or undelivered events; empty if there were none
    */
   record TailResult(
-      double sentPerSecond, double deliveredPerSecond, Histogram latencyNanos, String complaint) {
+      double sentPerSecond, double deliveredPerSecond, Histogram latencyNanos, String error) {
     double latencyMillis(double percentile) {
       return latencyNanos.getValueAtPercentile(percentile) / 1e6;
     }
   }
 
   /**
-   * Subscribes, publishes for the warm-up and the measured time, and waits for the events and
-   * answers still due.
+   * Subscribes, publishes for the warm-up and measurement periods, and then waits for outstanding
+   * events and responses.
    */
-  TailResult run(Duration warmUp, Duration measured) throws IOException {
+  TailResult run(Duration warmUp, Duration duration) throws IOException {
     try (Selector selector = Selector.open()) {
       subscribe(selector);
       for (int i = 0; i < CONNECTIONS; i++) {
         connections.add(LoadConnection.open(site.address(), selector));
       }
-      idle.addAll(connections);
+      idleConnections.addAll(connections);
       long startNanos = System.nanoTime();
-      fromNanos = startNanos + warmUp.toNanos();
-      untilNanos = fromNanos + measured.toNanos();
+      measureStartNanos = startNanos + warmUp.toNanos();
+      measureEndNanos = measureStartNanos + duration.toNanos();
       publish(selector, startNanos);
       double seconds = (System.nanoTime() - startNanos) / 1e9;
-      finish(selector);
-      double deliveredPerSecond = latencyNanos.getTotalCount() / (measured.toNanos() / 1e9);
-      return new TailResult(sentEvents / seconds, deliveredPerSecond, latencyNanos, complaint());
+      drain(selector);
+      double deliveredPerSecond = latencyNanos.getTotalCount() / (duration.toNanos() / 1e9);
+      return new TailResult(sentEvents / seconds, deliveredPerSecond, latencyNanos, verifyCounts());
     } finally {
       for (Subscriber subscriber : subscribers) {
         subscriber.close();
@@ -106,12 +110,12 @@ final class TailLoop {
     String path = "/events?topic=" + topic.name() + "&cluster=" + topic.cluster();
     for (int i = 0; i < subscriberCount; i++) {
       EventScanner scanner =
-          EventScanner.withTimes(topic.name(), site.partitions(), this::delivered);
+          EventScanner.withTimes(topic.name(), site.partitions(), this::onDelivered);
       subscribers.add(Subscriber.open(site.address(), selector, host, path, scanner));
     }
-    long deadline = System.nanoTime() + LoadResult.PATIENCE.toNanos();
-    while (!subscribers.stream().allMatch(Subscriber::hasBegun)) {
-      await(selector, deadline, "not every stream has begun");
+    long deadline = System.nanoTime() + LoadResult.RESPONSE_TIMEOUT.toNanos();
+    while (!subscribers.stream().allMatch(Subscriber::hasStarted)) {
+      pollBeforeDeadline(selector, deadline, "not all streams started");
     }
   }
 
@@ -119,46 +123,50 @@ final class TailLoop {
     long requests = 0;
     double nanosPerRequest = 1e9 * EVENTS_PER_REQUEST / rate;
     long dueNanos = startNanos;
-    while (dueNanos < untilNanos) {
+    while (dueNanos < measureEndNanos) {
       long waitNanos = dueNanos - System.nanoTime();
-      if (waitNanos <= 0 && !idle.isEmpty()) {
-        idle.poll().send(request(dueNanos));
+      if (waitNanos <= 0 && !idleConnections.isEmpty()) {
+        idleConnections.poll().send(buildRequest(dueNanos));
         sentEvents += EVENTS_PER_REQUEST;
         dueNanos = startNanos + (long) (++requests * nanosPerRequest);
         continue;
       }
-      if (-waitNanos > LoadResult.PATIENCE.toNanos()) {
-        throw new IOException("no answer within " + LoadResult.PATIENCE);
+      if (-waitNanos > LoadResult.RESPONSE_TIMEOUT.toNanos()) {
+        throw new IOException("no response within " + LoadResult.RESPONSE_TIMEOUT);
       }
-      if (!idle.isEmpty() && waitNanos < MIN_SELECT_NANOS) {
-        LockSupport.parkNanos(Math.min(waitNanos, SHORT_WAIT_NANOS));
-        turn(selector, 0);
+      if (!idleConnections.isEmpty() && waitNanos < MIN_SELECT_NANOS) {
+        LockSupport.parkNanos(Math.min(waitNanos, MAX_PARK_NANOS));
+        poll(selector, 0);
       } else {
-        turn(selector, Math.max(1, waitNanos / MIN_SELECT_NANOS));
+        poll(selector, Math.max(1, waitNanos / MIN_SELECT_NANOS));
       }
     }
   }
 
-  private void finish(Selector selector) throws IOException {
-    long deadline = System.nanoTime() + LoadResult.PATIENCE.toNanos();
-    while (idle.size() < CONNECTIONS
-        || (otherAnswers == 0 && subscribers.stream().anyMatch(s -> s.events() < sentEvents))) {
+  private void drain(Selector selector) throws IOException {
+    long deadline = System.nanoTime() + LoadResult.RESPONSE_TIMEOUT.toNanos();
+    while (idleConnections.size() < CONNECTIONS
+        || (errorResponses == 0 && subscribers.stream().anyMatch(s -> s.events() < sentEvents))) {
       if (System.nanoTime() > deadline) {
         return;
       }
-      turn(selector, 10);
+      poll(selector, 10);
     }
   }
 
-  private void await(Selector selector, long deadline, String complaint) throws IOException {
+  private void pollBeforeDeadline(Selector selector, long deadline, String timeoutMessage)
+      throws IOException {
     if (System.nanoTime() > deadline) {
-      throw new IOException(complaint + " within " + LoadResult.PATIENCE);
+      throw new IOException(timeoutMessage + " within " + LoadResult.RESPONSE_TIMEOUT);
     }
-    turn(selector, 10);
+    poll(selector, 10);
   }
 
-  /** Handles the connections that are ready, and waits at most the given time for them. */
-  private void turn(Selector selector, long waitMillis) throws IOException {
+  /**
+   * Waits up to {@code waitMillis} for ready connections and processes them. Does not block if it
+   * is 0.
+   */
+  private void poll(Selector selector, long waitMillis) throws IOException {
     if (waitMillis > 0) {
       selector.select(waitMillis);
     } else {
@@ -174,22 +182,22 @@ final class TailLoop {
       if (key.isWritable()) {
         connection.write();
       }
-      if (key.isReadable() && connection.read(answerBuffer)) {
-        otherAnswers += connection.status() == 201 ? 0 : 1;
-        idle.add(connection);
+      if (key.isReadable() && connection.read(responseBuffer)) {
+        errorResponses += connection.status() == 201 ? 0 : 1;
+        idleConnections.add(connection);
       }
     }
     selector.selectedKeys().clear();
   }
 
-  private void delivered(long sentNanos) {
-    if (sentNanos >= fromNanos && sentNanos < untilNanos) {
+  private void onDelivered(long sentNanos) {
+    if (sentNanos >= measureStartNanos && sentNanos < measureEndNanos) {
       latencyNanos.recordValue(Math.max(0, nowNanos - sentNanos));
     }
   }
 
-  /** Returns a request. Each of its values begins with the time at which the request was due. */
-  private ByteBuffer request(long dueNanos) {
+  /** Builds a publish request in which each value starts with the scheduled send time. */
+  private ByteBuffer buildRequest(long dueNanos) {
     StringBuilder body = new StringBuilder("{\"topic\":\"").append(topic.name());
     body.append("\",\"events\":[");
     for (int i = 0; i < EVENTS_PER_REQUEST; i++) {
@@ -197,18 +205,18 @@ final class TailLoop {
       body.repeat('x', PADDING_CHARS).append("\"}");
     }
     body.append("]}");
-    String head =
+    String header =
         "POST /events HTTP/1.1\r\nHost: "
             + site.api().url().getAuthority()
             + "\r\nContent-Type: application/json\r\nContent-Length: "
             + body.length()
             + "\r\n\r\n";
-    return ByteBuffer.wrap((head + body).getBytes(StandardCharsets.US_ASCII));
+    return ByteBuffer.wrap((header + body).getBytes(StandardCharsets.US_ASCII));
   }
 
-  private String complaint() {
-    if (otherAnswers > 0) {
-      return otherAnswers + " answers other than 201";
+  private String verifyCounts() {
+    if (errorResponses > 0) {
+      return errorResponses + " responses other than 201";
     }
     long missing = subscribers.stream().mapToLong(s -> sentEvents - s.events()).sum();
     return missing == 0 ? "" : missing + " events were not delivered";

@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import io.ottla.benchmarks.load.LoadLoop;
 import io.ottla.benchmarks.load.LoadResult;
 import io.ottla.benchmarks.load.PositiveCount;
@@ -16,12 +16,15 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Measures {@code POST /transaction} beside single publishes, in turns on one server. */
+/**
+ * {@code ./ottla bench transact}: compares {@code POST /transaction} with single-event publishes,
+ * alternating between the two on one server.
+ */
 @Command(
     name = "transact",
     description =
-        "64 consumers post two events to two topics with a commit of offsets. Compares them with"
-            + " single-64.")
+        "Runs 64 consumers whose transactions each write one event to each of two topics and"
+            + " commit an offset. Compares the throughput with the single-64 scenario.")
 final class TransactBench implements Callable<Integer> {
   private static final Scenario LOAD = Scenario.parse("single-64");
 
@@ -30,14 +33,15 @@ final class TransactBench implements Callable<Integer> {
   @Option(
       names = "--seconds",
       defaultValue = "4",
-      description = "Of each run. Default: ${DEFAULT-VALUE}.")
+      description = "Duration of each run, in seconds. Default: ${DEFAULT-VALUE}.")
   private int seconds;
 
   @Option(
       names = "--rounds",
       converter = PositiveCount.class,
       defaultValue = "8",
-      description = "The first ones warm the server up. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Number of rounds. The first few warm up the server. Default: ${DEFAULT-VALUE}.")
   private int rounds;
 
   @Override
@@ -45,45 +49,45 @@ final class TransactBench implements Callable<Integer> {
     return target.run(this::measure);
   }
 
-  private boolean measure(BenchSite site) throws IOException, InterruptedException {
-    BenchedTopic input = site.createTopic("input");
-    List<Long> consumers = new ArrayList<>();
-    while (consumers.size() < LOAD.connections()) {
-      String poll =
-          "/events?auto_commit=false&group=g" + consumers.size() + "&topic=" + input.name();
-      consumers.add(site.api().get(poll).expect(200).required("consumer_id").asLong());
+  private boolean measure(BenchCluster site) throws IOException, InterruptedException {
+    BenchTopic input = site.createTopic("input");
+    List<Long> consumerIds = new ArrayList<>();
+    while (consumerIds.size() < LOAD.connections()) {
+      String pollPath =
+          "/events?auto_commit=false&group=g" + consumerIds.size() + "&topic=" + input.name();
+      consumerIds.add(site.api().get(pollPath).expect(200).required("consumer_id").asLong());
     }
-    String complaints = "";
+    String errors = "";
     for (int round = 1; round <= rounds; round++) {
-      BenchedTopic debits = site.createTopic("debits-" + round);
-      BenchedTopic credits = site.createTopic("credits-" + round);
+      BenchTopic debits = site.createTopic("debits-" + round);
+      BenchTopic credits = site.createTopic("credits-" + round);
       List<String> bodies =
-          consumers.stream()
+          consumerIds.stream()
               .map(
                   id ->
                       "{\"consumer_id\":%d,\"offsets\":[{\"partition\":0,\"offset\":0}],\"events\":[%s,%s]}"
                           .formatted(id, event(debits), event(credits)))
               .toList();
-      LoadResult single = run(site, "/events", List.of(event(input)));
-      LoadResult both = run(site, "/transaction", bodies);
-      complaints += debits.complaint(both, 1) + credits.complaint(both, 1);
+      LoadResult publishes = run(site, "/events", List.of(event(input)));
+      LoadResult transactions = run(site, "/transaction", bodies);
+      errors += debits.verifyCounts(transactions, 1) + credits.verifyCounts(transactions, 1);
       System.out.printf(
           "publishes %,7.0f/s, p50 %5.1f ms; transactions %,7.0f/s, p50 %5.1f ms; ratio %.2f %s%n",
-          single.eventsPerSecond(),
-          single.latencyMillis(50),
-          both.eventsPerSecond(),
-          both.latencyMillis(50),
-          both.eventsPerSecond() / single.eventsPerSecond(),
-          complaints);
+          publishes.eventsPerSecond(),
+          publishes.latencyMillis(50),
+          transactions.eventsPerSecond(),
+          transactions.latencyMillis(50),
+          transactions.eventsPerSecond() / publishes.eventsPerSecond(),
+          errors);
     }
-    return complaints.isEmpty();
+    return errors.isEmpty();
   }
 
-  private static String event(BenchedTopic topic) {
+  private static String event(BenchTopic topic) {
     return Api.object().put("topic", topic.name()).put("value", "x".repeat(200)).toString();
   }
 
-  private LoadResult run(BenchSite site, String path, List<String> bodies) throws IOException {
+  private LoadResult run(BenchCluster site, String path, List<String> bodies) throws IOException {
     return new LoadLoop(site.address(), RequestRing.of(site.api().url(), path, bodies), LOAD)
         .run(Duration.ofSeconds(1), Duration.ofSeconds(seconds));
   }

@@ -1,6 +1,6 @@
 package io.ottla.benchmarks;
 
-import io.ottla.benchmarks.BenchTarget.BenchSite;
+import io.ottla.benchmarks.BenchTarget.BenchCluster;
 import io.ottla.benchmarks.load.PositiveCount;
 import io.ottla.benchmarks.load.Upload;
 import io.ottla.benchmarks.load.UploadBody;
@@ -18,56 +18,58 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code ./ottla bench upload}: measures how fast a body of lines becomes committed events. */
+/** {@code ./ottla bench upload}: measures the throughput of NDJSON uploads in committed events. */
 @Command(
     name = "upload",
     description =
-        "Measures how fast bodies of NDJSON are taken: page views of about 100 bytes as values, as"
-            + " values with a key out of them, and as event objects with a key.")
+        "Measures NDJSON upload throughput with page views of about 100 bytes, in three formats:"
+            + " plain values, values from which a key is extracted, and event objects with a key.")
 final class UploadBench implements Callable<Integer> {
   @Mixin private BenchTarget target;
 
   @Option(
       names = "--events",
       defaultValue = "4000000",
-      description = "In each measurement, over all connections. Default: ${DEFAULT-VALUE}.")
+      description = "Events per measurement, across all connections. Default: ${DEFAULT-VALUE}.")
   private long events;
 
   @Option(
       names = "--connections",
       defaultValue = "1,4",
       split = ",",
-      description = "Uploads at a time. Default: ${DEFAULT-VALUE}.")
-  private List<Integer> connections;
+      description = "Numbers of concurrent uploads to measure. Default: ${DEFAULT-VALUE}.")
+  private List<Integer> connectionCounts;
 
   @Option(
       names = "--form",
       split = ",",
-      description = "values, keyed (values with a key out of them) or events. Default: all three.")
-  private List<String> forms = List.of();
+      description =
+          "Line format: values, keyed (the key is extracted from the value) or events."
+              + " Default: all three.")
+  private List<String> formatNames = List.of();
 
   @Option(
       names = "--rounds",
       converter = PositiveCount.class,
       defaultValue = "2",
-      description = "The first one warms the server up. Default: ${DEFAULT-VALUE}.")
+      description = "Number of rounds. The first warms up the server. Default: ${DEFAULT-VALUE}.")
   private int rounds;
 
-  /** The form of the lines. */
-  private record Form(String name, String query, UploadBody body) {}
+  /** A line format, with the query parameters that select it and a matching body. */
+  private record LineFormat(String name, String query, UploadBody body) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     return target.run(this::measure);
   }
 
-  private boolean measure(BenchSite site) throws IOException, InterruptedException {
-    List<Form> chosen =
+  private boolean measure(BenchCluster site) throws IOException, InterruptedException {
+    List<LineFormat> formats =
         Stream.of(
-                new Form("values", "&lines=value", UploadBody.ofValues()),
-                new Form("keyed", "&lines=value&key=/user", UploadBody.ofValues()),
-                new Form("events", "", UploadBody.ofEvents()))
-            .filter(form -> forms.isEmpty() || forms.contains(form.name()))
+                new LineFormat("values", "&lines=value", UploadBody.ofValues()),
+                new LineFormat("keyed", "&lines=value&key=/user", UploadBody.ofValues()),
+                new LineFormat("events", "", UploadBody.ofEvents()))
+            .filter(format -> formatNames.isEmpty() || formatNames.contains(format.name()))
             .toList();
     System.out.printf(
         Locale.ROOT,
@@ -77,56 +79,58 @@ final class UploadBench implements Callable<Integer> {
         site.partitions(),
         UploadBody.ofValues().meanLineBytes());
     System.out.printf("%-14s %12s %12s %9s  %s%n", "lines", "connections", "events/s", "MB/s", "");
-    boolean right = true;
+    boolean passed = true;
     for (int round = 1; round <= rounds; round++) {
       System.out.println("round " + round);
-      for (Form form : chosen) {
-        for (int count : connections) {
-          right &= measure(site, form, count, round);
+      for (LineFormat format : formats) {
+        for (int count : connectionCounts) {
+          passed &= measure(site, format, count, round);
         }
       }
     }
-    return right;
+    return passed;
   }
 
-  private boolean measure(BenchSite site, Form form, int count, int round)
+  private boolean measure(BenchCluster site, LineFormat format, int count, int round)
       throws IOException, InterruptedException {
-    String suffix = "upload-" + form.name() + "-" + count + "-" + round;
-    BenchedTopic topic = site.createTopic(suffix);
-    String path = "/events?topic=" + topic.name() + "&cluster=" + topic.cluster() + form.query();
-    long each = events / count;
+    String suffix = "upload-" + format.name() + "-" + count + "-" + round;
+    BenchTopic topic = site.createTopic(suffix);
+    String path = "/events?topic=" + topic.name() + "&cluster=" + topic.cluster() + format.query();
+    long eventsPerUpload = events / count;
     long startNanos = System.nanoTime();
     long bytes = 0;
     long committed = 0;
-    String complaint = "";
-    try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+    String error = "";
+    try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<Future<Upload.UploadResult>> uploads = new ArrayList<>();
       for (int i = 0; i < count; i++) {
-        uploads.add(threads.submit(() -> Upload.send(site.api().url(), path, form.body(), each)));
+        uploads.add(
+            executor.submit(
+                () -> Upload.send(site.api().url(), path, format.body(), eventsPerUpload)));
       }
       for (Future<Upload.UploadResult> upload : uploads) {
         bytes += upload.get().bodyBytes();
         committed += upload.get().committed();
       }
     } catch (ExecutionException e) {
-      complaint = String.valueOf(e.getCause().getMessage());
+      error = String.valueOf(e.getCause().getMessage());
     }
     double seconds = (System.nanoTime() - startNanos) / 1e9;
     long stored = 0;
     for (long endOffset : topic.endOffsets()) {
       stored += endOffset;
     }
-    if (complaint.isEmpty() && (committed != each * count || stored != committed)) {
-      complaint = each * count + " sent, " + committed + " committed, " + stored + " stored";
+    if (error.isEmpty() && (committed != eventsPerUpload * count || stored != committed)) {
+      error = eventsPerUpload * count + " sent, " + committed + " committed, " + stored + " stored";
     }
     System.out.printf(
         Locale.ROOT,
         "%-14s %12d %,12.0f %9.1f  %s%n",
-        form.name(),
+        format.name(),
         count,
         committed / seconds,
         bytes / seconds / 1e6,
-        complaint);
-    return complaint.isEmpty();
+        error);
+    return error.isEmpty();
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Load runners. They share no code with the server. They speak HTTP with a client of their own,
- * except where they measure the Java client.
+ * Benchmarks and load generators. They have no code in common with the server, and use their own
+ * HTTP client except when measuring the Java client.
  */
 @NullMarked
 package io.ottla.benchmarks;

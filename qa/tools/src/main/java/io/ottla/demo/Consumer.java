@@ -15,16 +15,16 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A consumer that the server creates. It polls, continues from the cursor of its last answer, and
- * commits. One owner at a time.
+ * A consumer that the server creates implicitly on the first poll. Each later poll continues from
+ * the cursor of the previous response. Not thread-safe.
  */
 final class Consumer {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
 
   private final Target target;
   private final List<Delivery> deliveries = new ArrayList<>();
-  private final List<String> steps = new ArrayList<>();
+  private final List<String> offsetErrors = new ArrayList<>();
   private final Map<Integer, Long> nextOffsets = new TreeMap<>();
   private long id = -1;
   private String group = "";
@@ -35,14 +35,14 @@ final class Consumer {
     this.target = target;
   }
 
-  /** Polls until {@code enough} returns true. Fails if nothing comes for 30 s. */
-  void readUntil(BooleanSupplier enough) throws IOException, InterruptedException {
-    long lastNanos = System.nanoTime();
-    while (!enough.getAsBoolean()) {
+  /** Polls until {@code isDone} returns true. Throws if no event arrives for 30 s. */
+  void readUntil(BooleanSupplier isDone) throws IOException, InterruptedException {
+    long lastProgressNanos = System.nanoTime();
+    while (!isDone.getAsBoolean()) {
       if (poll() > 0) {
-        lastNanos = System.nanoTime();
-      } else if (System.nanoTime() - lastNanos > PATIENCE.toNanos()) {
-        throw new IOException("nothing more to read for " + PATIENCE);
+        lastProgressNanos = System.nanoTime();
+      } else if (System.nanoTime() - lastProgressNanos > TIMEOUT.toNanos()) {
+        throw new IOException("no events received for " + TIMEOUT);
       }
     }
   }
@@ -55,38 +55,43 @@ final class Consumer {
     Api.Reply reply = target.api().get(path);
     polls++;
     if (reply.status() == 503) {
-      LockSupport.parkNanos(RETRY_NANOS);
+      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
       return 0;
     }
-    JsonNode answer = reply.expect(200);
-    id = answer.required("consumer_id").asLong();
-    group = answer.required("group").asString();
-    cursor = answer.required("cursor").asString();
-    JsonNode events = answer.required("events");
+    JsonNode body = reply.expect(200);
+    id = body.required("consumer_id").asLong();
+    group = body.required("group").asString();
+    cursor = body.required("cursor").asString();
+    JsonNode events = body.required("events");
     for (JsonNode event : events) {
-      take(Delivery.of(event));
+      recordDelivery(Delivery.of(event));
     }
     return events.size();
   }
 
-  private void take(Delivery delivery) {
+  private void recordDelivery(Delivery delivery) {
     long expected = nextOffsets.getOrDefault(delivery.partition(), 0L);
     if (delivery.offset() != expected) {
-      steps.add(
-          "partition " + delivery.partition() + ": " + delivery.offset() + " after " + expected);
+      offsetErrors.add(
+          "partition "
+              + delivery.partition()
+              + ": got offset "
+              + delivery.offset()
+              + ", expected "
+              + expected);
     }
     nextOffsets.put(delivery.partition(), delivery.offset() + 1);
     deliveries.add(delivery);
   }
 
-  /** Commits all records that were read, by the position that the server keeps. */
+  /** Commits everything read so far, using the position tracked by the server. */
   JsonNode commit() throws IOException, InterruptedException {
     return commit(Api.object().put("consumer_id", id));
   }
 
   /**
-   * Commits all records that were read, by the cursor. The server need not remember anything for
-   * that.
+   * Commits everything read so far, using the cursor. This does not depend on a server-side
+   * position.
    */
   JsonNode commitByCursor() throws IOException, InterruptedException {
     return commit(Api.object().put("consumer_id", id).put("cursor", cursor));
@@ -96,15 +101,15 @@ final class Consumer {
     long startedNanos = System.nanoTime();
     while (true) {
       Api.Reply reply = target.api().post("/offset", request);
-      if (reply.status() != 503 || System.nanoTime() - startedNanos > PATIENCE.toNanos()) {
+      if (reply.status() != 503 || System.nanoTime() - startedNanos > TIMEOUT.toNanos()) {
         return reply.expect(200).required("committed");
       }
-      LockSupport.parkNanos(RETRY_NANOS);
+      LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
     }
   }
 
-  /** Returns the server's report of this consumer's progress, a row per partition. */
-  JsonNode offsets() throws IOException, InterruptedException {
+  /** Fetches this consumer's offsets from the server, one entry per partition. */
+  JsonNode fetchOffsets() throws IOException, InterruptedException {
     return target.api().get("/offset?consumer_id=" + id).expect(200).required("partitions");
   }
 
@@ -112,12 +117,12 @@ final class Consumer {
     return deliveries;
   }
 
-  /** The places where an offset did not follow the last one; empty if all is well. */
-  List<String> steps() {
-    return steps;
+  /** Returns a description of each skipped or repeated offset; empty if there was none. */
+  List<String> offsetErrors() {
+    return offsetErrors;
   }
 
-  /** The offset after the last one read, by partition. */
+  /** Returns the next offset to read, by partition. */
   Map<Integer, Long> nextOffsets() {
     return nextOffsets;
   }

@@ -2,7 +2,7 @@ package io.ottla.demo;
 
 import tools.jackson.databind.JsonNode;
 
-/** An event as a reader received it. Immutable. */
+/** An event as received by a consumer. Immutable. */
 record Delivery(int partition, long offset, String key, JsonNode value) {
   static Delivery of(JsonNode event) {
     return new Delivery(
@@ -12,7 +12,7 @@ record Delivery(int partition, long offset, String key, JsonNode value) {
         event.required("value"));
   }
 
-  boolean holds(Earthquake earthquake) {
+  boolean matches(Earthquake earthquake) {
     return key.equals(earthquake.key()) && value.equals(earthquake.value());
   }
 }

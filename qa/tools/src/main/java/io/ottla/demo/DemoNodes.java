@@ -10,11 +10,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The nodes that the demo starts for itself. Crashing a broker kills its node. One owner at a time.
+ * A local multi-node deployment started by the demo. Crashing a broker kills its node. Not
+ * thread-safe.
  */
 final class DemoNodes implements Outage {
-  private static final Duration START_LIMIT = Duration.ofSeconds(60);
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(15);
 
   private final LocalNodes nodes;
 
@@ -22,33 +23,34 @@ final class DemoNodes implements Outage {
     this.nodes = nodes;
   }
 
-  /** Starts so many nodes side by side, and waits until all are ready. */
+  /** Starts {@code count} nodes and waits until all are ready. */
   static DemoNodes start(int count) throws IOException, InterruptedException {
-    List<ServerProcess.Command> alone = new ArrayList<>();
+    List<ServerProcess.Command> commands = new ArrayList<>();
     for (int i = 0; i < count; i++) {
-      alone.add(ServerProcess.Command.inNewDirectory("demo-node-"));
+      commands.add(ServerProcess.Command.inNewDirectory("demo-node-"));
     }
-    return new DemoNodes(LocalNodes.start(alone, START_LIMIT));
+    return new DemoNodes(LocalNodes.start(commands, START_TIMEOUT));
   }
 
   List<ServerProcess> processes() {
     return nodes.all();
   }
 
-  /** Returns the data directory of a node, which has the same number as its brokers. */
+  /** Returns the data directory of a node. A node has the same id as its brokers. */
   Path dataDirectory(int node) {
     return nodes.command(node).workingDirectory().resolve("data");
   }
 
   /**
-   * Returns the URL of the last node. All lead as many partitions, so the tour crashes the first.
+   * Returns the URL of the last node, which stays up: leadership is evenly balanced, so the tour
+   * crashes the first node.
    */
-  URI survivor() {
+  URI survivorUrl() {
     return nodes.all().getLast().url();
   }
 
   @Override
-  public String name(int broker) {
+  public String displayName(int broker) {
     return "Node " + broker;
   }
 
@@ -58,7 +60,7 @@ final class DemoNodes implements Outage {
   }
 
   @Override
-  public void heal() throws IOException, InterruptedException {
+  public void recover() throws IOException, InterruptedException {
     for (int id = 1; id <= nodes.all().size(); id++) {
       if (!nodes.isRunning(id)) {
         nodes.restart(id);
@@ -68,7 +70,7 @@ final class DemoNodes implements Outage {
 
   void stop() throws InterruptedException {
     for (ServerProcess process : nodes.all()) {
-      if (process.terminate(STOP_LIMIT).isEmpty()) {
+      if (process.terminate(STOP_TIMEOUT).isEmpty()) {
         process.kill();
       }
     }

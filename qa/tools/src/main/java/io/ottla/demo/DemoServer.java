@@ -5,12 +5,12 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** The server that the demo starts for itself, in a directory of its own. */
+/** A single-node server that the demo starts in a new directory. */
 record DemoServer(ServerProcess process, Path directory) {
-  static DemoServer start(boolean keep) throws IOException, InterruptedException {
+  static DemoServer start(boolean keepRunning) throws IOException, InterruptedException {
     var command = ServerProcess.Command.inNewDirectory("demo-");
     ServerProcess process = ServerProcess.start(command, Duration.ofSeconds(30));
-    if (!keep) {
+    if (!keepRunning) {
       process.killAtExit();
     }
     return new DemoServer(process, command.workingDirectory());

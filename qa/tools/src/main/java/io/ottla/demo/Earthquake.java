@@ -9,12 +9,12 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A line of the example data. Immutable.
+ * One record of the example data set. Immutable.
  *
- * @param number the line's place in the file, from 0
- * @param key the network of seismometers that reported it
+ * @param index zero-based line number in the file
+ * @param key the seismic network that reported the earthquake
  */
-record Earthquake(int number, String key, JsonNode value) {
+record Earthquake(int index, String key, JsonNode value) {
   static List<Earthquake> read(Path file) throws IOException {
     List<Earthquake> earthquakes = new ArrayList<>();
     for (String line : Files.readAllLines(file)) {

@@ -12,114 +12,123 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /**
- * Three members share a topic; one falls silent and comes back, one leaves. Every member commits
- * each answer before its next poll, except for the last answer before the silence. One owner.
+ * Demonstrates rebalancing in a consumer group of three: one member stops polling and later
+ * rejoins, and another leaves. Members commit after every poll, except for the last poll before the
+ * stall. Not thread-safe.
  */
 final class GroupChapter {
-  private static final Duration SESSION = Duration.ofSeconds(2);
+  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * The session time-out of members that are never silent, so that a busy machine does not end
-   * their sessions.
+   * Session timeout for the members that keep polling, long enough not to expire on a busy machine.
    */
-  private static final Duration LONG_SESSION = Duration.ofSeconds(30);
+  private static final Duration LONG_SESSION_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration NOTICED_WITHIN = SESSION.plusSeconds(2);
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final int FEW = 10;
-  private static final int MANY = 100;
+  private static final Duration MAX_REBALANCE_DELAY = SESSION_TIMEOUT.plusSeconds(2);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final int SMALL_POLL = 10;
+  private static final int LARGE_POLL = 100;
 
-  private final SharedTopic topic;
+  private final BalancedTopic topic;
   private final Report report;
-  private final Map<EventPlace, Integer> timesGiven = new HashMap<>();
+  private final Map<EventPosition, Integer> deliveryCounts = new HashMap<>();
 
-  GroupChapter(SharedTopic topic, Report report) {
+  GroupChapter(BalancedTopic topic, Report report) {
     this.topic = topic;
     this.report = report;
   }
 
-  private record EventPlace(int partition, long offset) {
-    static EventPlace of(Delivery delivery) {
-      return new EventPlace(delivery.partition(), delivery.offset());
+  private record EventPosition(int partition, long offset) {
+    static EventPosition of(Delivery delivery) {
+      return new EventPosition(delivery.partition(), delivery.offset());
     }
   }
 
   void run() throws IOException, InterruptedException {
-    report.chapter("Three members of one group share " + topic.published() + " events");
-    Member first = Member.join(topic.target(), "readers", LONG_SESSION);
-    Member second = Member.join(topic.target(), "readers", LONG_SESSION);
-    Member third = Member.join(topic.target(), "readers", SESSION);
-    List<Member> all = List.of(first, second, third);
-    readUntil(all, FEW, () -> shares(all, 2));
-    show(all);
-    report.check(shares(all, 2), "each owns two of the six partitions", owned(all));
-    Set<EventPlace> uncommitted = fallSilent(third, List.of(first, second));
-    readUntil(all, MANY, () -> shares(all, 2));
-    report.check(shares(all, 2), "it comes back: two partitions each again", owned(all));
-    second.leave();
-    List<Member> rest = List.of(first, third);
-    double seconds = readUntil(rest, MANY, () -> shares(rest, 3));
+    report.chapter("A group of three consumers reads " + topic.published() + " events");
+    Member first = Member.join(topic.target(), "readers", LONG_SESSION_TIMEOUT);
+    Member second = Member.join(topic.target(), "readers", LONG_SESSION_TIMEOUT);
+    Member third = Member.join(topic.target(), "readers", SESSION_TIMEOUT);
+    List<Member> members = List.of(first, second, third);
+    readUntil(members, SMALL_POLL, () -> isBalanced(members, 2));
+    printAssignments(members);
     report.check(
-        shares(rest, 3),
-        "another one leaves: three each, after %.1f s".formatted(seconds),
-        owned(rest));
+        isBalanced(members, 2),
+        "each member is assigned two of the six partitions",
+        assignments(members));
+    Set<EventPosition> uncommitted = expireSession(third, List.of(first, second));
+    readUntil(members, LARGE_POLL, () -> isBalanced(members, 2));
+    report.check(
+        isBalanced(members, 2),
+        "the consumer rejoins: two partitions each again",
+        assignments(members));
+    second.leave();
+    List<Member> remaining = List.of(first, third);
+    double seconds = readUntil(remaining, LARGE_POLL, () -> isBalanced(remaining, 3));
+    report.check(
+        isBalanced(remaining, 3),
+        "another consumer leaves: three partitions each, after %.1f s".formatted(seconds),
+        assignments(remaining));
     checkDeliveries(uncommitted);
     first.leave();
     third.leave();
   }
 
-  /** Lets a member fall silent. Returns the events of its last answer, which it does not commit. */
-  private Set<EventPlace> fallSilent(Member silent, List<Member> others)
+  /**
+   * Stops polling with one member until the others take over its partitions. Returns the events of
+   * its last poll, which it does not commit.
+   */
+  private Set<EventPosition> expireSession(Member stalled, List<Member> others)
       throws IOException, InterruptedException {
-    Set<EventPlace> uncommitted = new HashSet<>();
+    Set<EventPosition> uncommitted = new HashSet<>();
     while (uncommitted.isEmpty()) {
-      List<Delivery> last = silent.poll(FEW);
-      take(last);
-      last.forEach(delivery -> uncommitted.add(EventPlace.of(delivery)));
+      List<Delivery> lastBatch = stalled.poll(SMALL_POLL);
+      recordDeliveries(lastBatch);
+      lastBatch.forEach(delivery -> uncommitted.add(EventPosition.of(delivery)));
     }
-    double seconds = readUntil(others, MANY, () -> shares(others, 3));
+    double seconds = readUntil(others, LARGE_POLL, () -> isBalanced(others, 3));
     report.line(
-        "consumer %d falls silent with %d events that it has not committed"
-            .formatted(silent.id(), uncommitted.size()));
-    show(others);
+        "consumer %d stops polling with %d uncommitted events"
+            .formatted(stalled.id(), uncommitted.size()));
+    printAssignments(others);
     report.check(
-        shares(others, 3) && seconds <= NOTICED_WITHIN.toMillis() / 1e3,
-        "the others own all six %.1f s later, its session being %d s"
-            .formatted(seconds, SESSION.toSeconds()),
-        owned(others));
-    readUntil(others, MANY, () -> timesGiven.size() == topic.published());
+        isBalanced(others, 3) && seconds <= MAX_REBALANCE_DELAY.toMillis() / 1e3,
+        "the others take over all six partitions after %.1f s (session timeout: %d s)"
+            .formatted(seconds, SESSION_TIMEOUT.toSeconds()),
+        assignments(others));
+    readUntil(others, LARGE_POLL, () -> deliveryCounts.size() == topic.published());
     return uncommitted;
   }
 
-  private void checkDeliveries(Set<EventPlace> uncommitted) {
+  private void checkDeliveries(Set<EventPosition> uncommitted) {
     report.check(
-        timesGiven.size() == topic.published(),
-        "all " + topic.published() + " events were given",
-        timesGiven.size());
-    Set<EventPlace> again = new HashSet<>();
-    timesGiven.forEach(
-        (place, times) -> {
-          if (times > 1) {
-            again.add(place);
+        deliveryCounts.size() == topic.published(),
+        "all " + topic.published() + " events were delivered",
+        deliveryCounts.size());
+    Set<EventPosition> redelivered = new HashSet<>();
+    deliveryCounts.forEach(
+        (position, count) -> {
+          if (count > 1) {
+            redelivered.add(position);
           }
         });
     report.check(
-        again.equals(uncommitted),
-        "given again were those " + uncommitted.size() + " that were not committed, and no others",
-        again);
+        redelivered.equals(uncommitted),
+        "exactly the " + uncommitted.size() + " uncommitted events were redelivered",
+        redelivered);
   }
 
   /**
-   * Lets the members poll in turn until {@code enough} returns true, or for at most 30 s. Returns
-   * the seconds that this took.
+   * Polls with each member in turn until {@code isDone} returns true, for at most 30 s. Returns the
+   * elapsed seconds.
    */
-  private double readUntil(List<Member> members, int maxEvents, BooleanSupplier enough)
+  private double readUntil(List<Member> members, int maxEvents, BooleanSupplier isDone)
       throws IOException, InterruptedException {
     long startedNanos = System.nanoTime();
-    while (!enough.getAsBoolean() && System.nanoTime() - startedNanos < PATIENCE.toNanos()) {
+    while (!isDone.getAsBoolean() && System.nanoTime() - startedNanos < TIMEOUT.toNanos()) {
       for (Member member : members) {
         List<Delivery> deliveries = member.poll(maxEvents);
-        take(deliveries);
+        recordDeliveries(deliveries);
         if (!deliveries.isEmpty()) {
           member.commit();
         }
@@ -128,29 +137,31 @@ final class GroupChapter {
     return (System.nanoTime() - startedNanos) / 1e9;
   }
 
-  private void take(List<Delivery> deliveries) {
-    deliveries.forEach(delivery -> timesGiven.merge(EventPlace.of(delivery), 1, Integer::sum));
+  private void recordDeliveries(List<Delivery> deliveries) {
+    deliveries.forEach(
+        delivery -> deliveryCounts.merge(EventPosition.of(delivery), 1, Integer::sum));
   }
 
   /**
-   * Returns whether each member owns this number of partitions, all partitions are owned, and none
-   * is moving.
+   * Returns whether all partitions are assigned, each member has {@code partitionsEach} of them,
+   * and none is being revoked.
    */
-  private static boolean shares(List<Member> members, int partitionsEach) {
-    Set<Integer> together = new TreeSet<>();
-    members.forEach(member -> together.addAll(member.owned()));
-    return together.size() == SharedTopic.PARTITIONS
+  private static boolean isBalanced(List<Member> members, int partitionsEach) {
+    Set<Integer> assigned = new TreeSet<>();
+    members.forEach(member -> assigned.addAll(member.assignment()));
+    return assigned.size() == BalancedTopic.PARTITIONS
         && members.stream()
-            .allMatch(member -> member.owned().size() == partitionsEach && !member.hasToLetGo());
+            .allMatch(
+                member -> member.assignment().size() == partitionsEach && !member.isRevoking());
   }
 
-  private static List<Set<Integer>> owned(List<Member> members) {
-    return new ArrayList<>(members.stream().map(Member::owned).toList());
+  private static List<Set<Integer>> assignments(List<Member> members) {
+    return new ArrayList<>(members.stream().map(Member::assignment).toList());
   }
 
-  private void show(List<Member> members) {
+  private void printAssignments(List<Member> members) {
     members.forEach(
         member ->
-            report.line("consumer %d   partitions %s".formatted(member.id(), member.owned())));
+            report.line("consumer %d   partitions %s".formatted(member.id(), member.assignment())));
   }
 }

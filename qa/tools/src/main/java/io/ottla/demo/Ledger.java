@@ -7,44 +7,40 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The acknowledgements of the server: the earthquake at each offset. The ledger also notes
- * earthquakes whose request ended without a clear answer. They were sent again and may be stored
- * twice. Thread-safe.
+ * Records which earthquake was acknowledged at each offset. Also tracks those that are in doubt:
+ * their publish had an unknown outcome and was retried, so they may be stored twice. Thread-safe.
  */
 final class Ledger {
   private final Map<Integer, Map<Long, Earthquake>> acked = new TreeMap<>();
   private final Set<Integer> inDoubt = new HashSet<>();
-  private int count;
+  private int ackCount;
 
-  /**
-   * Notes an acknowledgement. Returns false if the offset was already promised to another
-   * earthquake.
-   */
-  synchronized boolean acked(Earthquake earthquake, int partition, long offset) {
-    count++;
+  /** Records an acknowledgement. Returns false if the offset had already been acknowledged. */
+  synchronized boolean recordAck(Earthquake earthquake, int partition, long offset) {
+    ackCount++;
     return acked.computeIfAbsent(partition, p -> new TreeMap<>()).put(offset, earthquake) == null;
   }
 
-  synchronized void inDoubt(Earthquake earthquake) {
-    inDoubt.add(earthquake.number());
+  synchronized void markInDoubt(Earthquake earthquake) {
+    inDoubt.add(earthquake.index());
   }
 
-  synchronized int count() {
-    return count;
+  synchronized int ackCount() {
+    return ackCount;
   }
 
   synchronized int inDoubtCount() {
     return inDoubt.size();
   }
 
-  /** Returns the earthquakes by partition and offset. */
+  /** Returns a snapshot of the acknowledged earthquakes, by partition and offset. */
   synchronized Map<Integer, Map<Long, Earthquake>> byPartition() {
     Map<Integer, Map<Long, Earthquake>> copy = new TreeMap<>();
     acked.forEach((partition, offsets) -> copy.put(partition, new TreeMap<>(offsets)));
     return copy;
   }
 
-  /** Returns the partitions in which each key was seen. */
+  /** Returns the partitions to which each key was written. */
   synchronized Map<String, Set<Integer>> partitionsByKey() {
     Map<String, Set<Integer>> partitions = new HashMap<>();
     acked.forEach(
@@ -60,6 +56,6 @@ final class Ledger {
   }
 
   synchronized boolean isInDoubt(Earthquake earthquake) {
-    return inDoubt.contains(earthquake.number());
+    return inDoubt.contains(earthquake.index());
   }
 }

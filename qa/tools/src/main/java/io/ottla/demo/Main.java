@@ -15,51 +15,52 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The program {@code ./ottla demo}. It exits with 0 only if it has checked everything that it
- * showed, and all was right.
+ * Entry point of {@code ./ottla demo}. Exits with 0 only if the demo completes and all of its
+ * checks pass.
  */
 @Command(
     name = "./ottla demo",
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
-    description = "Shows a server at work on real data, and checks everything shown.")
+    description = "Demonstrates a server on real data and verifies each step.")
 public final class Main implements Callable<Integer> {
-  private static final Duration AT_MOST = Duration.ofMinutes(4);
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
+  private static final Duration MAX_RUN_TIME = Duration.ofMinutes(4);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(15);
 
   @Option(names = "--keep", description = "Leave the server running afterwards.")
   private boolean keep;
 
-  @Option(names = "--url", description = "Use the server that runs there instead of starting one.")
+  @Option(names = "--url", description = "Use the server at this URL instead of starting one.")
   private @Nullable URI url;
 
   @Option(
       names = "--nodes",
       paramLabel = "N",
-      description = "Start so many nodes, each a process of its own: 3. One of them is killed.")
+      description = "Start N nodes (use 3) as separate processes. The demo kills one of them.")
   private int nodes = 1;
 
   private Main() {}
 
   public static void main(String[] arguments) {
     Locale.setDefault(Locale.ROOT);
-    endAfter(AT_MOST);
+    startWatchdog(MAX_RUN_TIME);
     System.exit(new CommandLine(new Main()).execute(arguments));
   }
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Path home = Path.of(System.getProperty("ottla.home", "."));
-    List<Earthquake> earthquakes = Earthquake.read(home.resolve("examples/earthquakes.ndjson"));
+    Path ottlaHome = Path.of(System.getProperty("ottla.home", "."));
+    List<Earthquake> earthquakes =
+        Earthquake.read(ottlaHome.resolve("examples/earthquakes.ndjson"));
     Report report = Report.onStandardOutput();
     report.title("Ottla: a tour with " + earthquakes.size() + " earthquakes");
     if (url != null) {
       report.line("server     %s".formatted(url));
       String cluster = "demo-" + Long.toString(System.currentTimeMillis(), Character.MAX_RADIX);
-      return tour(report, url, cluster, earthquakes, Optional.empty());
+      return runTour(report, url, cluster, earthquakes, Optional.empty());
     }
     if (nodes > 1) {
-      return tourOfNodes(report, earthquakes);
+      return runMultiNodeTour(report, earthquakes);
     }
     DemoServer server = DemoServer.start(keep);
     report.line(
@@ -67,60 +68,60 @@ public final class Main implements Callable<Integer> {
     report.line("ready in   %d ms".formatted(server.process().startupTime().toMillis()));
     report.line("directory  %s".formatted(server.directory()));
     try {
-      return tour(
+      return runTour(
           report,
           server.process().url(),
           "demo",
           earthquakes,
           Optional.of(new Replicas(_ -> server.dataDirectory())));
     } finally {
-      leave(server, report);
+      finish(server, report);
     }
   }
 
-  private int tourOfNodes(Report report, List<Earthquake> earthquakes)
+  private int runMultiNodeTour(Report report, List<Earthquake> earthquakes)
       throws IOException, InterruptedException {
-    DemoNodes started = DemoNodes.start(nodes);
+    DemoNodes demoNodes = DemoNodes.start(nodes);
     try {
       for (int node = 1; node <= nodes; node++) {
         report.line(
             "node %d     %s   %s"
                 .formatted(
                     node,
-                    started.processes().get(node - 1).url(),
-                    started.dataDirectory(node).getParent()));
+                    demoNodes.processes().get(node - 1).url(),
+                    demoNodes.dataDirectory(node).getParent()));
       }
-      URI survivor = started.survivor();
-      report.line("asked      %s".formatted(survivor));
-      try (Api api = new Api(survivor, ANSWER_LIMIT)) {
-        return tour(
+      URI survivor = demoNodes.survivorUrl();
+      report.line("endpoint   %s".formatted(survivor));
+      try (Api api = new Api(survivor, REQUEST_TIMEOUT)) {
+        return runTour(
             report,
             new Target(api, "demo", "earthquakes"),
-            started,
+            demoNodes,
             earthquakes,
-            Optional.of(new Replicas(started::dataDirectory)));
+            Optional.of(new Replicas(demoNodes::dataDirectory)));
       }
     } finally {
-      started.stop();
+      demoNodes.stop();
     }
   }
 
-  private static int tour(
+  private static int runTour(
       Report report,
       URI url,
       String cluster,
       List<Earthquake> earthquakes,
       Optional<Replicas> replicas)
       throws IOException, InterruptedException {
-    try (Api api = new Api(url, ANSWER_LIMIT)) {
+    try (Api api = new Api(url, REQUEST_TIMEOUT)) {
       Target target = new Target(api, cluster, "earthquakes");
 
-      Outage outage = new Outage.OfBroker(target);
-      return tour(report, target, outage, earthquakes, replicas);
+      Outage outage = new Outage.BrokerCrash(target);
+      return runTour(report, target, outage, earthquakes, replicas);
     }
   }
 
-  private static int tour(
+  private static int runTour(
       Report report,
       Target target,
       Outage outage,
@@ -130,34 +131,37 @@ public final class Main implements Callable<Integer> {
     try {
       new Tour(target, outage, report, earthquakes).run(replicas);
     } catch (IOException | RuntimeException e) {
-      report.check(false, "the tour goes on to its end", e);
+      report.check(false, "the tour runs to completion", e);
     }
-    return report.conclude() ? 0 : 1;
+    return report.printSummary() ? 0 : 1;
   }
 
-  private void leave(DemoServer server, Report report) throws InterruptedException {
+  private void finish(DemoServer server, Report report) throws InterruptedException {
     if (keep) {
       report.line(
-          "The server is left running. Look at it: curl %s/cluster"
+          "The server is still running. To inspect it: curl %s/cluster"
               .formatted(server.process().url()));
-      report.line("Stop it: kill %d".formatted(server.process().pid()));
+      report.line("To stop it: kill %d".formatted(server.process().pid()));
     } else if (server.process().terminate(Duration.ofSeconds(15)).isEmpty()) {
       server.process().kill();
     }
-    report.line("Its files stay, log and all; remove them: rm -r %s".formatted(server.directory()));
+    report.line(
+        "The server's data and log were kept. To remove them: rm -r %s"
+            .formatted(server.directory()));
   }
 
-  /** Ends the demo after this time, even if something hangs. */
-  private static void endAfter(Duration time) {
+  /** Exits the process after the timeout, in case the demo hangs. */
+  private static void startWatchdog(Duration timeout) {
     Thread watchdog =
         new Thread(
             () -> {
               try {
-                Thread.sleep(time);
+                Thread.sleep(timeout);
               } catch (InterruptedException e) {
                 return;
               }
-              System.err.println("the demo was not through after " + time.toMinutes() + " minutes");
+              System.err.println(
+                  "the demo did not finish within " + timeout.toMinutes() + " minutes");
               System.exit(1);
             },
             "watchdog");

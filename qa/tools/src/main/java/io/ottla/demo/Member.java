@@ -11,14 +11,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A member of a consumer group. It polls from the cursor of its last answer, and commits when it is
- * told to. One owner at a time.
+ * A consumer group member that polls from the cursor of its previous response and commits manually.
+ * Not thread-safe.
  */
 final class Member {
   private final Target target;
   private final long id;
-  private final Set<Integer> owned = new TreeSet<>();
-  private boolean hasToLetGo;
+  private final Set<Integer> assignment = new TreeSet<>();
+  private boolean isRevoking;
   private String cursor = "";
 
   private Member(Target target, long id) {
@@ -26,7 +26,7 @@ final class Member {
     this.id = id;
   }
 
-  /** Creates a consumer, which joins the group at once. */
+  /** Creates a consumer, which joins the group immediately. */
   static Member join(Target target, String group, Duration sessionTimeout)
       throws IOException, InterruptedException {
     ObjectNode request =
@@ -36,25 +36,27 @@ final class Member {
             .put("session_timeout_ms", sessionTimeout.toMillis())
             .put("auto_commit", false);
     request.putArray("topics").add(target.topic());
-    JsonNode answer = target.api().post("/consumer", request).expect(201);
-    return new Member(target, answer.required("consumer_id").asLong());
+    JsonNode response = target.api().post("/consumer", request).expect(201);
+    return new Member(target, response.required("consumer_id").asLong());
   }
 
   /** Polls for the member's next events. */
   List<Delivery> poll(int maxEvents) throws IOException, InterruptedException {
     String path = "/events?consumer_id=" + id + "&wait_ms=50&max_events=" + maxEvents;
-    JsonNode answer =
+    JsonNode response =
         target.api().get(cursor.isEmpty() ? path : path + "&cursor=" + cursor).expect(200);
-    owned.clear();
-    answer.required("assignment").forEach(row -> owned.add(row.required("partition").asInt()));
-    hasToLetGo = !answer.required("revoking").isEmpty();
-    cursor = answer.required("cursor").asString();
+    assignment.clear();
+    response
+        .required("assignment")
+        .forEach(row -> assignment.add(row.required("partition").asInt()));
+    isRevoking = !response.required("revoking").isEmpty();
+    cursor = response.required("cursor").asString();
     List<Delivery> deliveries = new ArrayList<>();
-    answer.required("events").forEach(event -> deliveries.add(Delivery.of(event)));
+    response.required("events").forEach(event -> deliveries.add(Delivery.of(event)));
     return deliveries;
   }
 
-  /** Commits all events up to the last answer. */
+  /** Commits all events received so far. */
   void commit() throws IOException, InterruptedException {
     target
         .api()
@@ -70,15 +72,16 @@ final class Member {
     return id;
   }
 
-  /** The partitions that the member may read, according to its last answer. */
-  Set<Integer> owned() {
-    return owned;
+  /** Returns the partitions assigned to this member as of its last poll. */
+  Set<Integer> assignment() {
+    return assignment;
   }
 
   /**
-   * Returns whether the last answer named partitions that the member releases with its next poll.
+   * Returns whether the last poll response listed partitions to revoke. The next poll releases
+   * them.
    */
-  boolean hasToLetGo() {
-    return hasToLetGo;
+  boolean isRevoking() {
+    return isRevoking;
   }
 }

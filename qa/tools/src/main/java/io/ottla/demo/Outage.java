@@ -4,22 +4,22 @@ import io.ottla.testkit.Api;
 import java.io.IOException;
 import tools.jackson.databind.JsonNode;
 
-/** What breaks in the tour, and is mended later. One owner at a time. */
+/** The failure that the tour injects and later recovers from. Not thread-safe. */
 interface Outage {
 
-  /** Returns what breaks, as the subject of a sentence. */
-  String name(int broker);
+  /** Returns the capitalized name of the component that fails, such as "Broker 1" or "Node 1". */
+  String displayName(int broker);
 
   /** Crashes a broker, or the node on which it runs. */
   void crash(int broker) throws IOException, InterruptedException;
 
-  /** Starts again whatever does not run. */
-  void heal() throws IOException, InterruptedException;
+  /** Restarts every broker or node that is not running. */
+  void recover() throws IOException, InterruptedException;
 
-  /** The crash of a single broker, which the server itself simulates. */
-  record OfBroker(Target target) implements Outage {
+  /** A crash of a single broker, simulated by the server. */
+  record BrokerCrash(Target target) implements Outage {
     @Override
-    public String name(int broker) {
+    public String displayName(int broker) {
       return "Broker " + broker;
     }
 
@@ -30,7 +30,7 @@ interface Outage {
     }
 
     @Override
-    public void heal() throws IOException, InterruptedException {
+    public void recover() throws IOException, InterruptedException {
       JsonNode cluster = target.api().get(target.clusterPath()).expect(200);
       for (JsonNode broker : cluster.required("brokers")) {
         if (!broker.required("state").asString().equals("running")) {

@@ -7,12 +7,17 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntFunction;
 
-/** The partition files of every replica, if the demo can see the server's disk. */
+/**
+ * Locates and compares the segment files of replicas. Requires access to the server's data
+ * directories.
+ */
 final class Replicas {
   private final IntFunction<Path> dataDirectory;
 
   /**
-   * @param dataDirectory returns the data directory of a broker, by the broker's number
+   * Creates a view of the replicas on disk.
+   *
+   * @param dataDirectory maps a broker id to its data directory
    */
   Replicas(IntFunction<Path> dataDirectory) {
     this.dataDirectory = dataDirectory;
@@ -22,14 +27,17 @@ final class Replicas {
     return dataDirectory.apply(replica.broker()).resolve(replica.directory());
   }
 
-  /** Returns the first difference between the replicas of a partition, if there is one. */
-  Optional<String> difference(TopicState.Partition partition) throws IOException {
+  /**
+   * Describes the first difference between the replicas of a partition; empty if they are
+   * identical.
+   */
+  Optional<String> findDifference(TopicState.Partition partition) throws IOException {
     Path first = directory(partition.replicas().getFirst());
     List<String> names = logFiles(first);
     for (TopicState.Replica replica : partition.replicas()) {
       Path other = directory(replica);
       if (!logFiles(other).equals(names)) {
-        return Optional.of(other + " has the files " + logFiles(other) + ", not " + names);
+        return Optional.of(other + " has files " + logFiles(other) + ", expected " + names);
       }
       for (String name : names) {
         long position = Files.mismatch(first.resolve(name), other.resolve(name));

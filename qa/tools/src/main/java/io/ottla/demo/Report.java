@@ -6,23 +6,23 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Prints the demo's output, and notes the checks that fail. One owner at a time. */
+/** Prints the demo's output and collects failed checks. Not thread-safe. */
 final class Report {
   private static final String INDENT = "   ";
 
   private final PrintStream out;
-  private final boolean coloured;
+  private final boolean colored;
   private final List<String> failures = new ArrayList<>();
   private int checks;
   private int chapters;
 
-  Report(PrintStream out, boolean coloured) {
+  Report(PrintStream out, boolean colored) {
     this.out = out;
-    this.coloured = coloured;
+    this.colored = colored;
   }
 
   /**
-   * Creates a report with colours if a person is at the terminal and {@code NO_COLOR} is not set.
+   * Creates a report that uses color if it writes to a terminal and {@code NO_COLOR} is not set.
    */
   static Report onStandardOutput() {
     boolean terminal =
@@ -31,13 +31,13 @@ final class Report {
   }
 
   void title(String text) {
-    out.println(paint("1", text));
+    out.println(colorize("1", text));
   }
 
   void chapter(String text) {
     out.println();
     chapters++;
-    out.println(paint("1", "%-3d%s".formatted(chapters, text)));
+    out.println(colorize("1", "%-3d%s".formatted(chapters, text)));
   }
 
   void line(String text) {
@@ -45,31 +45,33 @@ final class Report {
   }
 
   /**
-   * Prints a claim that was checked; {@code otherwise} describes the facts if the claim is false.
+   * Records and prints the result of a check.
+   *
+   * @param actual the observed state, printed only if the check failed
    */
-  void check(boolean holds, String claim, Object otherwise) {
+  void check(boolean passed, String description, Object actual) {
     checks++;
-    if (holds) {
-      out.println(INDENT + paint("32", "✓ ") + claim);
+    if (passed) {
+      out.println(INDENT + colorize("32", "✓ ") + description);
     } else {
-      failures.add(claim + ": " + otherwise);
-      out.println(INDENT + paint("31", "✗ ") + claim + ": " + otherwise);
+      failures.add(description + ": " + actual);
+      out.println(INDENT + colorize("31", "✗ ") + description + ": " + actual);
     }
   }
 
   /** Prints the summary. Returns true if no check has failed. */
-  boolean conclude() {
+  boolean printSummary() {
     out.println();
     if (failures.isEmpty()) {
-      out.println(paint("1;32", "everything checked: " + checks + " claims, all of them true"));
+      out.println(colorize("1;32", "all " + checks + " checks passed"));
     } else {
-      out.println(paint("1;31", failures.size() + " of " + checks + " claims are not true:"));
+      out.println(colorize("1;31", failures.size() + " of " + checks + " checks failed:"));
       failures.forEach(failure -> out.println(INDENT + failure));
     }
     return failures.isEmpty();
   }
 
-  private String paint(String code, String text) {
-    return coloured ? "\u001b[" + code + "m" + text + "\u001b[0m" : text;
+  private String colorize(String ansiCode, String text) {
+    return colored ? "\u001b[" + ansiCode + "m" + text + "\u001b[0m" : text;
   }
 }

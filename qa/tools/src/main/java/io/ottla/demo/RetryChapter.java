@@ -10,8 +10,8 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A producer that loses an answer on the way sends the same request again, and nothing is stored
- * twice.
+ * Demonstrates idempotent publishing: a producer retries after a lost response, and no event is
+ * duplicated.
  */
 final class RetryChapter {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -26,29 +26,30 @@ final class RetryChapter {
   }
 
   void run(List<Earthquake> batch) throws IOException, InterruptedException {
-    report.chapter("An answer is lost, and the batch is sent again");
+    report.chapter("A response is lost, and the producer retries");
     target.createTopic(PARTITIONS);
     ObjectNode registration =
         Api.object().put("name", "seismograph").put("cluster", target.cluster());
     JsonNode producer = target.api().post("/producer", registration).expect(201);
-    ObjectNode request = request(batch, producer.required("producer_id").asLong());
-    String lost = loseTheAnswer(request);
-    long events = TopicState.read(target).events();
-    report.line("producer %s, sequence 0: %s".formatted(producer.path("producer_id"), lost));
-    report.line("the topic has %d events; the producer cannot know".formatted(events));
+    ObjectNode request = buildRequest(batch, producer.required("producer_id").asLong());
+    String outcome = sendAndDropResponse(request);
+    long events = TopicState.read(target).eventCount();
+    report.line("producer %s, sequence 0: %s".formatted(producer.path("producer_id"), outcome));
+    report.line(
+        "the topic has %d events, but the producer received no acknowledgement".formatted(events));
     JsonNode first = target.api().post("/events", request).expect(201);
     JsonNode second = target.api().post("/events", request).expect(201);
     report.check(
         first.path("events").size() == batch.size() && second.equals(first),
-        "sent again, it gets the same offsets each time",
+        "every retry returns the same offsets",
         second);
     report.check(
-        TopicState.read(target).events() == batch.size(),
-        "each event is there once: " + batch.size(),
-        TopicState.read(target).events());
+        TopicState.read(target).eventCount() == batch.size(),
+        "each of the " + batch.size() + " events is stored exactly once",
+        TopicState.read(target).eventCount());
   }
 
-  private ObjectNode request(List<Earthquake> batch, long producerId) {
+  private ObjectNode buildRequest(List<Earthquake> batch, long producerId) {
     ObjectNode request =
         Api.object()
             .put("topic", target.topic())
@@ -63,21 +64,24 @@ final class RetryChapter {
   }
 
   /**
-   * Sends the request through a network that breaks in the first line of the answer. Returns a
-   * description of the result.
+   * Sends the request through a proxy that disconnects in the middle of the response's status line.
+   * Returns a description of the outcome.
    */
-  private String loseTheAnswer(ObjectNode request) throws IOException, InterruptedException {
-    try (DisconnectingProxy network =
-            DisconnectingProxy.open(target.api().url(), new BreaksAfter("HTTP/1.1 ".length()));
-        Api api = new Api(network.url(), TIMEOUT)) {
-      return "answered with " + api.post("/events", request).status();
+  private String sendAndDropResponse(ObjectNode request) throws IOException, InterruptedException {
+    try (DisconnectingProxy proxy =
+            DisconnectingProxy.open(target.api().url(), new DisconnectAfter("HTTP/1.1 ".length()));
+        Api api = new Api(proxy.url(), TIMEOUT)) {
+      return "status " + api.post("/events", request).status();
     } catch (IOException e) {
-      return "no answer";
+      return "no response";
     }
   }
 
-  /** Lets requests through, and cuts answers after a number of bytes. */
-  private record BreaksAfter(long responseBytes) implements DisconnectingProxy.DisconnectPolicy {
+  /**
+   * Forwards requests intact, and drops the connection after the given number of response bytes.
+   */
+  private record DisconnectAfter(long responseBytes)
+      implements DisconnectingProxy.DisconnectPolicy {
     @Override
     public long requestBytes() {
       return NEVER;

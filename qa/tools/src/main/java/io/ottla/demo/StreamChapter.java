@@ -11,73 +11,87 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A stream of server-sent events that is cut, and continues where it was. The reader remembers only
- * the last event's id, as a browser does. One owner.
+ * Demonstrates resuming a server-sent events stream after a disconnect. Like a browser, the client
+ * keeps only the last event id. Not thread-safe.
  */
 final class StreamChapter {
-  private static final int CUTS = 3;
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final int DISCONNECTS = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  private final SharedTopic topic;
+  private final BalancedTopic topic;
   private final Report report;
   private final List<Delivery> deliveries = new ArrayList<>();
   private final Set<String> consumerIds = new HashSet<>();
   private String lastEventId = "";
 
-  StreamChapter(SharedTopic topic, Report report) {
+  StreamChapter(BalancedTopic topic, Report report) {
     this.topic = topic;
     this.report = report;
   }
 
-  /** Runs the chapter. Publishes the earthquakes while nobody is connected. */
-  void run(List<Earthquake> meanwhile) throws IOException, InterruptedException {
-    report.chapter("A stream of server-sent events is cut, and goes on");
-    for (int cut = 1; cut <= CUTS; cut++) {
-      readUpTo(cut * topic.published() / (CUTS + 1));
+  /**
+   * Runs the chapter.
+   *
+   * @param offlineEvents events to publish while the client is disconnected
+   */
+  void run(List<Earthquake> offlineEvents) throws IOException, InterruptedException {
+    report.chapter("A server-sent events stream disconnects and resumes");
+    for (int disconnect = 1; disconnect <= DISCONNECTS; disconnect++) {
+      readUpTo(disconnect * topic.published() / (DISCONNECTS + 1));
     }
-    topic.publish(meanwhile);
+    topic.publish(offlineEvents);
     readUpTo(topic.published());
     report.line(
-        "%d events over %d connections, %d of them published while there was none"
-            .formatted(deliveries.size(), CUTS + 1, meanwhile.size()));
+        "%d events over %d connections, %d of them published while disconnected"
+            .formatted(deliveries.size(), DISCONNECTS + 1, offlineEvents.size()));
     report.check(
         consumerIds.size() == 1,
-        "the last event's id was enough to be the same consumer again",
+        "the last event id was enough to resume as the same consumer",
         consumerIds);
-    List<String> steps = steps(deliveries);
+    List<String> offsetErrors = findOffsetErrors(deliveries);
     report.check(
-        steps.isEmpty() && deliveries.size() == topic.published(),
-        "every event came once, each partition's in order",
-        steps);
+        offsetErrors.isEmpty() && deliveries.size() == topic.published(),
+        "every event was delivered once, in order within its partition",
+        offsetErrors);
   }
 
-  /** Connects, reads until that many events have come in all, and cuts the connection. */
-  private void readUpTo(int events) throws IOException {
+  /**
+   * Connects, reads until {@code totalEvents} have been received across all connections, and
+   * disconnects.
+   */
+  private void readUpTo(int totalEvents) throws IOException {
     Target target = topic.target();
     try (EventSource source =
         EventSource.open(target.api().url(), target.path("/events"), lastEventId)) {
       consumerIds.add(source.header("Ottla-Consumer-Id").orElse("none"));
-      while (deliveries.size() < events) {
+      while (deliveries.size() < totalEvents) {
         EventSource.Event event =
-            source.readEvent(PATIENCE).orElseThrow(() -> new IOException("the stream has ended"));
+            source
+                .readEvent(TIMEOUT)
+                .orElseThrow(() -> new IOException("the stream ended unexpectedly"));
         deliveries.add(Delivery.of(event.json()));
       }
       lastEventId = source.lastId();
     }
   }
 
-  /** Returns the places where an offset does not follow the last one of its partition. */
-  private static List<String> steps(List<Delivery> deliveries) {
-    List<String> steps = new ArrayList<>();
+  /** Returns a description of each skipped or repeated offset. */
+  private static List<String> findOffsetErrors(List<Delivery> deliveries) {
+    List<String> offsetErrors = new ArrayList<>();
     Map<Integer, Long> nextOffsets = new HashMap<>();
     for (Delivery delivery : deliveries) {
       long expected = nextOffsets.getOrDefault(delivery.partition(), 0L);
       if (delivery.offset() != expected) {
-        steps.add(
-            "partition " + delivery.partition() + ": " + delivery.offset() + " after " + expected);
+        offsetErrors.add(
+            "partition "
+                + delivery.partition()
+                + ": got offset "
+                + delivery.offset()
+                + ", expected "
+                + expected);
       }
       nextOffsets.put(delivery.partition(), delivery.offset() + 1);
     }
-    return steps;
+    return offsetErrors;
   }
 }

@@ -3,7 +3,9 @@ package io.ottla.demo;
 import io.ottla.testkit.Api;
 import java.io.IOException;
 
-/** The topic that the tour goes through. Immutable; {@code api} is thread-safe. */
+/**
+ * A topic used by the demo, and the client for accessing it. Immutable; {@code api} is thread-safe.
+ */
 record Target(Api api, String cluster, String topic) {
   void createTopic(int partitions) throws IOException, InterruptedException {
     var request =
@@ -11,7 +13,9 @@ record Target(Api api, String cluster, String topic) {
     api.post("/topic", request).expect(201);
   }
 
-  /** A path with a query that names the topic; more parameters may follow. */
+  /**
+   * Returns the endpoint with query parameters for the cluster and topic. Callers may append more.
+   */
   String path(String endpoint) {
     return endpoint + "?cluster=" + cluster + "&topic=" + topic;
   }

@@ -8,14 +8,14 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import tools.jackson.databind.JsonNode;
 
-/** A topic as {@code GET /topic/{name}} shows it. Immutable. */
+/** A snapshot of a topic, as returned by {@code GET /topic/{name}}. Immutable. */
 record TopicState(List<Partition> partitions) {
   /**
    * A partition of the topic.
    *
-   * @param leader the leader; empty while there is none
-   * @param brokers the brokers that hold the partition
-   * @param replicas the replicas on those brokers that run
+   * @param leader the leader's broker id, or empty if there is no leader
+   * @param brokers the brokers to which the partition is assigned
+   * @param replicas the replicas on running brokers
    */
   record Partition(
       int number,
@@ -24,7 +24,7 @@ record TopicState(List<Partition> partitions) {
       long endOffset,
       List<Integer> brokers,
       List<Replica> replicas) {
-    boolean replicasAgree() {
+    boolean replicasInSync() {
       return replicas.size() == brokers.size()
           && replicas.stream()
               .allMatch(
@@ -44,20 +44,20 @@ record TopicState(List<Partition> partitions) {
       partitions.add(
           new Partition(
               partition.required("partition").asInt(),
-              leader(partition.path("leader")),
+              parseLeader(partition.path("leader")),
               partition.required("start_offset").asLong(),
               partition.required("end_offset").asLong(),
               partition.required("replicas").valueStream().map(JsonNode::asInt).toList(),
-              replicas(partition.required("replica_details"))));
+              parseReplicas(partition.required("replica_details"))));
     }
     return new TopicState(List.copyOf(partitions));
   }
 
-  private static OptionalInt leader(JsonNode leader) {
+  private static OptionalInt parseLeader(JsonNode leader) {
     return leader.isNumber() ? OptionalInt.of(leader.asInt()) : OptionalInt.empty();
   }
 
-  private static List<Replica> replicas(JsonNode replicas) {
+  private static List<Replica> parseReplicas(JsonNode replicas) {
     List<Replica> result = new ArrayList<>();
     for (JsonNode replica : replicas) {
       result.add(
@@ -70,31 +70,31 @@ record TopicState(List<Partition> partitions) {
     return List.copyOf(result);
   }
 
-  long events() {
+  long eventCount() {
     return partitions.stream()
         .mapToLong(partition -> partition.endOffset() - partition.startOffset())
         .sum();
   }
 
-  boolean everyPartitionHasALeader() {
+  boolean allPartitionsHaveLeaders() {
     return partitions.stream().allMatch(partition -> partition.leader().isPresent());
   }
 
-  /** Returns the number of partitions that each broker leads. */
-  Map<Integer, Integer> ledByBroker() {
-    Map<Integer, Integer> led = new TreeMap<>();
+  /** Returns the number of partition leaders on each broker, omitting brokers that have none. */
+  Map<Integer, Integer> leaderCounts() {
+    Map<Integer, Integer> counts = new TreeMap<>();
     for (Partition partition : partitions) {
-      partition.leader().ifPresent(broker -> led.merge(broker, 1, Integer::sum));
+      partition.leader().ifPresent(broker -> counts.merge(broker, 1, Integer::sum));
     }
-    return led;
+    return counts;
   }
 
-  /** Returns the broker that leads the most partitions; the first one if there are several. */
+  /** Returns the broker with the most partition leaders. Ties go to the lowest id. */
   int busiestBroker() {
-    Map<Integer, Integer> led = ledByBroker();
-    int most = led.values().stream().mapToInt(Integer::intValue).max().orElseThrow();
-    return led.keySet().stream()
-        .filter(broker -> led.get(broker) == most)
+    Map<Integer, Integer> counts = leaderCounts();
+    int maxCount = counts.values().stream().mapToInt(Integer::intValue).max().orElseThrow();
+    return counts.keySet().stream()
+        .filter(broker -> counts.get(broker) == maxCount)
         .findFirst()
         .orElseThrow();
   }

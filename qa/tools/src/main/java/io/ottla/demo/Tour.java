@@ -14,14 +14,14 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
-/** The chapters of the demo, in order. One owner at a time. */
+/** Runs the chapters of the demo in order. Not thread-safe. */
 final class Tour {
   private static final int PARTITIONS = 6;
   private static final int BATCH = 250;
   private static final int SMALL_BATCH = 25;
-  private static final int SHARED = 600;
-  private static final Duration FAIL_OVER = Duration.ofSeconds(3);
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int GROUP_EVENTS = 600;
+  private static final Duration MAX_FAILOVER_TIME = Duration.ofSeconds(3);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Target target;
   private final Outage outage;
@@ -40,36 +40,40 @@ final class Tour {
     this.consumer = new Consumer(target);
   }
 
-  /** Runs all chapters. The replicas are empty if the servers' disks cannot be seen. */
+  /**
+   * Runs all chapters.
+   *
+   * @param replicas the replica files, or empty if the server's data directories are not accessible
+   */
   void run(Optional<Replicas> replicas) throws IOException, InterruptedException {
     int half = earthquakes.size() / 2;
     createCluster();
     publish(earthquakes.subList(0, half));
     readAndCommit(half);
-    crashAndGoOn(earthquakes.subList(half, earthquakes.size()));
-    heal();
+    crashUnderLoad(earthquakes.subList(half, earthquakes.size()));
+    recover();
     verify();
     new RetryChapter(target.api(), target.cluster(), report).run(earthquakes.subList(0, BATCH));
-    consumeTogether();
+    runConsumerChapters();
     if (replicas.isPresent()) {
       compareFiles(replicas.get());
     }
   }
 
   private void createCluster() throws IOException, InterruptedException {
-    report.chapter("A cluster of three brokers, and a topic");
+    report.chapter("Create a three-broker cluster and a topic");
     JsonNode cluster =
         target
             .api()
             .post("/cluster", Api.object().put("name", target.cluster()).put("num_brokers", 3))
             .expect(201);
     target.createTopic(PARTITIONS);
-    double seconds = await(() -> TopicState.read(target).ledByBroker().size() == 3);
+    double seconds = await(() -> TopicState.read(target).leaderCounts().size() == 3);
     ClusterTree.print(target, report);
     TopicState topic = TopicState.read(target);
     report.check(
         cluster.path("brokers").size() == 3 && cluster.path("tolerated_failures").asInt() == 1,
-        "three brokers, one of which may fail",
+        "three brokers, tolerating one failure",
         cluster);
     report.check(
         topic.partitions().size() == PARTITIONS
@@ -77,14 +81,14 @@ final class Tour {
         "six partitions with three replicas each",
         topic);
     report.check(
-        topic.ledByBroker().size() == 3,
-        "every broker leads some of them, after %.1f s".formatted(seconds),
-        topic.ledByBroker());
+        topic.leaderCounts().size() == 3,
+        "every broker is the leader of some partitions, after %.1f s".formatted(seconds),
+        topic.leaderCounts());
   }
 
-  private void publish(List<Earthquake> part) throws IOException, InterruptedException {
-    report.chapter("The first " + part.size() + " earthquakes, keyed by network");
-    publishInBatches(producer, part, BATCH);
+  private void publish(List<Earthquake> events) throws IOException, InterruptedException {
+    report.chapter("Publish the first " + events.size() + " earthquakes, keyed by seismic network");
+    publishInBatches(producer, events, BATCH);
     Map<Integer, Map<Long, Earthquake>> acked = ledger.byPartition();
     acked.forEach(
         (partition, offsets) ->
@@ -99,21 +103,22 @@ final class Tour {
                             .sorted()
                             .toList())));
     report.check(
-        ledger.count() == part.size() && producer.placesPromisedTwice() == 0,
-        "each is committed at an offset of its own",
-        ledger.count() + " acknowledged");
+        ledger.ackCount() == events.size() && producer.offsetsAckedTwice() == 0,
+        "each event is committed at a unique offset",
+        ledger.ackCount() + " acknowledged");
     report.check(
-        TopicState.read(target).events() == ledger.count() || ledger.inDoubtCount() > 0,
-        "the partitions' offsets add up to " + ledger.count(),
-        TopicState.read(target).events());
+        TopicState.read(target).eventCount() == ledger.ackCount() || ledger.inDoubtCount() > 0,
+        "the partitions hold " + ledger.ackCount() + " events in total",
+        TopicState.read(target).eventCount());
     checkKeys();
   }
 
   private void checkKeys() {
     Map<String, ?> partitions = ledger.partitionsByKey();
     report.check(
-        ledger.partitionsByKey().values().stream().allMatch(found -> found.size() == 1),
-        "each of the " + partitions.size() + " keys lives in one partition",
+        ledger.partitionsByKey().values().stream()
+            .allMatch(keyPartitions -> keyPartitions.size() == 1),
+        "each of the " + partitions.size() + " keys maps to a single partition",
         partitions);
   }
 
@@ -127,27 +132,28 @@ final class Tour {
                 consumer.id(), consumer.group(), consumer.deliveries().size(), consumer.polls()));
     report.line("committed   %s".formatted(describe(committed)));
     report.check(
-        consumer.deliveries().stream().allMatch(this::isAsPromised),
-        "every event came with the key, the value and the offset that were acknowledged",
-        "another one");
+        consumer.deliveries().stream().allMatch(this::matchesAck),
+        "every event has the acknowledged key, value and offset",
+        "at least one event differs");
     checkCommitted(committed);
   }
 
-  private boolean isAsPromised(Delivery delivery) {
+  private boolean matchesAck(Delivery delivery) {
     Earthquake earthquake =
         ledger.byPartition().getOrDefault(delivery.partition(), Map.of()).get(delivery.offset());
-    return earthquake == null ? ledger.inDoubtCount() > 0 : delivery.holds(earthquake);
+    return earthquake == null ? ledger.inDoubtCount() > 0 : delivery.matches(earthquake);
   }
 
   private void checkCommitted(JsonNode committed) {
-    boolean right = true;
+    boolean matches = true;
     for (JsonNode row : committed) {
       long offset = row.required("offset").asLong();
-      right &= offset == consumer.nextOffsets().getOrDefault(row.required("partition").asInt(), 0L);
+      matches &=
+          offset == consumer.nextOffsets().getOrDefault(row.required("partition").asInt(), 0L);
     }
     report.check(
-        right && !committed.isEmpty(),
-        "the committed offsets are the ones after the last events read",
+        matches && !committed.isEmpty(),
+        "the committed offsets match the consumer's position",
         committed);
   }
 
@@ -162,66 +168,69 @@ final class Tour {
     return text.toString();
   }
 
-  private void crashAndGoOn(List<Earthquake> part) throws IOException, InterruptedException {
+  private void crashUnderLoad(List<Earthquake> events) throws IOException, InterruptedException {
     TopicState before = TopicState.read(target);
     int broker = before.busiestBroker();
-    int led = before.ledByBroker().get(broker);
-    report.chapter(outage.name(broker) + ", which leads " + led + " partitions, crashes");
+    int leaderCount = before.leaderCounts().get(broker);
+    report.chapter(
+        outage.displayName(broker) + ", the leader of " + leaderCount + " partitions, crashes");
     long committedBefore = committedEvents();
     AtomicBoolean published = new AtomicBoolean();
-    TourProducer through = new TourProducer(target, ledger);
+    TourProducer publisher = new TourProducer(target, ledger);
     FutureTask<Void> publishing =
-        background(
+        runAsync(
             () -> {
               try {
-                publishAndCrash(through, part, broker);
+                publishAndCrash(publisher, events, broker);
               } finally {
                 published.set(true);
               }
               return null;
             });
     consumer.readUntil(() -> published.get() && hasReadAllAcked());
-    finish(publishing);
-    checkSoon(
-        "every partition has a leader", () -> TopicState.read(target).everyPartitionHasALeader());
+    join(publishing);
+    checkEventually(
+        "every partition has a leader", () -> TopicState.read(target).allPartitionsHaveLeaders());
     TopicState after = TopicState.read(target);
     ClusterTree.print(target, report);
     report.line(
-        "%d events sent while it happened, in %d requests; the slowest took %.1f s"
-            .formatted(part.size(), through.attempts(), through.longest().toMillis() / 1e3));
+        "%d events sent during the failover, in %d requests; the slowest batch took %.1f s"
+            .formatted(
+                events.size(), publisher.attempts(), publisher.maxLatency().toMillis() / 1e3));
     report.check(
-        !after.ledByBroker().containsKey(broker), "the others lead its partitions now", after);
+        !after.leaderCounts().containsKey(broker), "leadership moved to the other brokers", after);
     report.check(
-        through.longest().compareTo(FAIL_OVER) <= 0,
-        "producing went on within " + FAIL_OVER.toSeconds() + " s",
-        through.longest());
+        publisher.maxLatency().compareTo(MAX_FAILOVER_TIME) <= 0,
+        "publishing resumed within " + MAX_FAILOVER_TIME.toSeconds() + " s",
+        publisher.maxLatency());
     report.check(
-        consumer.steps().isEmpty(),
-        "the consumer read through it: no offset skipped, none twice",
-        consumer.steps());
+        consumer.offsetErrors().isEmpty(),
+        "the consumer kept reading, with no skipped or repeated offsets",
+        consumer.offsetErrors());
     report.check(
-        committedEvents() >= committedBefore, "what was committed still is", committedEvents());
+        committedEvents() >= committedBefore, "no committed offsets were lost", committedEvents());
     checkCommitted(consumer.commitByCursor());
   }
 
-  private void publishAndCrash(TourProducer through, List<Earthquake> part, int broker)
+  private void publishAndCrash(TourProducer publisher, List<Earthquake> events, int broker)
       throws IOException, InterruptedException {
-    int before = Math.ceilDiv(part.size() / 3, SMALL_BATCH) * SMALL_BATCH;
-    publishInBatches(through, part.subList(0, before), SMALL_BATCH);
+    int crashIndex = Math.ceilDiv(events.size() / 3, SMALL_BATCH) * SMALL_BATCH;
+    publishInBatches(publisher, events.subList(0, crashIndex), SMALL_BATCH);
     FutureTask<Void> crash =
-        background(
+        runAsync(
             () -> {
               outage.crash(broker);
               return null;
             });
-    publishInBatches(through, part.subList(before, part.size()), SMALL_BATCH);
-    finish(crash);
+    publishInBatches(publisher, events.subList(crashIndex, events.size()), SMALL_BATCH);
+    join(crash);
   }
 
-  private static void publishInBatches(TourProducer through, List<Earthquake> part, int batch)
+  private static void publishInBatches(
+      TourProducer publisher, List<Earthquake> events, int batchSize)
       throws IOException, InterruptedException {
-    for (int from = 0; from < part.size(); from += batch) {
-      through.publish(part.subList(from, Math.min(from + batch, part.size())));
+    for (int from = 0; from < events.size(); from += batchSize) {
+      publisher.publish(events.subList(from, Math.min(from + batchSize, events.size())));
     }
   }
 
@@ -238,58 +247,58 @@ final class Tour {
 
   private long committedEvents() throws IOException, InterruptedException {
     long events = 0;
-    for (JsonNode row : consumer.offsets()) {
+    for (JsonNode row : consumer.fetchOffsets()) {
       events += row.path("committed").asLong(0);
     }
     return events;
   }
 
-  private void heal() throws IOException, InterruptedException {
-    report.chapter("What crashed comes back");
-    outage.heal();
-    checkSoon(
-        "every replica has caught up, and as many brokers lead as before",
+  private void recover() throws IOException, InterruptedException {
+    report.chapter("The crashed broker restarts");
+    outage.recover();
+    checkEventually(
+        "every replica has caught up, and all three brokers are leaders again",
         () -> {
           TopicState topic = TopicState.read(target);
-          return topic.ledByBroker().size() == 3
-              && topic.partitions().stream().allMatch(TopicState.Partition::replicasAgree);
+          return topic.leaderCounts().size() == 3
+              && topic.partitions().stream().allMatch(TopicState.Partition::replicasInSync);
         });
     ClusterTree.print(target, report);
   }
 
   private void verify() throws IOException, InterruptedException {
-    report.chapter("What the topic holds now");
-    Verification found = Verification.of(target, ledger, earthquakes);
+    report.chapter("Verify the contents of the topic");
+    Verification result = Verification.of(target, ledger, earthquakes);
     report.line(
-        "%d events acknowledged, %d stored, %d in doubt for a while and sent again"
-            .formatted(ledger.count(), found.stored(), ledger.inDoubtCount()));
+        "%d events acknowledged, %d stored, %d retried after an unknown outcome"
+            .formatted(ledger.ackCount(), result.stored(), ledger.inDoubtCount()));
     report.check(
-        ledger.count() == earthquakes.size(),
+        ledger.ackCount() == earthquakes.size(),
         "all " + earthquakes.size() + " earthquakes are acknowledged",
-        ledger.count());
+        ledger.ackCount());
     report.check(
-        found.lost().isEmpty(),
-        "each is at the offset that it was acknowledged for: none lost, none changed",
-        found.lost());
+        result.lost().isEmpty(),
+        "each is at its acknowledged offset: none lost, none changed",
+        result.lost());
     report.check(
-        found.unexplained().isEmpty()
-            && found.stored() <= earthquakes.size() + ledger.inDoubtCount(),
-        "nothing else is there",
-        found.unexplained());
+        result.unexpected().isEmpty()
+            && result.stored() <= earthquakes.size() + ledger.inDoubtCount(),
+        "the topic contains no other events",
+        result.unexpected());
     report.check(
-        found.outOfOrder().isEmpty(), "every key's events are in order", found.outOfOrder());
+        result.outOfOrder().isEmpty(), "every key's events are in order", result.outOfOrder());
     checkKeys();
   }
 
-  private void consumeTogether() throws IOException, InterruptedException {
-    SharedTopic shared = SharedTopic.create(target.api(), target.cluster());
-    shared.publish(earthquakes.subList(0, SHARED));
-    new GroupChapter(shared, report).run();
-    new StreamChapter(shared, report).run(earthquakes.subList(SHARED, SHARED + BATCH));
+  private void runConsumerChapters() throws IOException, InterruptedException {
+    BalancedTopic topic = BalancedTopic.create(target.api(), target.cluster());
+    topic.publish(earthquakes.subList(0, GROUP_EVENTS));
+    new GroupChapter(topic, report).run();
+    new StreamChapter(topic, report).run(earthquakes.subList(GROUP_EVENTS, GROUP_EVENTS + BATCH));
   }
 
   private void compareFiles(Replicas replicas) throws IOException, InterruptedException {
-    report.chapter("Where the log files lie");
+    report.chapter("Compare the log files on disk");
     TopicState topic = TopicState.read(target);
     for (TopicState.Partition partition : topic.partitions()) {
       for (TopicState.Replica replica : partition.replicas()) {
@@ -297,42 +306,44 @@ final class Tour {
       }
     }
     for (TopicState.Partition partition : topic.partitions()) {
-      Optional<String> difference = replicas.difference(partition);
+      Optional<String> difference = replicas.findDifference(partition);
       report.check(
           difference.isEmpty(),
-          "partition " + partition.number() + ": three files, the same bytes",
+          "partition " + partition.number() + ": all three replicas are byte-identical",
           difference.orElse(""));
     }
   }
 
-  private void checkSoon(String claim, Condition condition)
+  private void checkEventually(String description, Condition condition)
       throws IOException, InterruptedException {
     double seconds = await(condition);
     report.check(
-        condition.holds(), "%s, after %.1f s".formatted(claim, seconds), "not after " + PATIENCE);
+        condition.holds(),
+        "%s, after %.1f s".formatted(description, seconds),
+        "timed out after " + TIMEOUT);
   }
 
-  /** Waits until the condition holds, or for at most 60 s. Returns the seconds that this took. */
+  /** Waits up to 60 s for the condition to hold, and returns the elapsed seconds. */
   private static double await(Condition condition) throws IOException, InterruptedException {
     long startedNanos = System.nanoTime();
-    while (!condition.holds() && System.nanoTime() - startedNanos < PATIENCE.toNanos()) {
+    while (!condition.holds() && System.nanoTime() - startedNanos < TIMEOUT.toNanos()) {
       LockSupport.parkNanos(Duration.ofMillis(50).toNanos());
     }
     return (System.nanoTime() - startedNanos) / 1e9;
   }
 
-  /** A condition that the server is asked about. */
+  /** A condition that is evaluated by querying the server. */
   private interface Condition {
     boolean holds() throws IOException, InterruptedException;
   }
 
-  private static FutureTask<Void> background(Callable<Void> work) {
+  private static FutureTask<Void> runAsync(Callable<Void> work) {
     FutureTask<Void> task = new FutureTask<>(work);
     Thread.ofVirtual().start(task);
     return task;
   }
 
-  private static void finish(FutureTask<Void> task) throws IOException, InterruptedException {
+  private static void join(FutureTask<Void> task) throws IOException, InterruptedException {
     try {
       task.get();
     } catch (ExecutionException e) {
@@ -355,7 +366,7 @@ final class Tour {
                 .formatted(
                     id,
                     broker.required("state").asString(),
-                    topic.ledByBroker().getOrDefault(id, 0),
+                    topic.leaderCounts().getOrDefault(id, 0),
                     topic.partitions().size(),
                     broker.path("directory").asString()));
       }

@@ -11,93 +11,94 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Publishes batches one after the other. Sends events again unless they are certainly appended. One
- * owner at a time.
+ * Publishes batches sequentially, and retries every event that was not acknowledged. Not
+ * thread-safe.
  */
 final class TourProducer {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
-  private static final long RETRY_NANOS = Duration.ofMillis(50).toNanos();
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
+  private static final long RETRY_BACKOFF_NANOS = Duration.ofMillis(50).toNanos();
 
   private final Target target;
   private final Ledger ledger;
-  private long longestNanos;
+  private long maxLatencyNanos;
   private int attempts;
-  private int placesPromisedTwice;
+  private int offsetsAckedTwice;
 
   TourProducer(Target target, Ledger ledger) {
     this.target = target;
     this.ledger = ledger;
   }
 
-  /** Publishes a batch, and returns when all its events are committed. */
+  /** Publishes a batch and blocks until all of its events are committed. */
   void publish(List<Earthquake> batch) throws IOException, InterruptedException {
     long startedNanos = System.nanoTime();
-    List<Earthquake> open = batch;
-    while (!open.isEmpty()) {
-      open = attempt(open);
+    List<Earthquake> pending = batch;
+    while (!pending.isEmpty()) {
+      pending = trySend(pending);
       long elapsedNanos = System.nanoTime() - startedNanos;
-      if (!open.isEmpty()) {
-        if (elapsedNanos > PATIENCE.toNanos()) {
-          throw new IOException(open.size() + " events are not committed after " + PATIENCE);
+      if (!pending.isEmpty()) {
+        if (elapsedNanos > TIMEOUT.toNanos()) {
+          throw new IOException(pending.size() + " events were not committed within " + TIMEOUT);
         }
-        LockSupport.parkNanos(RETRY_NANOS);
+        LockSupport.parkNanos(RETRY_BACKOFF_NANOS);
       }
     }
-    longestNanos = Math.max(longestNanos, System.nanoTime() - startedNanos);
+    maxLatencyNanos = Math.max(maxLatencyNanos, System.nanoTime() - startedNanos);
   }
 
-  /** The time that the slowest batch took, with all its attempts. */
-  Duration longest() {
-    return Duration.ofNanos(longestNanos);
+  /** Returns the latency of the slowest batch, including retries. */
+  Duration maxLatency() {
+    return Duration.ofNanos(maxLatencyNanos);
   }
 
   int attempts() {
     return attempts;
   }
 
-  int placesPromisedTwice() {
-    return placesPromisedTwice;
+  int offsetsAckedTwice() {
+    return offsetsAckedTwice;
   }
 
-  /** Sends a batch once; returns the events that must be sent again. */
-  private List<Earthquake> attempt(List<Earthquake> batch)
+  /** Sends a batch once and returns the events that must be retried. */
+  private List<Earthquake> trySend(List<Earthquake> batch)
       throws InterruptedException, IOException {
     attempts++;
     Api.Reply reply;
     try {
-      reply = target.api().post("/events", request(batch));
+      reply = target.api().post("/events", buildRequest(batch));
     } catch (IOException e) {
-      batch.forEach(ledger::inDoubt);
+      batch.forEach(ledger::markInDoubt);
       return batch;
     }
     if (reply.status() != 201 && reply.status() != 207) {
-      return again(batch, reply.body());
+      return prepareRetry(batch, reply.body());
     }
-    List<Earthquake> open = new ArrayList<>();
+    List<Earthquake> pending = new ArrayList<>();
     for (int i = 0; i < batch.size(); i++) {
-      JsonNode answer = reply.body().path("events").path(i);
-      if (answer.has("error")) {
-        open.addAll(again(List.of(batch.get(i)), answer.path("error")));
-      } else if (!ledger.acked(
-          batch.get(i), answer.required("partition").asInt(), answer.required("offset").asLong())) {
-        placesPromisedTwice++;
+      JsonNode result = reply.body().path("events").path(i);
+      if (result.has("error")) {
+        pending.addAll(prepareRetry(List.of(batch.get(i)), result.path("error")));
+      } else if (!ledger.recordAck(
+          batch.get(i), result.required("partition").asInt(), result.required("offset").asLong())) {
+        offsetsAckedTwice++;
       }
     }
-    return open;
+    return pending;
   }
 
-  private List<Earthquake> again(List<Earthquake> batch, JsonNode problem) throws IOException {
+  private List<Earthquake> prepareRetry(List<Earthquake> batch, JsonNode problem)
+      throws IOException {
     if (!problem.path("retriable").asBoolean(false)) {
-      throw new IOException("the server refused events for good: " + problem);
+      throw new IOException("publish failed with a non-retriable error: " + problem);
     }
     JsonNode appended = problem.path("appended");
     if (!appended.isBoolean() || appended.asBoolean()) {
-      batch.forEach(ledger::inDoubt);
+      batch.forEach(ledger::markInDoubt);
     }
     return batch;
   }
 
-  private ObjectNode request(List<Earthquake> batch) {
+  private ObjectNode buildRequest(List<Earthquake> batch) {
     ObjectNode request = Api.object().put("topic", target.topic()).put("cluster", target.cluster());
     ArrayNode events = request.putArray("events");
     for (Earthquake earthquake : batch) {

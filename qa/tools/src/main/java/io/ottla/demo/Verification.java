@@ -10,15 +10,15 @@ import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Compares the events of a topic with the acknowledged ones. Reads every partition from the first
- * offset to the last, without a consumer.
+ * Compares the contents of a topic with the acknowledged events. Reads each partition from its
+ * start offset to its end offset, without a consumer.
  */
 final class Verification {
   private final Target target;
   private final Ledger ledger;
   private final List<Earthquake> sent;
   private final List<String> lost = new ArrayList<>();
-  private final List<String> unexplained = new ArrayList<>();
+  private final List<String> unexpected = new ArrayList<>();
   private final List<String> outOfOrder = new ArrayList<>();
   private int stored;
 
@@ -38,38 +38,38 @@ final class Verification {
   }
 
   private void compare(TopicState.Partition partition) throws IOException, InterruptedException {
-    List<Delivery> read = readAll(partition);
-    stored += read.size();
-    Map<Long, Earthquake> promised =
+    List<Delivery> deliveries = readAll(partition);
+    stored += deliveries.size();
+    Map<Long, Earthquake> acked =
         new HashMap<>(ledger.byPartition().getOrDefault(partition.number(), Map.of()));
     Map<JsonNode, Earthquake> byValue = new HashMap<>();
     sent.forEach(earthquake -> byValue.put(earthquake.value(), earthquake));
-    Map<String, Integer> lastOfKey = new HashMap<>();
+    Map<String, Integer> lastIndexByKey = new HashMap<>();
     Set<Integer> seen = new HashSet<>();
-    for (Delivery delivery : read) {
-      Earthquake expected = promised.remove(delivery.offset());
-      Earthquake found = byValue.get(delivery.value());
-      String place = "partition " + partition.number() + " offset " + delivery.offset();
-      if (expected != null && !delivery.holds(expected)) {
-        lost.add(place + " holds another event");
-      } else if (found == null || (expected == null && !ledger.isInDoubt(found))) {
-        unexplained.add(place);
-      } else if (seen.add(found.number())
-          && lastOfKey.merge(found.key(), found.number(), Math::max) > found.number()) {
-        outOfOrder.add(place + ", key " + found.key());
+    for (Delivery delivery : deliveries) {
+      Earthquake expected = acked.remove(delivery.offset());
+      Earthquake actual = byValue.get(delivery.value());
+      String position = "partition " + partition.number() + " offset " + delivery.offset();
+      if (expected != null && !delivery.matches(expected)) {
+        lost.add(position + " holds a different event");
+      } else if (actual == null || (expected == null && !ledger.isInDoubt(actual))) {
+        unexpected.add(position);
+      } else if (seen.add(actual.index())
+          && lastIndexByKey.merge(actual.key(), actual.index(), Math::max) > actual.index()) {
+        outOfOrder.add(position + ", key " + actual.key());
       }
     }
-    promised.forEach(
+    acked.forEach(
         (offset, earthquake) ->
-            lost.add("partition " + partition.number() + " offset " + offset + " is not there"));
+            lost.add("partition " + partition.number() + " offset " + offset + " is missing"));
   }
 
   private List<Delivery> readAll(TopicState.Partition partition)
       throws IOException, InterruptedException {
-    List<Delivery> read = new ArrayList<>();
+    List<Delivery> deliveries = new ArrayList<>();
     long offset = partition.startOffset();
     while (offset < partition.endOffset()) {
-      JsonNode answer =
+      JsonNode response =
           target
               .api()
               .get(
@@ -80,32 +80,32 @@ final class Verification {
                       + offset
                       + "&max_events=1000")
               .expect(200);
-      answer.required("events").forEach(event -> read.add(Delivery.of(event)));
-      long next = answer.required("next_offset").asLong();
-      if (next <= offset) {
+      response.required("events").forEach(event -> deliveries.add(Delivery.of(event)));
+      long nextOffset = response.required("next_offset").asLong();
+      if (nextOffset <= offset) {
         throw new IOException(
             "partition " + partition.number() + " ends at " + offset + ", before its end offset");
       }
-      offset = next;
+      offset = nextOffset;
     }
-    return read;
+    return deliveries;
   }
 
   int stored() {
     return stored;
   }
 
-  /** The places where an acknowledged event is missing or replaced by another one. */
+  /** Returns the positions at which an acknowledged event is missing or has been replaced. */
   List<String> lost() {
     return lost;
   }
 
-  /** The places of events that are neither acknowledged nor in doubt. */
-  List<String> unexplained() {
-    return unexplained;
+  /** Returns the positions of events that were neither acknowledged nor in doubt. */
+  List<String> unexpected() {
+    return unexpected;
   }
 
-  /** The places of events that come after a later event of the same key. */
+  /** Returns the positions of events stored after a later event with the same key. */
   List<String> outOfOrder() {
     return outOfOrder;
   }

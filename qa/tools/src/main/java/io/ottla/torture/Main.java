@@ -1,6 +1,6 @@
 package io.ottla.torture;
 
-import io.ottla.torture.damage.DamageAttack;
+import io.ottla.torture.damage.FileDamageScenario;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
@@ -18,8 +18,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code ./ottla torture}. The exit code is 0 if nothing was found and 1 if an anomaly was. It is 2
- * for options that are not understood, and 77 if the attack cannot be made on this machine.
+ * Entry point of {@code ./ottla torture}. The exit code is 0 if no anomaly was found, 1 if one was,
+ * 2 for invalid options, and 77 if the scenario is not supported on this machine.
  */
 @Command(
     name = "./ottla torture",
@@ -27,25 +27,25 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true,
     version = "ottla ${sys:ottla.version}",
     description =
-        "Starts a server of its own, attacks it, and checks that nothing acknowledged is lost,"
-            + " doubled, moved or changed. See docs/internals/torture.md.")
+        "Starts a server, injects faults, and verifies that no acknowledged event is lost,"
+            + " duplicated, moved or changed. See docs/internals/torture.md.")
 public final class Main implements Callable<Integer> {
-  static final int NOT_POSSIBLE = 77;
+  static final int EXIT_UNSUPPORTED = 77;
 
-  private static final int JUMPS = 7;
-  private static final int FILLINGS = 2;
-  private static final Duration BACK_WITHIN = Duration.ofSeconds(10);
-  private static final int FULL_HEAPS = 10;
+  private static final int CLOCK_JUMPS = 7;
+  private static final int DISK_FILLS = 2;
+  private static final Duration DISK_RECOVERY_TIMEOUT = Duration.ofSeconds(10);
+  private static final int HEAP_FILLS = 10;
 
   /**
-   * The time of a round without hostile clients. Together with {@link #ATTACK}, it makes a minute.
+   * Time per round without hostile clients. With {@link #HOSTILE_TIME}, a round lasts one minute.
    */
-  private static final Duration CALM = Duration.ofSeconds(15);
+  private static final Duration BASELINE_TIME = Duration.ofSeconds(15);
 
-  private static final Duration ATTACK = Duration.ofSeconds(45);
+  private static final Duration HOSTILE_TIME = Duration.ofSeconds(45);
 
-  /** Longer than the server waits for a client. */
-  private static final Duration IDLE = Duration.ofSeconds(90);
+  /** Longer than the server's timeouts for idle and slow clients. */
+  private static final Duration IDLE_TIME = Duration.ofSeconds(90);
 
   private static final List<Duration> PAUSES =
       List.of(Duration.ofSeconds(5), Duration.ofSeconds(20), Duration.ofSeconds(60));
@@ -53,50 +53,54 @@ public final class Main implements Callable<Integer> {
   @Option(
       names = "--faults",
       required = true,
-      description = "What is done to the server: ${COMPLETION-CANDIDATES}.")
+      description = "Fault scenario to run: ${COMPLETION-CANDIDATES}.")
   private Fault fault;
 
   @Option(
       names = "--seed",
-      description = "Makes the same choices as the run that printed it. Default: a new one.")
+      description = "Random seed, to repeat the choices of an earlier run. Default: a new seed.")
   private @Nullable Long seed;
 
   @Option(
       names = "--brokers",
       defaultValue = "3",
-      description = "all but damage: how many the cluster has, 1 to 9. Default: ${DEFAULT-VALUE}.")
+      description =
+          "Number of brokers, from 1 to 9. Must be 3 for --faults damage. Default:"
+              + " ${DEFAULT-VALUE}.")
   private int brokers;
 
   @Option(
       names = "--kills",
       defaultValue = "200",
-      description = "kill: how many at least. Default: ${DEFAULT-VALUE}.")
+      description = "For --faults kill: minimum number of kills. Default: ${DEFAULT-VALUE}.")
   private int kills;
 
   @Option(
       names = "--events",
       defaultValue = "1000000",
-      description = "kill: how many events are to be acknowledged. Default: ${DEFAULT-VALUE}.")
+      description =
+          "For --faults kill: minimum number of acknowledged events. Default: ${DEFAULT-VALUE}.")
   private long events;
 
   @Option(
       names = "--damages",
       defaultValue = "2000",
-      description = "damage: how many at least. Default: ${DEFAULT-VALUE}.")
-  private int damages;
+      description =
+          "For --faults damage: minimum number of faults to inject. Default: ${DEFAULT-VALUE}.")
+  private int damageCount;
 
   @Option(
       names = "--requests",
       defaultValue = "100000",
-      description = "requests: how many. Default: ${DEFAULT-VALUE}.")
+      description = "For --faults requests: number of requests. Default: ${DEFAULT-VALUE}.")
   private long requests;
 
   @Option(
       names = "--minutes",
       defaultValue = "60",
       description =
-          "No new round is begun after so long; clients: no round that would end later. Default:"
-              + " ${DEFAULT-VALUE}.")
+          "Time limit after which no new round starts. With --faults clients, no round starts"
+              + " that would exceed it. Default: ${DEFAULT-VALUE}.")
   private int minutes;
 
   @Option(
@@ -104,22 +108,22 @@ public final class Main implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "3",
       description =
-          "nodes: how many, up to 9. With more than three, brokers move all the time. Default:"
-              + " ${DEFAULT-VALUE}.")
+          "For --faults nodes: number of nodes, up to 9. With more than three, brokers are"
+              + " reassigned continuously. Default: ${DEFAULT-VALUE}.")
   private int nodeCount;
 
   @Option(
       names = "--dir",
       defaultValue = "ottla-data",
-      description = "Where the server's directory is made. Default: ./${DEFAULT-VALUE}.")
+      description = "Parent of the server's working directory. Default: ./${DEFAULT-VALUE}.")
   private Path directory;
 
-  @Option(names = "--keep", description = "Leave the server's directory there.")
+  @Option(names = "--keep", description = "Keep the server's working directory after the run.")
   private boolean keep;
 
   @Spec private CommandSpec command;
 
-  /** The kinds of attack on a server. */
+  /** The fault scenarios, named as in {@code --faults}. */
   enum Fault {
     kill,
     damage,
@@ -146,49 +150,53 @@ public final class Main implements Callable<Integer> {
       throw new ParameterException(
           command.commandLine(), "--brokers must be 1 to 9, and 3 for --faults damage");
     }
-    long chosen = seed == null ? System.nanoTime() : seed;
-    Run.say("seed %d", chosen);
-    Run run = Run.of(chosen, directory, keep).with(brokers);
+    long effectiveSeed = seed == null ? System.nanoTime() : seed;
+    Run.print("seed %d", effectiveSeed);
+    Run run = Run.of(effectiveSeed, directory, keep).withBrokers(brokers);
     try {
-      if (!attack(run)) {
-        Run.say("this attack cannot be made here: see docs/internals/torture.md");
-        return NOT_POSSIBLE;
+      if (!runScenario(run)) {
+        Run.print("this scenario is not supported on this machine: see docs/internals/torture.md");
+        return EXIT_UNSUPPORTED;
       }
     } catch (IOException e) {
       e.printStackTrace(command.commandLine().getErr());
-      run.findings().add(Anomaly.NOT_DONE, e.toString());
+      run.findings().add(Anomaly.INCOMPLETE_RUN, e.toString());
     }
-    return verdict(run);
+    return reportFindings(run);
   }
 
-  /** Makes the attack. Returns false if this machine cannot. */
-  private boolean attack(Run run) throws IOException, InterruptedException {
-    boolean possible = true;
+  /** Runs the selected scenario. Returns false if it is not supported on this machine. */
+  private boolean runScenario(Run run) throws IOException, InterruptedException {
+    boolean supported = true;
     switch (fault) {
       case kill ->
-          new KillAttack(run, new KillAttack.Goal(kills, events, Duration.ofMinutes(minutes)))
-              .attack();
-      case damage -> new DamageAttack(run, damages, Duration.ofMinutes(minutes)).attack();
-      case clock -> new ClockAttack(run, JUMPS).attack();
-      case full -> possible = new FullAttack(run, FILLINGS, BACK_WITHIN).attack();
-      case heap -> new HeapAttack(run, FULL_HEAPS).attack();
-      case pause -> possible = new PauseAttack(run, PAUSES).attack();
-      case clients -> new ClientsAttack(run, CALM, ATTACK, Duration.ofMinutes(minutes)).attack();
-      case requests -> new RequestsAttack(run, requests).attack();
+          new KillScenario(run, new KillScenario.Goal(kills, events, Duration.ofMinutes(minutes)))
+              .execute();
+      case damage ->
+          new FileDamageScenario(run, damageCount, Duration.ofMinutes(minutes)).execute();
+      case clock -> new ClockJumpScenario(run, CLOCK_JUMPS).execute();
+      case full ->
+          supported = new DiskFullScenario(run, DISK_FILLS, DISK_RECOVERY_TIMEOUT).execute();
+      case heap -> new OutOfMemoryScenario(run, HEAP_FILLS).execute();
+      case pause -> supported = new PauseScenario(run, PAUSES).execute();
+      case clients ->
+          new HostileClientsScenario(run, BASELINE_TIME, HOSTILE_TIME, Duration.ofMinutes(minutes))
+              .execute();
+      case requests -> new MalformedRequestsScenario(run, requests).execute();
       case nodes ->
-          possible = new NodesAttack(run, Duration.ofMinutes(minutes), nodeCount).attack();
-      case idle -> new IdleAttack(run, IDLE).attack();
+          supported = new MultiNodeScenario(run, Duration.ofMinutes(minutes), nodeCount).execute();
+      case idle -> new IdleConnectionsScenario(run, IDLE_TIME).execute();
     }
-    return possible;
+    return supported;
   }
 
-  private static int verdict(Run run) {
+  private static int reportFindings(Run run) {
     if (run.findings().isEmpty()) {
-      Run.say("nothing was lost, doubled, moved or changed");
+      Run.print("nothing was lost, duplicated, moved or changed");
       return 0;
     }
-    run.findings().lines().forEach(line -> Run.say("%s", line));
-    Run.say("seed %d: %s", run.seed(), run.findings().counts());
+    run.findings().lines().forEach(line -> Run.print("%s", line));
+    Run.print("seed %d: %s", run.seed(), run.findings().counts());
     return 1;
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The program that attacks a server and checks that nothing acknowledged is lost, doubled, moved or
- * changed. It starts the server itself, and knows it only by HTTP, processes and files. The main
- * thread attacks; the clients have threads of their own.
+ * Fault injection tool that verifies that no acknowledged event is lost, duplicated, moved or
+ * changed. It starts its own server, and accesses it only through HTTP, process control and files.
+ * The main thread injects the faults, and each client runs on its own thread.
  */
 @NullMarked
 package io.ottla.torture;

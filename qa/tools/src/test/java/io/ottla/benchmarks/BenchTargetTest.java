@@ -10,7 +10,7 @@ import picocli.CommandLine;
 
 class BenchTargetTest {
   @Test
-  void aFailedMeasurementLeavesNoClusterBehind() throws IOException {
+  void deletesClusterAfterFailedMeasurement() throws IOException {
     try (FakeServer server = FakeServer.start()) {
       server.stub("POST /cluster", 201, "{}");
       BenchTarget target =
@@ -20,9 +20,9 @@ class BenchTargetTest {
               () ->
                   target.run(
                       _ -> {
-                        throw new IOException("no answer");
+                        throw new IOException("no response");
                       }))
-          .hasMessage("no answer");
+          .hasMessage("no response");
 
       assertThat(server.requests()).last().asString().startsWith("DELETE /cluster/bench-");
     }

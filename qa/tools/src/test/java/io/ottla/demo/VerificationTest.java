@@ -18,7 +18,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
 
-/** A check that has never failed proves nothing: here the server is one that lies. */
+/**
+ * Tests {@link Verification} against a fake server that loses, reorders, duplicates or fabricates
+ * events.
+ */
 class VerificationTest {
   private static final List<Earthquake> SENT =
       List.of(earthquake(0, "a"), earthquake(1, "b"), earthquake(2, "a"));
@@ -34,11 +37,11 @@ class VerificationTest {
   @BeforeEach
   void start() throws IOException {
     for (Earthquake earthquake : SENT) {
-      ledger.acked(earthquake, 0, earthquake.number());
+      ledger.recordAck(earthquake, 0, earthquake.index());
     }
     server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-    server.createContext("/topic/t", exchange -> answer(exchange, topic()));
-    server.createContext("/events", exchange -> answer(exchange, events()));
+    server.createContext("/topic/t", exchange -> respond(exchange, topicResponse()));
+    server.createContext("/events", exchange -> respond(exchange, eventsResponse()));
     server.start();
   }
 
@@ -48,49 +51,49 @@ class VerificationTest {
   }
 
   @Test
-  void acceptsWhatWasPromised() throws IOException, InterruptedException {
-    Verification found = verify();
+  void passesWhenStoredEventsMatchAcks() throws IOException, InterruptedException {
+    Verification verification = verify();
 
-    assertThat(found.stored()).isEqualTo(3);
-    assertThat(found.lost()).isEmpty();
-    assertThat(found.unexplained()).isEmpty();
-    assertThat(found.outOfOrder()).isEmpty();
+    assertThat(verification.stored()).isEqualTo(3);
+    assertThat(verification.lost()).isEmpty();
+    assertThat(verification.unexpected()).isEmpty();
+    assertThat(verification.outOfOrder()).isEmpty();
   }
 
   @Test
-  void findsAnEventThatIsNotThere() throws IOException, InterruptedException {
+  void detectsMissingEvent() throws IOException, InterruptedException {
     stored.removeLast();
 
     assertThat(verify().lost()).containsExactly("partition 0 offset 2 is not there");
   }
 
   @Test
-  void findsEventsThatChangedPlaces() throws IOException, InterruptedException {
+  void detectsReorderedEvents() throws IOException, InterruptedException {
     stored.addFirst(stored.removeLast());
 
     assertThat(verify().lost()).hasSize(3);
   }
 
   @Test
-  void findsAnEventThatIsThereTwice() throws IOException, InterruptedException {
+  void detectsDuplicateEvent() throws IOException, InterruptedException {
     stored.add(SENT.getFirst());
 
-    assertThat(verify().unexplained()).containsExactly("partition 0 offset 3");
+    assertThat(verify().unexpected()).containsExactly("partition 0 offset 3");
   }
 
   @Test
-  void acceptsOneThatIsThereTwiceIfItWasInDoubt() throws IOException, InterruptedException {
+  void acceptsDuplicateOfInDoubtEvent() throws IOException, InterruptedException {
     stored.add(SENT.getFirst());
-    ledger.inDoubt(SENT.getFirst());
+    ledger.markInDoubt(SENT.getFirst());
 
-    assertThat(verify().unexplained()).isEmpty();
+    assertThat(verify().unexpected()).isEmpty();
   }
 
   @Test
-  void findsAnEventThatNobodySent() throws IOException, InterruptedException {
+  void detectsEventThatWasNeverSent() throws IOException, InterruptedException {
     stored.add(earthquake(99, "a"));
 
-    assertThat(verify().unexplained()).containsExactly("partition 0 offset 3");
+    assertThat(verify().unexpected()).containsExactly("partition 0 offset 3");
   }
 
   private Verification verify() throws IOException, InterruptedException {
@@ -100,7 +103,7 @@ class VerificationTest {
     }
   }
 
-  private ObjectNode topic() {
+  private ObjectNode topicResponse() {
     ObjectNode topic = Api.object();
     ObjectNode partition = topic.putArray("partitions").addObject();
     partition.put("partition", 0).put("leader", 1).put("start_offset", 0);
@@ -110,19 +113,19 @@ class VerificationTest {
     return topic;
   }
 
-  private ObjectNode events() {
-    ObjectNode answer = Api.object().put("next_offset", stored.size());
-    var events = answer.putArray("events");
+  private ObjectNode eventsResponse() {
+    ObjectNode response = Api.object().put("next_offset", stored.size());
+    var events = response.putArray("events");
     for (int offset = 0; offset < stored.size(); offset++) {
       Earthquake earthquake = stored.get(offset);
       ObjectNode event = events.addObject();
       event.put("partition", 0).put("offset", offset).put("key", earthquake.key());
       event.set("value", earthquake.value());
     }
-    return answer;
+    return response;
   }
 
-  private static void answer(HttpExchange exchange, ObjectNode body) throws IOException {
+  private static void respond(HttpExchange exchange, ObjectNode body) throws IOException {
     byte[] bytes = body.toString().getBytes(StandardCharsets.UTF_8);
     exchange.sendResponseHeaders(200, bytes.length);
     exchange.getResponseBody().write(bytes);

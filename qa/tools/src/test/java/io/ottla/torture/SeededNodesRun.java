@@ -3,8 +3,8 @@ package io.ottla.torture;
 import io.ottla.testkit.LoadPause;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.load.Workload;
-import io.ottla.torture.nodes.AttackedNode;
 import io.ottla.torture.nodes.Machine;
+import io.ottla.torture.nodes.NodeUnderTest;
 import io.ottla.torture.run.Run;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
@@ -17,86 +17,96 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * Three nodes on this machine with an agent in each, under load until an anomaly is found that is
- * looked for. The leading node stands still until another one leads, and goes on; the next two are
- * killed. In the end everything is judged. Immutable.
+ * Runs three local nodes with the bug-seeding agent under load, until an expected anomaly is found.
+ * Every third round, starting with the first, pauses the controller until another node takes over;
+ * the other rounds kill and restart it. Unless the run ends early, the entire history is then
+ * verified. Immutable.
  *
- * @param jvmOptions Java's options that bring the agent, with its fault and its bug
- * @param sought the anomalies that end it early; others are noted only
+ * @param jvmOptions JVM options that load the agent with its fault and its bug
+ * @param expectedAnomalies anomalies that end the run early; others are only recorded
  */
 public record SeededNodesRun(
-    long seed, Path directory, List<String> jvmOptions, Set<Anomaly> sought) {
+    long seed, Path directory, List<String> jvmOptions, Set<Anomaly> expectedAnomalies) {
   private static final int NODES = 3;
   private static final int ROUNDS = 5;
-  private static final int STILL_ONE_IN = 3;
-
-  /** Without pauses, there are always requests whose answers can be lost. */
-  private static final Workload.Size SIZE = new Workload.Size(6, 1, 1);
-
-  private static final Duration MOST_STILL = Duration.ofSeconds(20);
+  private static final int ROUNDS_PER_PAUSE = 3;
 
   /**
-   * Runs to its end.
-   *
-   * @throws IOException what the run itself met, not the checker: that convicts no bug
+   * A workload without pauses, so that there are always in-flight requests whose responses can be
+   * lost.
    */
-  public SeededRun.Ended run() throws IOException, InterruptedException {
+  private static final Workload.Size WORKLOAD_SIZE = new Workload.Size(6, 1, 1);
+
+  private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(20);
+
+  /**
+   * Runs the scenario to completion.
+   *
+   * @throws IOException if the run itself fails, which does not count as detecting the bug
+   */
+  public SeededRun.Result run() throws IOException, InterruptedException {
     Run run = Run.of(seed, directory, false);
-    try (Workspace workspace = run.workspace()) {
-      StringBuilder printed = new StringBuilder();
-      try (LoadedNodes loaded =
-          LoadedNodes.start(
-              run, workspace.directory(), Machine.here(NODES), jvmOptions, SIZE, Duration.ZERO)) {
-        attack(run, loaded);
-        loaded.report();
-        for (AttackedNode node : loaded.nodes()) {
-          printed.append(Files.readString(node.log()));
+    try (Workspace workspace = run.createWorkspace()) {
+      StringBuilder logs = new StringBuilder();
+      try (MultiNodeHarness deployment =
+          MultiNodeHarness.start(
+              run,
+              workspace.directory(),
+              Machine.onLoopback(NODES),
+              jvmOptions,
+              WORKLOAD_SIZE,
+              Duration.ZERO)) {
+        injectFaults(run, deployment);
+        deployment.report();
+        for (NodeUnderTest node : deployment.nodes()) {
+          logs.append(Files.readString(node.log()));
         }
       }
-      return new SeededRun.Ended(run.findings(), printed.toString());
+      return new SeededRun.Result(run.findings(), logs.toString());
     }
   }
 
-  private void attack(Run run, LoadedNodes loaded) throws IOException, InterruptedException {
+  private void injectFaults(Run run, MultiNodeHarness deployment)
+      throws IOException, InterruptedException {
     for (int round = 0; round < ROUNDS; round++) {
-      loaded.awaitReady();
-      loaded.awaitProgress();
-      if (isFound(run)) {
+      deployment.awaitReady();
+      deployment.awaitProgress();
+      if (hasExpectedAnomaly(run)) {
         return;
       }
-      LoadPause.pause(run.time(200, 800));
-      AttackedNode leading = loaded.node(loaded.leading());
-      if (round % STILL_ONE_IN == 0) {
-        standStill(loaded, leading);
+      LoadPause.pause(run.randomDuration(200, 800));
+      NodeUnderTest controller = deployment.node(deployment.awaitControllerId());
+      if (round % ROUNDS_PER_PAUSE == 0) {
+        pauseUntilFailover(deployment, controller);
       } else {
-        leading.kill();
-        leading.launch();
+        controller.kill();
+        controller.launch();
       }
     }
-    loaded.awaitReady();
-    if (!isFound(run)) {
-      loaded.judge();
+    deployment.awaitReady();
+    if (!hasExpectedAnomaly(run)) {
+      deployment.verify();
     }
   }
 
-  /** Lets a node go on only when others have acked an event without it. */
-  private static void standStill(LoadedNodes loaded, AttackedNode node)
+  /** Suspends a node until another node has acknowledged an event, or the timeout expires. */
+  private static void pauseUntilFailover(MultiNodeHarness deployment, NodeUnderTest node)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     node.signal("STOP");
     try {
       Awaitility.await()
-          .atMost(MOST_STILL)
+          .atMost(FAILOVER_TIMEOUT)
           .pollInterval(Duration.ofMillis(10))
-          .until(() -> loaded.probes().nextAckNanos(startNanos, node.id()).isPresent());
+          .until(() -> deployment.probes().failoverNanos(startNanos, node.id()).isPresent());
     } catch (ConditionTimeoutException e) {
-      // The others may need the node. It goes on all the same.
+      // The other nodes may be unable to make progress without this one. Resume it anyway.
     }
     LoadPause.pause(Duration.ofSeconds(1));
     node.signal("CONT");
   }
 
-  private boolean isFound(Run run) {
-    return run.findings().counts().keySet().stream().anyMatch(sought::contains);
+  private boolean hasExpectedAnomaly(Run run) {
+    return run.findings().counts().keySet().stream().anyMatch(expectedAnomalies::contains);
   }
 }

@@ -17,88 +17,95 @@ import org.awaitility.core.ConditionTimeoutException;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A server with an agent in it, under load until an anomaly is found that is looked for: a broker
- * is crashed, the server is killed once, and then two brokers are crashed. In the end everything is
- * judged. Immutable.
+ * Runs one server with the bug-seeding agent under load, until an expected anomaly is found. The
+ * steps are: crash one broker, kill and restart the server, and crash two brokers. Unless the run
+ * ends early, the entire history is then verified. Immutable.
  *
- * @param agentOption Java's option that brings the agent; {@code DATA} stands for the data
+ * @param agentOption JVM option that loads the agent; {@code DATA} is replaced by the data
  *     directory
- * @param events how many are acked before each next step, and some commits, or 20 s go by
- * @param sought the anomalies that end it early; others are noted only
+ * @param eventsPerStep number of acknowledged events to wait for before each step, along with a few
+ *     commits; the wait is limited to 20 seconds
+ * @param expectedAnomalies anomalies that end the run early; others are only recorded
  */
 public record SeededRun(
-    long seed, Path directory, String agentOption, long events, Set<Anomaly> sought) {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
-  private static final int COMMITS = 5;
+    long seed,
+    Path directory,
+    String agentOption,
+    long eventsPerStep,
+    Set<Anomaly> expectedAnomalies) {
+  private static final Duration STEP_TIMEOUT = Duration.ofSeconds(20);
+  private static final int COMMITS_PER_STEP = 5;
 
   /**
-   * What came of it.
+   * The result of a run.
    *
-   * @param log what the server printed
+   * @param log the server's output
    */
-  public record Ended(Findings findings, String log) {}
+  public record Result(Findings findings, String log) {}
 
   /**
-   * Runs to its end.
+   * Runs the scenario to completion.
    *
-   * @throws IOException what the run itself met, not the checker: that convicts no bug
+   * @throws IOException if the run itself fails, which does not count as detecting the bug
    */
-  public Ended run() throws IOException, InterruptedException {
+  public Result run() throws IOException, InterruptedException {
     Run run = Run.of(seed, directory, false);
-    try (Workspace workspace = run.workspace()) {
+    try (Workspace workspace = run.createWorkspace()) {
       run(run, workspace);
-      return new Ended(run.findings(), Files.readString(workspace.resolve("server.log")));
+      return new Result(run.findings(), Files.readString(workspace.resolve("server.log")));
     }
   }
 
   private void run(Run run, Workspace workspace) throws IOException, InterruptedException {
     String option = agentOption.replace("DATA", workspace.resolve("data").toString());
-    LoadedServer loaded =
-        LoadedServer.start(run, workspace, Workload.Size.normal(), List.of(option));
+    SingleNodeHarness loadedServer =
+        SingleNodeHarness.start(run, workspace, Workload.Size.normal(), List.of(option));
     try {
-      attack(run, loaded);
+      injectFaults(run, loadedServer);
     } finally {
-      loaded.end();
+      loadedServer.shutdown();
     }
   }
 
-  private void attack(Run run, LoadedServer loaded) throws IOException, InterruptedException {
-    if (found(run, loaded)) {
-      return;
-    }
-    crash(loaded, 2);
-    if (found(run, loaded)) {
-      return;
-    }
-    loaded.server().kill();
-    loaded.restart();
-    if (found(run, loaded)) {
-      return;
-    }
-    // After one crash a new leader may come so soon that no append fails. Without a majority, all
-    // do.
-    crash(loaded, 2);
-    crash(loaded, 3);
-    if (found(run, loaded)) {
-      return;
-    }
-    post(loaded, 2, "start", Api.object()).expect(200);
-    post(loaded, 3, "start", Api.object()).expect(200);
-    loaded.judge();
-  }
-
-  private static void crash(LoadedServer loaded, int broker)
+  private void injectFaults(Run run, SingleNodeHarness loadedServer)
       throws IOException, InterruptedException {
-    requireStopped(broker, post(loaded, broker, "stop", Api.object().put("mode", "crash")));
+    if (awaitProgressOrAnomaly(run, loadedServer)) {
+      return;
+    }
+    crash(loadedServer, 2);
+    if (awaitProgressOrAnomaly(run, loadedServer)) {
+      return;
+    }
+    loadedServer.server().kill();
+    loadedServer.restart();
+    if (awaitProgressOrAnomaly(run, loadedServer)) {
+      return;
+    }
+    // After a single crash, failover may be so fast that no append fails. Without a majority, every
+    // append fails.
+    crash(loadedServer, 2);
+    crash(loadedServer, 3);
+    if (awaitProgressOrAnomaly(run, loadedServer)) {
+      return;
+    }
+    post(loadedServer, 2, "start", Api.object()).expect(200);
+    post(loadedServer, 3, "start", Api.object()).expect(200);
+    loadedServer.verify();
   }
 
-  private static Api.Reply post(LoadedServer loaded, int broker, String action, JsonNode body)
+  private static void crash(SingleNodeHarness loadedServer, int broker)
+      throws IOException, InterruptedException {
+    requireStopped(broker, post(loadedServer, broker, "stop", Api.object().put("mode", "crash")));
+  }
+
+  private static Api.Reply post(
+      SingleNodeHarness loadedServer, int broker, String action, JsonNode body)
       throws IOException, InterruptedException {
     String path = "/cluster/" + Workload.CLUSTER + "/brokers/" + broker + "/" + action;
-    return loaded.workload().site().api().post(path, body);
+    return loadedServer.workload().context().api().post(path, body);
   }
 
-  /** Looks that the answer says that this broker is stopped. */
+  /** Throws unless the response confirms that the given broker is stopped. */
   static void requireStopped(int broker, Api.Reply reply) throws IOException {
     JsonNode body = reply.expect(200);
     if (body.path("id").asInt(0) != broker || !body.path("state").asString("").equals("stopped")) {
@@ -106,26 +113,30 @@ public record SeededRun(
     }
   }
 
-  /** Waits for a step's events and commits, or for an anomaly that is sought. */
-  private boolean found(Run run, LoadedServer loaded) {
-    long acked = loaded.history().ackedCount() + events;
-    long commits = loaded.workload().commitCount() + COMMITS;
+  /**
+   * Waits for the events and commits of one step, or for an expected anomaly.
+   *
+   * @return true if an expected anomaly was found
+   */
+  private boolean awaitProgressOrAnomaly(Run run, SingleNodeHarness loadedServer) {
+    long targetAcks = loadedServer.history().ackedCount() + eventsPerStep;
+    long targetCommits = loadedServer.workload().commitCount() + COMMITS_PER_STEP;
     try {
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(STEP_TIMEOUT)
           .pollInterval(Duration.ofMillis(10))
           .until(
               () ->
-                  isFound(run)
-                      || (loaded.history().ackedCount() >= acked
-                          && loaded.workload().commitCount() >= commits));
+                  hasExpectedAnomaly(run)
+                      || (loadedServer.history().ackedCount() >= targetAcks
+                          && loadedServer.workload().commitCount() >= targetCommits));
     } catch (ConditionTimeoutException e) {
-      // A server with a bug may stop answering. The next step looks for anomalies all the same.
+      // The bug may make the server unresponsive. Continue with the next step anyway.
     }
-    return isFound(run);
+    return hasExpectedAnomaly(run);
   }
 
-  private boolean isFound(Run run) {
-    return run.findings().counts().keySet().stream().anyMatch(sought::contains);
+  private boolean hasExpectedAnomaly(Run run) {
+    return run.findings().counts().keySet().stream().anyMatch(expectedAnomalies::contains);
   }
 }

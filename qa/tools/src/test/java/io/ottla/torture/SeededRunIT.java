@@ -10,12 +10,12 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A run that breaks finds nothing. */
+/** Verifies that a failure of {@link SeededRun} itself is not mistaken for a detected bug. */
 class SeededRunIT {
   @TempDir private Path directory;
 
   @Test
-  void aServerThatDoesNotStartIsNoFinding() {
+  void startupFailureThrowsInsteadOfReportingAnomaly() {
     SeededRun run = new SeededRun(1, directory, "-XX:NoSuchOption", 1, Set.of());
 
     assertThatThrownBy(run::run)
@@ -24,18 +24,18 @@ class SeededRunIT {
   }
 
   @Test
-  void aBrokerCountsAsStoppedOnlyIfTheAnswerSaysSo() {
-    assertThatCode(() -> SeededRun.requireStopped(2, answer(200, 2, "stopped")))
+  void brokerCountsAsStoppedOnlyIfResponseConfirmsIt() {
+    assertThatCode(() -> SeededRun.requireStopped(2, response(200, 2, "stopped")))
         .doesNotThrowAnyException();
-    assertThatThrownBy(() -> SeededRun.requireStopped(2, answer(200, 2, "running")))
+    assertThatThrownBy(() -> SeededRun.requireStopped(2, response(200, 2, "running")))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> SeededRun.requireStopped(2, answer(200, 1, "stopped")))
+    assertThatThrownBy(() -> SeededRun.requireStopped(2, response(200, 1, "stopped")))
         .isInstanceOf(IOException.class);
-    assertThatThrownBy(() -> SeededRun.requireStopped(2, answer(503, 2, "stopped")))
+    assertThatThrownBy(() -> SeededRun.requireStopped(2, response(503, 2, "stopped")))
         .isInstanceOf(IOException.class);
   }
 
-  private static Api.Reply answer(int status, int broker, String state) {
+  private static Api.Reply response(int status, int broker, String state) {
     return new Api.Reply(status, Api.object().put("id", broker).put("state", state));
   }
 }

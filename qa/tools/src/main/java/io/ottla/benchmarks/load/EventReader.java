@@ -8,14 +8,14 @@ import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 import java.util.function.BooleanSupplier;
 
-/** A connection that reads one answer after another. One owner at a time. */
+/** A blocking HTTP connection for sequential GET requests. Not thread-safe. */
 public final class EventReader implements AutoCloseable {
   private static final int BUFFER_BYTES = 262_144;
 
   private final Socket socket;
   private final InputStream in;
   private final String host;
-  private final AnswerDecoder decoder = new AnswerDecoder();
+  private final ResponseDecoder decoder = new ResponseDecoder();
   private final byte[] buffer = new byte[BUFFER_BYTES];
   private long bodyBytes;
 
@@ -29,44 +29,45 @@ public final class EventReader implements AutoCloseable {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(1 << 20);
     socket.setTcpNoDelay(true);
-    socket.setSoTimeout((int) LoadResult.PATIENCE.toMillis());
+    socket.setSoTimeout((int) LoadResult.RESPONSE_TIMEOUT.toMillis());
     socket.connect(address);
     return new EventReader(socket, host);
   }
 
   /**
-   * Sends a request and reads until the answer ends or the caller has enough. In the second case,
-   * the connection cannot be used again.
+   * Sends a GET request and passes the body to the sink until the response ends or {@code
+   * shouldStop} returns true. After an early stop, the connection cannot be reused.
    *
-   * @return the decoder, which knows the headers
+   * @return the decoder, for access to the response headers
    */
-  public AnswerDecoder get(
-      String path, String accept, AnswerDecoder.Sink sink, BooleanSupplier isEnough)
+  public ResponseDecoder get(
+      String path, String accept, ResponseDecoder.Sink sink, BooleanSupplier shouldStop)
       throws IOException {
     String request =
         "GET " + path + " HTTP/1.1\r\nHost: " + host + "\r\nAccept: " + accept + "\r\n\r\n";
     socket.getOutputStream().write(request.getBytes(StandardCharsets.US_ASCII));
     decoder.reset();
-    while (!decoder.isComplete() && !isEnough.getAsBoolean()) {
+    while (!decoder.isComplete() && !shouldStop.getAsBoolean()) {
       int count = in.read(buffer);
       if (count < 0) {
-        throw new EOFException("the server closed the connection within an answer");
+        throw new EOFException("the server closed the connection before the response was complete");
       }
-      decoder.feed(buffer, 0, count, (bytes, from, to) -> take(sink, bytes, from, to));
+      decoder.feed(buffer, 0, count, (bytes, from, to) -> onBody(sink, bytes, from, to));
     }
     return decoder;
   }
 
-  private void take(AnswerDecoder.Sink sink, byte[] bytes, int from, int to) throws IOException {
+  private void onBody(ResponseDecoder.Sink sink, byte[] bytes, int from, int to)
+      throws IOException {
     if (decoder.status() != 200) {
       String body = new String(bytes, from, to - from, StandardCharsets.UTF_8);
-      throw new IOException("answered with " + decoder.status() + ": " + body);
+      throw new IOException("unexpected status " + decoder.status() + ": " + body);
     }
     bodyBytes += to - from;
-    sink.take(bytes, from, to);
+    sink.accept(bytes, from, to);
   }
 
-  /** Returns the number of bytes in the bodies of all answers so far. */
+  /** Returns the total number of response body bytes read so far. */
   public long bodyBytes() {
     return bodyBytes;
   }

@@ -5,10 +5,11 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the events of one topic in the bytes of an answer in JSON, lines or server-sent events. It
- * does not read the JSON: it knows how an event begins, and that the benchmarks' values hold no
- * braces. It counts every event and checks that every offset is its partition's next. One owner at
- * a time.
+ * Counts the events of one topic in a JSON, NDJSON or server-sent events response, and verifies
+ * that the offsets of each partition are consecutive. Not thread-safe.
+ *
+ * <p>Instead of parsing JSON, the scanner matches the following event prefix. This works because
+ * benchmark values contain no braces.
  *
  * <pre>
  * {"topic":"name","partition":1,"offset":17,…
@@ -18,18 +19,18 @@ public final class EventScanner {
   private static final byte[] OFFSET = ascii(",\"offset\":");
   private static final byte[] VALUE = ascii("\"value\":\"");
 
-  private final byte[] begin;
+  private final byte[] eventPrefix;
   private final long[] nextOffsets;
-  private final @Nullable TimeSink times;
+  private final @Nullable TimeSink timeSink;
   private Phase phase = Phase.SEEK;
-  private int matched;
+  private int matchedBytes;
   private long number;
   private int partition;
   private long events;
 
   private enum Phase {
     SEEK,
-    BEGIN,
+    PREFIX,
     PARTITION,
     OFFSET_NAME,
     OFFSET_NUMBER,
@@ -37,85 +38,92 @@ public final class EventScanner {
     VALUE_DIGITS
   }
 
-  /** A receiver of the numbers with which the events' values begin. */
+  /** Receives the send time that is encoded at the start of each event value. */
   @FunctionalInterface
   public interface TimeSink {
-    /** Takes the number of one event. */
-    void take(long number);
+    /** Called once per event. */
+    void accept(long sentNanos);
   }
 
-  private EventScanner(String topic, int partitions, @Nullable TimeSink times) {
-    this.begin = ascii("{\"topic\":\"" + topic + "\",\"partition\":");
+  private EventScanner(String topic, int partitions, @Nullable TimeSink timeSink) {
+    this.eventPrefix = ascii("{\"topic\":\"" + topic + "\",\"partition\":");
     this.nextOffsets = new long[partitions];
-    this.times = times;
+    this.timeSink = timeSink;
   }
 
-  /** Returns a scanner that counts and checks events. Every partition must begin at offset 0. */
+  /** Creates a scanner that expects every partition to start at offset 0. */
   public static EventScanner of(String topic, int partitions) {
     return new EventScanner(topic, partitions, null);
   }
 
   /**
-   * Returns the same scanner, which also tells the number with which each value, a string, begins.
+   * Like {@link #of}, but also reports the decimal number at the start of each value to {@code
+   * timeSink}. Values must be JSON strings.
    */
-  public static EventScanner withTimes(String topic, int partitions, TimeSink times) {
-    return new EventScanner(topic, partitions, times);
+  public static EventScanner withTimes(String topic, int partitions, TimeSink timeSink) {
+    return new EventScanner(topic, partitions, timeSink);
   }
 
-  /** Returns the number of events so far. */
+  /** Returns the number of events scanned so far. */
   public long events() {
     return events;
   }
 
-  public long nextOffset(int ofPartition) {
-    return nextOffsets[ofPartition];
+  public long nextOffset(int partitionIndex) {
+    return nextOffsets[partitionIndex];
   }
 
-  /** Scans the next bytes; an event may be cut anywhere. */
+  /**
+   * Scans {@code bytes[from, to)}. An event may be split across calls at any byte.
+   *
+   * @throws IOException if an event does not have the next offset of its partition
+   */
   public void scan(byte[] bytes, int from, int to) throws IOException {
-    int at = from;
-    while (at < to) {
+    int position = from;
+    while (position < to) {
       switch (phase) {
         case SEEK -> {
-          while (at < to && bytes[at] != '{') {
-            at++;
+          while (position < to && bytes[position] != '{') {
+            position++;
           }
-          if (at < to) {
-            become(Phase.BEGIN);
+          if (position < to) {
+            transitionTo(Phase.PREFIX);
           }
         }
-        case BEGIN -> at = match(bytes[at], begin, Phase.PARTITION, at);
-        case PARTITION -> at = partitionDigit(bytes[at], at);
-        case OFFSET_NAME -> at = match(bytes[at], OFFSET, Phase.OFFSET_NUMBER, at);
-        case OFFSET_NUMBER -> at = offsetDigit(bytes[at], at);
-        case VALUE_NAME -> at = seekValue(bytes[at], at);
-        case VALUE_DIGITS -> at = valueDigit(bytes[at], at);
+        case PREFIX -> position = match(bytes[position], eventPrefix, Phase.PARTITION, position);
+        case PARTITION -> position = scanPartition(bytes[position], position);
+        case OFFSET_NAME ->
+            position = match(bytes[position], OFFSET, Phase.OFFSET_NUMBER, position);
+        case OFFSET_NUMBER -> position = scanOffset(bytes[position], position);
+        case VALUE_NAME -> position = seekValue(bytes[position], position);
+        case VALUE_DIGITS -> position = scanValue(bytes[position], position);
       }
     }
   }
 
-  private void become(Phase next) {
+  private void transitionTo(Phase next) {
     phase = next;
-    matched = 0;
+    matchedBytes = 0;
     number = 0;
   }
 
   /**
-   * Moves on if the byte is the wanted one. If not, looks for the next event from the same byte.
+   * Consumes the byte if it is the next one of {@code expected}. Otherwise restarts the search for
+   * an event at that byte. Returns the new position.
    */
-  private int match(byte next, byte[] wanted, Phase then, int at) {
-    if (next != wanted[matched]) {
-      // The byte may be a brace that begins the next event.
+  private int match(byte next, byte[] expected, Phase nextPhase, int position) {
+    if (next != expected[matchedBytes]) {
+      // Do not consume the byte: it may be the opening brace of the next event.
       phase = Phase.SEEK;
-      return at;
+      return position;
     }
-    if (++matched == wanted.length) {
-      become(then);
+    if (++matchedBytes == expected.length) {
+      transitionTo(nextPhase);
     }
-    return at + 1;
+    return position + 1;
   }
 
-  private boolean takeDigit(byte next) {
+  private boolean appendDigit(byte next) {
     boolean digit = next >= '0' && next <= '9';
     if (digit) {
       number = number * 10 + (next - '0');
@@ -123,47 +131,47 @@ public final class EventScanner {
     return digit;
   }
 
-  private int partitionDigit(byte next, int at) {
-    if (takeDigit(next)) {
-      return at + 1;
+  private int scanPartition(byte next, int position) {
+    if (appendDigit(next)) {
+      return position + 1;
     }
     partition = (int) number;
-    become(Phase.OFFSET_NAME);
-    return at;
+    transitionTo(Phase.OFFSET_NAME);
+    return position;
   }
 
-  private int offsetDigit(byte next, int at) throws IOException {
-    if (takeDigit(next)) {
-      return at + 1;
+  private int scanOffset(byte next, int position) throws IOException {
+    if (appendDigit(next)) {
+      return position + 1;
     }
     if (number != nextOffsets[partition]) {
       throw new IOException(
-          "partition %d: offset %d where %d was due"
+          "partition %d: got offset %d, expected %d"
               .formatted(partition, number, nextOffsets[partition]));
     }
     nextOffsets[partition]++;
     events++;
-    become(times == null ? Phase.SEEK : Phase.VALUE_NAME);
-    return at;
+    transitionTo(timeSink == null ? Phase.SEEK : Phase.VALUE_NAME);
+    return position;
   }
 
-  private int seekValue(byte next, int at) {
-    matched = next == VALUE[matched] ? matched + 1 : next == VALUE[0] ? 1 : 0;
-    if (matched == VALUE.length) {
-      become(Phase.VALUE_DIGITS);
+  private int seekValue(byte next, int position) {
+    matchedBytes = next == VALUE[matchedBytes] ? matchedBytes + 1 : next == VALUE[0] ? 1 : 0;
+    if (matchedBytes == VALUE.length) {
+      transitionTo(Phase.VALUE_DIGITS);
     }
-    return at + 1;
+    return position + 1;
   }
 
-  private int valueDigit(byte next, int at) {
-    if (takeDigit(next)) {
-      return at + 1;
+  private int scanValue(byte next, int position) {
+    if (appendDigit(next)) {
+      return position + 1;
     }
-    if (times != null) {
-      times.take(number);
+    if (timeSink != null) {
+      timeSink.accept(number);
     }
     phase = Phase.SEEK;
-    return at;
+    return position;
   }
 
   private static byte[] ascii(String text) {

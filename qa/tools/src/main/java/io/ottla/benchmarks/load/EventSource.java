@@ -11,18 +11,18 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The events of a load, in an endless round. One owner at a time.
+ * Cycles endlessly through a fixed set of benchmark events. Not thread-safe.
  *
- * <p>The events are either the lines of a file or made of random letters, which hardly compress.
+ * <p>The values are either the lines of a file or random letters, which compress poorly.
  */
 public final class EventSource {
-  private static final int GENERATED = 4_096;
+  private static final int RANDOM_EVENT_COUNT = 4_096;
   private static final String LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
   private final List<String> values;
   private final List<String> keys;
   private final boolean keyed;
-  private int next;
+  private int nextIndex;
 
   private EventSource(List<String> values, List<String> keys, boolean keyed) {
     this.values = values;
@@ -30,7 +30,10 @@ public final class EventSource {
     this.keyed = keyed;
   }
 
-  /** Returns the lines of an NDJSON file. A line's key is its field with the given name. */
+  /**
+   * Creates a source from the lines of an NDJSON file. If {@code keyed}, the key of each event is
+   * its {@code keyField} field.
+   */
   public static EventSource fromFile(Path file, String keyField, boolean keyed) throws IOException {
     JsonMapper mapper = new JsonMapper();
     List<String> lines = Files.readAllLines(file);
@@ -43,20 +46,22 @@ public final class EventSource {
   }
 
   /**
-   * Returns values of a fixed size. Each is a JSON string of random letters, whose quotes are
-   * counted.
+   * Creates a source whose values are JSON strings of random letters.
+   *
+   * @param valueBytes size of each value, including the quotes
    */
   public static EventSource random(int valueBytes, long seed, boolean keyed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> values =
-        Stream.generate(() -> '"' + letters(random, Math.max(0, valueBytes - 2)) + '"')
-            .limit(GENERATED)
+        Stream.generate(() -> '"' + randomLetters(random, Math.max(0, valueBytes - 2)) + '"')
+            .limit(RANDOM_EVENT_COUNT)
             .toList();
-    List<String> keys = Stream.generate(() -> letters(random, 8)).limit(GENERATED).toList();
+    List<String> keys =
+        Stream.generate(() -> randomLetters(random, 8)).limit(RANDOM_EVENT_COUNT).toList();
     return new EventSource(values, keys, keyed);
   }
 
-  private static String letters(SplittableRandom random, int count) {
+  private static String randomLetters(SplittableRandom random, int count) {
     StringBuilder letters = new StringBuilder(count);
     for (int i = 0; i < count; i++) {
       letters.append(LETTERS.charAt(random.nextInt(LETTERS.length())));
@@ -64,7 +69,7 @@ public final class EventSource {
     return letters.toString();
   }
 
-  /** Returns the mean size of a value in UTF-8. */
+  /** Returns the mean value size in UTF-8 bytes. */
   public double meanValueBytes() {
     return values.stream()
         .mapToInt(value -> value.getBytes(StandardCharsets.UTF_8).length)
@@ -72,12 +77,12 @@ public final class EventSource {
         .orElseThrow();
   }
 
-  /** Appends the next event's fields, without the braces around them. */
+  /** Appends the JSON fields of the next event, without the enclosing braces. */
   void appendFields(StringBuilder json) {
     if (keyed) {
-      json.append("\"key\":\"").append(keys.get(next)).append("\",");
+      json.append("\"key\":\"").append(keys.get(nextIndex)).append("\",");
     }
-    json.append("\"value\":").append(values.get(next));
-    next = (next + 1) % values.size();
+    json.append("\"value\":").append(values.get(nextIndex));
+    nextIndex = (nextIndex + 1) % values.size();
   }
 }

@@ -8,11 +8,14 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 
-/** A connection with at most one request in flight. One owner, the loop that drives it. */
+/**
+ * A non-blocking HTTP connection with at most one request in flight. Confined to the thread of its
+ * selector loop.
+ */
 public final class LoadConnection {
   private final SocketChannel channel;
   private final SelectionKey key;
-  private final AnswerDecoder answer = new AnswerDecoder();
+  private final ResponseDecoder decoder = new ResponseDecoder();
   private ByteBuffer request = ByteBuffer.allocate(0);
   private long sentNanos;
 
@@ -21,6 +24,10 @@ public final class LoadConnection {
     this.key = key;
   }
 
+  /**
+   * Connects and registers with the selector. The connection is the attachment of its selection
+   * key.
+   */
   public static LoadConnection open(InetSocketAddress address, Selector selector)
       throws IOException {
     SocketChannel channel = SocketChannel.open(address);
@@ -33,15 +40,16 @@ public final class LoadConnection {
   }
 
   /**
-   * Starts to send a request. Bytes that the socket does not take now are written when it is
-   * writable.
+   * Starts sending a request. If it does not fit into the socket buffer, the caller must call
+   * {@link #write} when the channel becomes writable.
    */
-  public void send(ByteBuffer next) throws IOException {
-    request = next;
+  public void send(ByteBuffer nextRequest) throws IOException {
+    request = nextRequest;
     sentNanos = System.nanoTime();
     write();
   }
 
+  /** Writes as much of the current request as possible without blocking. */
   public void write() throws IOException {
     channel.write(request);
     int interest =
@@ -53,7 +61,9 @@ public final class LoadConnection {
     }
   }
 
-  /** Reads the available bytes and returns whether the answer is complete. */
+  /**
+   * Reads the available bytes, discarding the body, and returns whether the response is complete.
+   */
   public boolean read(byte[] buffer) throws IOException {
     while (true) {
       int count = channel.read(ByteBuffer.wrap(buffer));
@@ -63,19 +73,20 @@ public final class LoadConnection {
       if (count == 0) {
         return false;
       }
-      answer.feed(buffer, 0, count, (_, _, _) -> {});
-      if (answer.isComplete()) {
-        answer.reset();
+      decoder.feed(buffer, 0, count, (_, _, _) -> {});
+      if (decoder.isComplete()) {
+        decoder.reset();
         return true;
       }
     }
   }
 
+  /** Returns the HTTP status of the latest response. */
   public int status() {
-    return answer.status();
+    return decoder.status();
   }
 
-  /** Returns the time at which the request in flight, or the last one, began to be sent. */
+  /** Returns the {@link System#nanoTime} at which sending of the latest request started. */
   long sentNanos() {
     return sentNanos;
   }

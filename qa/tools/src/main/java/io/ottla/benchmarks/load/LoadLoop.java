@@ -9,9 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Drives all connections of a scenario from one thread. A selector takes the least from the
- * machine, which the server shares. Every connection sends its next request when the previous one
- * is answered, so a slower server gets fewer requests, not a queue.
+ * Drives all connections of a scenario. Uses one selector thread, to leave as much CPU as possible
+ * to the server on the same machine.
+ *
+ * <p>The load is closed-loop: a connection sends its next request when the previous response
+ * arrives, so a slow server receives fewer requests instead of building a backlog.
  */
 public final class LoadLoop {
   private static final int READ_BUFFER_BYTES = 65_536;
@@ -26,8 +28,8 @@ public final class LoadLoop {
     this.scenario = scenario;
   }
 
-  /** Runs for the warm-up and the measured time, then waits for the answers still due. */
-  public LoadResult run(Duration warmUp, Duration measured) throws IOException {
+  /** Runs for the warm-up and measurement periods, and then waits for outstanding responses. */
+  public LoadResult run(Duration warmUp, Duration duration) throws IOException {
     List<LoadConnection> connections = new ArrayList<>();
     try (Selector selector = Selector.open()) {
       for (int i = 0; i < scenario.connections(); i++) {
@@ -35,7 +37,7 @@ public final class LoadLoop {
       }
       long startNanos = System.nanoTime();
       LoadResult result =
-          new LoadResult(startNanos + warmUp.toNanos(), measured, scenario.eventsPerRequest());
+          new LoadResult(startNanos + warmUp.toNanos(), duration, scenario.eventsPerRequest());
       for (LoadConnection connection : connections) {
         connection.send(requests.next());
       }
@@ -52,8 +54,8 @@ public final class LoadLoop {
     byte[] buffer = new byte[READ_BUFFER_BYTES];
     int inFlight = scenario.connections();
     while (inFlight > 0) {
-      if (selector.select(LoadResult.PATIENCE.toMillis()) == 0) {
-        throw new IOException("no answer within " + LoadResult.PATIENCE);
+      if (selector.select(LoadResult.RESPONSE_TIMEOUT.toMillis()) == 0) {
+        throw new IOException("no response within " + LoadResult.RESPONSE_TIMEOUT);
       }
       for (SelectionKey key : selector.selectedKeys()) {
         LoadConnection connection = (LoadConnection) key.attachment();
@@ -64,8 +66,8 @@ public final class LoadLoop {
           continue;
         }
         long nowNanos = System.nanoTime();
-        result.answered(connection.status(), connection.sentNanos(), nowNanos);
-        if (result.isOver(nowNanos)) {
+        result.recordResponse(connection.status(), connection.sentNanos(), nowNanos);
+        if (result.isFinished(nowNanos)) {
           inFlight--;
         } else {
           connection.send(requests.next());

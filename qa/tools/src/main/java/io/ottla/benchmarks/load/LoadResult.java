@@ -5,60 +5,62 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.HdrHistogram.Histogram;
 
-/** The result of a load. One owner at a time. */
+/** Throughput, latency and error counts of a load run. Not thread-safe. */
 public final class LoadResult {
-  /** The time after which a silent server has failed the run. */
-  public static final Duration PATIENCE = Duration.ofSeconds(30);
+  /** A run fails if the server does not respond within this time. */
+  public static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(30);
 
   private static final int CREATED = 201;
 
-  private final long fromNanos;
-  private final long untilNanos;
+  private final long measureStartNanos;
+  private final long measureEndNanos;
   private final int eventsPerRequest;
-  private final Histogram latencyNanos = new Histogram(PATIENCE.toNanos() * 2, 3);
-  private final Map<Integer, Long> otherStatuses = new TreeMap<>();
+  private final Histogram latencyNanos = new Histogram(RESPONSE_TIMEOUT.toNanos() * 2, 3);
+  private final Map<Integer, Long> errorCounts = new TreeMap<>();
   private long measuredRequests;
   private long ackedRequests;
 
-  LoadResult(long fromNanos, Duration measured, int eventsPerRequest) {
-    this.fromNanos = fromNanos;
-    this.untilNanos = fromNanos + measured.toNanos();
+  LoadResult(long measureStartNanos, Duration duration, int eventsPerRequest) {
+    this.measureStartNanos = measureStartNanos;
+    this.measureEndNanos = measureStartNanos + duration.toNanos();
     this.eventsPerRequest = eventsPerRequest;
   }
 
-  void answered(int status, long sentNanos, long nowNanos) {
+  void recordResponse(int status, long sentNanos, long nowNanos) {
     if (status != CREATED) {
-      otherStatuses.merge(status, 1L, Long::sum);
+      errorCounts.merge(status, 1L, Long::sum);
       return;
     }
     ackedRequests++;
-    if (nowNanos >= fromNanos && nowNanos < untilNanos) {
+    if (nowNanos >= measureStartNanos && nowNanos < measureEndNanos) {
       measuredRequests++;
       latencyNanos.recordValue(nowNanos - sentNanos);
     }
   }
 
-  boolean isOver(long nowNanos) {
-    return nowNanos >= untilNanos;
+  boolean isFinished(long nowNanos) {
+    return nowNanos >= measureEndNanos;
   }
 
   /**
-   * Returns the number of events that were answered with 201, including the warm-up and the last
-   * answers.
+   * Returns the number of events acknowledged with 201, including those outside the measurement
+   * period.
    */
   public long ackedEvents() {
     return ackedRequests * eventsPerRequest;
   }
 
-  /** Returns the number of requests that were answered otherwise, by status. */
-  public Map<Integer, Long> otherStatuses() {
-    return otherStatuses;
+  /** Returns the number of responses other than 201, by HTTP status. */
+  public Map<Integer, Long> errorCounts() {
+    return errorCounts;
   }
 
+  /** Returns the rate of acknowledged events during the measurement period. */
   public double eventsPerSecond() {
-    return measuredRequests * eventsPerRequest / ((untilNanos - fromNanos) / 1e9);
+    return measuredRequests * eventsPerRequest / ((measureEndNanos - measureStartNanos) / 1e9);
   }
 
+  /** Returns the request latency at a percentile from 0 to 100. */
   public double latencyMillis(double percentile) {
     return latencyNanos.getValueAtPercentile(percentile) / 1e6;
   }

@@ -2,16 +2,19 @@ package io.ottla.benchmarks.load;
 
 import java.util.List;
 
-/** Sums up the rounds of a benchmark, so that one disturbed round changes little. */
+/** Aggregates benchmark rounds by their median, which is robust against a single outlier. */
 public final class Median {
   private Median() {}
 
-  /** Returns the middle figure, the mean of the two in the middle, or NaN if there are none. */
-  public static double of(List<Double> figures) {
-    if (figures.isEmpty()) {
+  /**
+   * Returns the median, or NaN for an empty list. For an even count, it is the mean of the two
+   * middle values.
+   */
+  public static double of(List<Double> values) {
+    if (values.isEmpty()) {
       return Double.NaN;
     }
-    List<Double> sorted = figures.stream().sorted().toList();
+    List<Double> sorted = values.stream().sorted().toList();
     int middle = sorted.size() / 2;
     return sorted.size() % 2 == 1
         ? sorted.get(middle)

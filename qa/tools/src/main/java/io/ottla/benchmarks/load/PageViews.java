@@ -4,22 +4,22 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
- * Page views of a shop, each about 100 bytes of JSON. They are different, but alike as they are in
- * real life. They come in an endless round. One owner at a time.
+ * Cycles endlessly through synthetic page views of a web shop, each about 100 bytes of JSON. Like
+ * real data, they are distinct but similar. Not thread-safe.
  */
 public final class PageViews {
-  /** The number of different page views. */
+  /** The number of distinct page views. */
   static final int COUNT = 8_192;
 
-  private static final long FIRST_MS = 1_790_000_000_000L;
+  private static final long BASE_TIMESTAMP_MS = 1_790_000_000_000L;
   private static final String[] PAGES = {
     "/", "/basket", "/search?q=tea", "/product/4711", "/login"
   };
 
   private final View[] views = new View[COUNT];
-  private int next;
+  private int nextIndex;
 
-  /** A page view: its user and its whole JSON. */
+  /** A page view: the user id and the complete JSON document. */
   @SuppressWarnings("ArrayRecordComponent") // never compared
   public record View(byte[] user, byte[] json) {}
 
@@ -31,7 +31,7 @@ public final class PageViews {
       String page = PAGES[random.nextInt(PAGES.length)];
       String json =
           "{\"user\":\"%s\",\"session\":\"%s\",\"page\":\"%s\",\"at\":%d,\"ms\":%d}"
-              .formatted(user, session, page, FIRST_MS + 17L * i, random.nextInt(2_000));
+              .formatted(user, session, page, BASE_TIMESTAMP_MS + 17L * i, random.nextInt(2_000));
       views[i] = new View(ascii(user), ascii(json));
     }
   }
@@ -41,8 +41,8 @@ public final class PageViews {
   }
 
   public View next() {
-    View view = views[next];
-    next = (next + 1) % COUNT;
+    View view = views[nextIndex];
+    nextIndex = (nextIndex + 1) % COUNT;
     return view;
   }
 }

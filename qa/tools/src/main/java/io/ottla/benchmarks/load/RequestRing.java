@@ -7,45 +7,45 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Finished HTTP requests that are sent again and again, so that making them costs nothing while the
- * clock runs. One owner at a time.
+ * A ring of pre-encoded HTTP requests, which keeps the encoding cost out of the measurement. Not
+ * thread-safe.
  */
 public final class RequestRing {
-  /**
-   * The size of the requests made in advance. It is large enough that no request repeats within one
-   * of the server's rounds.
-   */
+  /** Target size of the ring. Large enough that no request appears twice in one Raft proposal. */
   private static final int RING_BYTES = 16 << 20;
 
   private static final int MAX_REQUESTS = 4_096;
 
   private final ByteBuffer[] requests;
-  private int next;
+  private int nextIndex;
 
   private RequestRing(ByteBuffer[] requests) {
     this.requests = requests;
   }
 
+  /** Creates a ring of publish requests for the topic. */
   public static RequestRing of(URI server, String topic, int eventsPerRequest, EventSource events) {
-    byte[] first = request(server, "/events", body(topic, eventsPerRequest, events));
+    byte[] first = encodeRequest(server, "/events", buildBody(topic, eventsPerRequest, events));
     int count = Math.clamp(RING_BYTES / first.length, 16, MAX_REQUESTS);
     ByteBuffer[] requests = new ByteBuffer[count];
-    requests[0] = direct(first);
+    requests[0] = toDirectBuffer(first);
     for (int i = 1; i < count; i++) {
-      requests[i] = direct(request(server, "/events", body(topic, eventsPerRequest, events)));
+      requests[i] =
+          toDirectBuffer(
+              encodeRequest(server, "/events", buildBody(topic, eventsPerRequest, events)));
     }
     return new RequestRing(requests);
   }
 
-  /** Returns the requests that post these bodies to a path. */
+  /** Creates a ring with one POST request to {@code path} for each body. */
   public static RequestRing of(URI server, String path, List<String> bodies) {
     return new RequestRing(
         bodies.stream()
-            .map(body -> direct(request(server, path, body)))
+            .map(body -> toDirectBuffer(encodeRequest(server, path, body)))
             .toArray(ByteBuffer[]::new));
   }
 
-  private static String body(String topic, int eventsPerRequest, EventSource events) {
+  private static String buildBody(String topic, int eventsPerRequest, EventSource events) {
     StringBuilder json = new StringBuilder("{\"topic\":\"").append(topic).append("\",");
     if (eventsPerRequest == 1) {
       events.appendFields(json);
@@ -60,9 +60,9 @@ public final class RequestRing {
     return json.append("]}").toString();
   }
 
-  private static byte[] request(URI server, String path, String body) {
+  private static byte[] encodeRequest(URI server, String path, String body) {
     int bodyBytes = body.getBytes(StandardCharsets.UTF_8).length;
-    String head =
+    String header =
         "POST "
             + path
             + " HTTP/1.1\r\n"
@@ -70,17 +70,19 @@ public final class RequestRing {
             + "Content-Type: application/json\r\nContent-Length: "
             + bodyBytes
             + "\r\n\r\n";
-    return (head + body).getBytes(StandardCharsets.UTF_8);
+    return (header + body).getBytes(StandardCharsets.UTF_8);
   }
 
-  private static ByteBuffer direct(byte[] bytes) {
+  private static ByteBuffer toDirectBuffer(byte[] bytes) {
     return ByteBuffer.allocateDirect(bytes.length).put(bytes).flip();
   }
 
-  /** Returns the next request. It shares its bytes with the ring and must not be written to. */
+  /**
+   * Returns the next request. The buffer shares its content with the ring and must not be modified.
+   */
   ByteBuffer next() {
-    ByteBuffer request = requests[next].duplicate();
-    next = (next + 1) % requests.length;
+    ByteBuffer request = requests[nextIndex].duplicate();
+    nextIndex = (nextIndex + 1) % requests.length;
     return request;
   }
 }

@@ -3,11 +3,11 @@ package io.ottla.benchmarks.load;
 import java.util.List;
 
 /**
- * A kind of load: the number of connections, each with one request in flight, and the number of
- * events in each request. Immutable.
+ * A load profile: the number of connections, each with one request in flight, and the number of
+ * events per request. Immutable.
  */
 public record Scenario(String name, int connections, int eventsPerRequest) {
-  /** The scenarios in which the project's goals are stated. */
+  /** The standard scenarios, for which the project's performance goals are defined. */
   public static final List<Scenario> ALL =
       List.of(
           new Scenario("single-16", 16, 1),
@@ -23,8 +23,9 @@ public record Scenario(String name, int connections, int eventsPerRequest) {
   }
 
   /**
-   * Returns a scenario by its name, or the one that {@code <connections>x<events per request>}
-   * describes.
+   * Parses the name of a standard scenario, or {@code <connections>x<events per request>}.
+   *
+   * @throws IllegalArgumentException if the text is neither
    */
   public static Scenario parse(String text) {
     for (Scenario scenario : ALL) {
@@ -32,12 +33,16 @@ public record Scenario(String name, int connections, int eventsPerRequest) {
         return scenario;
       }
     }
-    int x = text.indexOf('x');
-    if (x <= 0 || x == text.length() - 1) {
+    int separator = text.indexOf('x');
+    if (separator <= 0 || separator == text.length() - 1) {
       throw new IllegalArgumentException(
-          "no scenario \"" + text + "\": name one, or write CONNECTIONSxEVENTS, such as 32x100");
+          "unknown scenario \""
+              + text
+              + "\": use a standard name or CONNECTIONSxEVENTS, such as 32x100");
     }
     return new Scenario(
-        text, Integer.parseInt(text.substring(0, x)), Integer.parseInt(text.substring(x + 1)));
+        text,
+        Integer.parseInt(text.substring(0, separator)),
+        Integer.parseInt(text.substring(separator + 1)));
   }
 }

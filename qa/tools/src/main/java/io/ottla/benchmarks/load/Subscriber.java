@@ -11,14 +11,14 @@ import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
 
 /**
- * A stream of server-sent events with a consumer of its own. One owner, its loop.
+ * A server-sent events stream with its own consumer. Confined to the thread of its selector loop.
  *
- * <p>It scans the bytes as they come and makes no texts of them. One thread reads many streams, and
- * must take less of the processors than the server that it measures.
+ * <p>Scans raw bytes without creating strings, because one thread reads many streams and must use
+ * less CPU than the server under test.
  */
 public final class Subscriber {
   private final SocketChannel channel;
-  private final AnswerDecoder decoder = new AnswerDecoder();
+  private final ResponseDecoder decoder = new ResponseDecoder();
   private final EventScanner scanner;
   private long bodyBytes;
 
@@ -27,7 +27,10 @@ public final class Subscriber {
     this.scanner = scanner;
   }
 
-  /** Opens a subscriber, which is also the attachment of its selection key. */
+  /**
+   * Opens the stream and registers it with the selector. The subscriber is the attachment of its
+   * selection key.
+   */
   public static Subscriber open(
       InetSocketAddress address, Selector selector, String host, String path, EventScanner scanner)
       throws IOException {
@@ -42,29 +45,33 @@ public final class Subscriber {
     return subscriber;
   }
 
-  /** Reads the available bytes, at most a buffer. */
+  /**
+   * Reads and scans at most one buffer of available bytes.
+   *
+   * @throws EOFException if the server has ended the stream
+   */
   public void read(byte[] buffer) throws IOException {
     int count = channel.read(ByteBuffer.wrap(buffer));
     if (count < 0) {
       throw new EOFException("the server ended a stream");
     }
-    decoder.feed(buffer, 0, count, this::take);
+    decoder.feed(buffer, 0, count, this::onBody);
     if (decoder.isComplete()) {
       throw new EOFException("the server ended a stream");
     }
   }
 
-  private void take(byte[] bytes, int from, int to) throws IOException {
+  private void onBody(byte[] bytes, int from, int to) throws IOException {
     if (decoder.status() != 200) {
       String body = new String(bytes, from, to - from, StandardCharsets.UTF_8);
-      throw new IOException("a stream was answered with " + decoder.status() + ": " + body);
+      throw new IOException("stream request failed with status " + decoder.status() + ": " + body);
     }
     bodyBytes += to - from;
     scanner.scan(bytes, from, to);
   }
 
-  /** Returns whether the stream has begun, with its first block. */
-  public boolean hasBegun() {
+  /** Returns whether the first bytes of the response body have arrived. */
+  public boolean hasStarted() {
     return bodyBytes > 0;
   }
 

@@ -10,74 +10,80 @@ import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** One upload: a body of lines in one request, whose length is not known in advance. */
+/** Uploads NDJSON in a single request with chunked transfer encoding. */
 public final class Upload {
-  private static final int PIECE_BYTES = 64 * 1024;
+  private static final int CHUNK_BYTES = 64 * 1024;
   private static final Pattern COUNT = Pattern.compile("\"count\":([0-9]+),\"partitions\"");
 
   private Upload() {}
 
   /**
-   * The size of the body and the number of committed events.
+   * The result of an upload.
    *
-   * @param committed the number of committed events, as the answer says
+   * @param committed the number of committed events, as reported in the response
    */
   public record UploadResult(long bodyBytes, long committed) {}
 
-  /** Sends this number of lines. An answer that is not 201 causes an {@link IOException}. */
+  /**
+   * Sends the given number of lines and waits for the response.
+   *
+   * @throws IOException if the request fails or the status is not 201
+   */
   public static UploadResult send(URI server, String path, UploadBody body, long lines)
       throws IOException {
     try (Socket socket = new Socket(server.getHost(), server.getPort())) {
       OutputStream out = socket.getOutputStream();
-      String head =
+      String header =
           "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Type: application/x-ndjson\r\n"
                   .formatted(path, server.getAuthority())
               + "Transfer-Encoding: chunked\r\nConnection: close\r\n\r\n";
-      out.write(head.getBytes(StandardCharsets.US_ASCII));
+      out.write(header.getBytes(StandardCharsets.US_ASCII));
       long bodyBytes = 0;
-      for (long left = lines; left > 0; left -= body.linesPerRound()) {
-        int roundBytes =
-            left >= body.linesPerRound() ? body.round().length : lengthOf(body.round(), (int) left);
-        sendChunks(out, body.round(), roundBytes);
-        bodyBytes += roundBytes;
+      for (long remaining = lines; remaining > 0; remaining -= body.linesPerBlock()) {
+        int blockBytes =
+            remaining >= body.linesPerBlock()
+                ? body.block().length
+                : lengthOfLines(body.block(), (int) remaining);
+        sendChunks(out, body.block(), blockBytes);
+        bodyBytes += blockBytes;
       }
       out.write("0\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       out.flush();
-      return new UploadResult(bodyBytes, committed(socket));
+      return new UploadResult(bodyBytes, readCommittedCount(socket));
     }
   }
 
   private static void sendChunks(OutputStream out, byte[] bytes, int lengthBytes)
       throws IOException {
-    for (int at = 0; at < lengthBytes; at += PIECE_BYTES) {
-      int pieceBytes = Math.min(PIECE_BYTES, lengthBytes - at);
-      out.write((Integer.toHexString(pieceBytes) + "\r\n").getBytes(StandardCharsets.US_ASCII));
-      out.write(bytes, at, pieceBytes);
+    for (int position = 0; position < lengthBytes; position += CHUNK_BYTES) {
+      int chunkBytes = Math.min(CHUNK_BYTES, lengthBytes - position);
+      out.write((Integer.toHexString(chunkBytes) + "\r\n").getBytes(StandardCharsets.US_ASCII));
+      out.write(bytes, position, chunkBytes);
       out.write("\r\n".getBytes(StandardCharsets.US_ASCII));
     }
   }
 
-  private static int lengthOf(byte[] bytes, int lines) {
-    int at = 0;
-    for (int found = 0; found < lines; at++) {
-      if (bytes[at] == '\n') {
-        found++;
+  private static int lengthOfLines(byte[] bytes, int lines) {
+    int position = 0;
+    for (int newlines = 0; newlines < lines; position++) {
+      if (bytes[position] == '\n') {
+        newlines++;
       }
     }
-    return at;
+    return position;
   }
 
-  private static long committed(Socket socket) throws IOException {
+  private static long readCommittedCount(Socket socket) throws IOException {
     var in =
         new BufferedReader(new InputStreamReader(socket.getInputStream(), StandardCharsets.UTF_8));
-    StringBuilder answer = new StringBuilder();
+    StringBuilder response = new StringBuilder();
     for (int c = in.read(); c >= 0; c = in.read()) {
-      answer.append((char) c);
+      response.append((char) c);
     }
-    Matcher count = COUNT.matcher(answer);
-    if (!answer.toString().startsWith("HTTP/1.1 201 ") || !count.find()) {
-      throw new IOException("not the answer that was expected: " + answer);
+    Matcher matcher = COUNT.matcher(response);
+    if (!response.toString().startsWith("HTTP/1.1 201 ") || !matcher.find()) {
+      throw new IOException("unexpected response: " + response);
     }
-    return Long.parseLong(count.group(1));
+    return Long.parseLong(matcher.group(1));
   }
 }

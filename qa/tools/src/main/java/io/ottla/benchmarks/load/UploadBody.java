@@ -3,45 +3,46 @@ package io.ottla.benchmarks.load;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 
-/** The lines of an upload: a round of page views that is sent again and again. Immutable. */
+/** A block of NDJSON page views that is repeated to form the body of an upload. Immutable. */
 @SuppressWarnings("ArrayRecordComponent") // never compared
-public record UploadBody(byte[] round, int linesPerRound) {
+public record UploadBody(byte[] block, int linesPerBlock) {
 
-  /** Returns lines that are values. */
+  /** Returns a body in which each line is a plain value. */
   public static UploadBody ofValues() {
     return of("", "");
   }
 
-  /** Returns lines that are events with a key. */
+  /** Returns a body in which each line is an event object with a key and a value. */
   public static UploadBody ofEvents() {
     return of("{\"key\":\"", "\",\"value\":");
   }
 
   /**
-   * Returns lines with the given text before each key and before each value. Both texts are empty
-   * for values alone.
+   * Builds lines with the given prefixes before the key and the value. Both are empty for plain
+   * values.
    */
-  private static UploadBody of(String beforeKey, String beforeValue) {
+  private static UploadBody of(String keyPrefix, String valuePrefix) {
     PageViews views = new PageViews();
-    ByteArrayOutputStream round = new ByteArrayOutputStream();
+    ByteArrayOutputStream block = new ByteArrayOutputStream();
     for (int i = 0; i < PageViews.COUNT; i++) {
       PageViews.View view = views.next();
-      round.writeBytes(ascii(beforeKey));
-      if (!beforeKey.isEmpty()) {
-        round.writeBytes(view.user());
+      block.writeBytes(ascii(keyPrefix));
+      if (!keyPrefix.isEmpty()) {
+        block.writeBytes(view.user());
       }
-      round.writeBytes(ascii(beforeValue));
-      round.writeBytes(view.json());
-      round.writeBytes(ascii(beforeKey.isEmpty() ? "\n" : "}\n"));
+      block.writeBytes(ascii(valuePrefix));
+      block.writeBytes(view.json());
+      block.writeBytes(ascii(keyPrefix.isEmpty() ? "\n" : "}\n"));
     }
-    return new UploadBody(round.toByteArray(), PageViews.COUNT);
+    return new UploadBody(block.toByteArray(), PageViews.COUNT);
   }
 
   private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
+  /** Returns the mean line length, excluding the newline. */
   public double meanLineBytes() {
-    return (double) round.length / linesPerRound - 1;
+    return (double) block.length / linesPerBlock - 1;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The load of the benchmarks: the clients, their requests and their counts. The benchmarks'
- * commands use it; one thread at a time uses a connection.
+ * Load generation for the benchmark commands: clients, prebuilt requests and result counters.
+ * Connections are not thread-safe.
  */
 @NullMarked
 package io.ottla.benchmarks.load;

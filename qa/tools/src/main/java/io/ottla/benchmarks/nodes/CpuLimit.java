@@ -6,32 +6,30 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/**
- * Holds each of some processes to a part of a processor, by version 1 of Linux' cgroups. One owner.
- */
+/** Limits processes to a fraction of a CPU each, using Linux cgroups v1. Not thread-safe. */
 final class CpuLimit implements AutoCloseable {
   private static final Path ROOT = Path.of("/sys/fs/cgroup/cpu");
   private static final int PERIOD_MICROS = 100_000;
 
-  private final Map<Long, Path> groups = new HashMap<>();
+  private final Map<Long, Path> cgroupsByPid = new HashMap<>();
 
-  static boolean isPossible() {
+  static boolean isSupported() {
     return Files.isWritable(ROOT.resolve("cgroup.procs"));
   }
 
-  void hold(long pid, double processors) throws IOException {
-    Path group = Files.createDirectory(ROOT.resolve("ottla-" + pid));
-    groups.put(pid, group);
-    Files.writeString(group.resolve("cgroup.procs"), Long.toString(pid));
+  void apply(long pid, double cpus) throws IOException {
+    Path cgroup = Files.createDirectory(ROOT.resolve("ottla-" + pid));
+    cgroupsByPid.put(pid, cgroup);
+    Files.writeString(cgroup.resolve("cgroup.procs"), Long.toString(pid));
     Files.writeString(
-        group.resolve("cpu.cfs_quota_us"), Long.toString(Math.round(processors * PERIOD_MICROS)));
+        cgroup.resolve("cpu.cfs_quota_us"), Long.toString(Math.round(cpus * PERIOD_MICROS)));
   }
 
-  /** Returns the part of all periods in which the processes had to wait. */
-  double throttled() throws IOException {
+  /** Returns the fraction of scheduler periods in which the processes were throttled. */
+  double throttledFraction() throws IOException {
     Map<String, Double> sums = new HashMap<>();
-    for (Path group : groups.values()) {
-      for (String line : Files.readAllLines(group.resolve("cpu.stat"))) {
+    for (Path cgroup : cgroupsByPid.values()) {
+      for (String line : Files.readAllLines(cgroup.resolve("cpu.stat"))) {
         String[] parts = line.split(" ", 2);
         sums.merge(parts[0], Double.valueOf(parts[1]), Double::sum);
       }
@@ -41,9 +39,9 @@ final class CpuLimit implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (Map.Entry<Long, Path> group : groups.entrySet()) {
-      Files.writeString(ROOT.resolve("cgroup.procs"), group.getKey().toString());
-      Files.delete(group.getValue());
+    for (Map.Entry<Long, Path> cgroup : cgroupsByPid.entrySet()) {
+      Files.writeString(ROOT.resolve("cgroup.procs"), cgroup.getKey().toString());
+      Files.delete(cgroup.getValue());
     }
   }
 }

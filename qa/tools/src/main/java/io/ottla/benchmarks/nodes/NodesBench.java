@@ -1,8 +1,8 @@
 package io.ottla.benchmarks.nodes;
 
 import io.ottla.benchmarks.load.PositiveCount;
-import io.ottla.benchmarks.nodes.NodesScores.NodesFigures;
-import io.ottla.benchmarks.nodes.SpreadLoad.TimedAck;
+import io.ottla.benchmarks.nodes.MultiNodeLoad.TimedAck;
+import io.ottla.benchmarks.nodes.ScalingResults.Measurement;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.LocalNodes;
 import io.ottla.testkit.PackagedServer;
@@ -30,118 +30,126 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /**
- * {@code ./ottla bench nodes}. On one machine, more nodes cannot be faster. So it counts work, and
- * holds each node to a part of a processor.
+ * {@code ./ottla bench nodes}: measures scalability. Adding nodes on one machine adds no capacity,
+ * so the benchmark measures CPU time per event, and throughput with each node capped at a fraction
+ * of a CPU.
  */
 @Command(
     name = "nodes",
     description =
-        "Measures how the work per event falls with more nodes, and what the loss of one stops."
-            + " Each has one broker and four partitions.")
+        "Measures how per-node CPU time per event falls as nodes are added, and the impact of a"
+            + " node failure. Uses one broker and four partitions per node.")
 public final class NodesBench implements Callable<Integer> {
   private static final int PARTITIONS_PER_NODE = 4;
-  private static final int RUN = 200;
+  private static final int BATCH_SIZE = 200;
 
   @Option(
       names = "--nodes",
       converter = PositiveCount.class,
       split = ",",
       defaultValue = "3,6,9",
-      description = "Multiples of three. Default: ${DEFAULT-VALUE}.")
-  private List<Integer> counts = List.of();
+      description = "Node counts to measure, in multiples of three. Default: ${DEFAULT-VALUE}.")
+  private List<Integer> nodeCounts = List.of();
 
   @Option(
       names = "--rate",
       converter = PositiveCount.class,
       defaultValue = "2000",
       description =
-          "Events per second and node, while the work is counted. Default: ${DEFAULT-VALUE}.")
+          "Events per second per node while CPU time is measured. Default: ${DEFAULT-VALUE}.")
   private int rate;
 
   @Option(
       names = "--cpu",
       defaultValue = "0.15",
       description =
-          "The part of a processor for each node, at full speed; this needs root and cgroups of"
-              + " version 1. Default: ${DEFAULT-VALUE}.")
-  private double cpu;
+          "Fraction of a CPU that each node may use while maximum throughput is measured."
+              + " Requires root and cgroups v1. Default: ${DEFAULT-VALUE}.")
+  private double cpuQuota;
 
   @Option(
       names = "--seconds",
       converter = PositiveCount.class,
       defaultValue = "10",
       description =
-          "The time of each measurement, and half that of a warm-up. Default: ${DEFAULT-VALUE}.")
+          "Duration of each measurement, in seconds. The warm-up is twice as long. Default:"
+              + " ${DEFAULT-VALUE}.")
   private int seconds;
 
   @Option(
       names = "--rounds",
       converter = PositiveCount.class,
       defaultValue = "3",
-      description = "How often each number of nodes has its turn. Default: ${DEFAULT-VALUE}.")
+      description = "Number of measurements per node count. Default: ${DEFAULT-VALUE}.")
   private int rounds;
 
   @Option(
       names = "--at-once",
       description =
-          "Runs all numbers of nodes side by side, so that they meet the same machine. Their parts"
-              + " must fit its processors.")
-  private boolean atOnce;
+          "Run all node counts concurrently, so that they see the same machine conditions. The"
+              + " sum of their CPU quotas must not exceed the available CPUs.")
+  private boolean concurrent;
 
-  private final NodesScores scores = new NodesScores();
+  private final ScalingResults results = new ScalingResults();
 
   @Override
   public Integer call() throws ExecutionException, InterruptedException {
     System.out.println(
-        "nodes protocol  rate reached  busiest us/event  held events/s  throttled  failures");
+        "nodes protocol  rate reached  busiest us/event    capped ev/s  throttled  failures");
     for (int round = 0; round < rounds; round++) {
-      for (List<Integer> turn : atOnce ? List.of(counts) : counts.stream().map(List::of).toList()) {
-        takeTurn(turn);
+      for (List<Integer> sizes :
+          concurrent ? List.of(nodeCounts) : nodeCounts.stream().map(List::of).toList()) {
+        runConcurrently(sizes);
       }
     }
-    scores.print(counts);
+    results.print(nodeCounts);
     return 0;
   }
 
-  /** Each turn starts new nodes, as idle ones would take the processors of the others. */
-  private void takeTurn(List<Integer> turn) throws ExecutionException, InterruptedException {
-    Phaser together = new Phaser(turn.size());
+  /**
+   * Measures one deployment of each size concurrently. Always starts new nodes, because idle
+   * deployments would take CPU from those being measured.
+   */
+  private void runConcurrently(List<Integer> sizes)
+      throws ExecutionException, InterruptedException {
+    Phaser barrier = new Phaser(sizes.size());
     List<Callable<Void>> deployments = new ArrayList<>();
-    for (int count : turn) {
+    for (int count : sizes) {
       deployments.add(
           () -> {
             try {
-              deploy(count, together);
+              deployAndMeasure(count, barrier);
               return null;
             } finally {
-              together.arriveAndDeregister();
+              barrier.arriveAndDeregister();
             }
           });
     }
-    try (ExecutorService each = Executors.newCachedThreadPool()) {
-      for (Future<Void> done : each.invokeAll(deployments)) {
-        done.get();
+    try (ExecutorService executor = Executors.newCachedThreadPool()) {
+      for (Future<Void> future : executor.invokeAll(deployments)) {
+        future.get();
       }
     }
   }
 
-  private void deploy(int count, Phaser together) throws IOException, InterruptedException {
+  private void deployAndMeasure(int count, Phaser barrier)
+      throws IOException, InterruptedException {
     List<ServerProcess.Command> commands = new ArrayList<>();
     Path directory = Files.createTempDirectory("ottla-nodes-");
     PackagedServer packaged = PackagedServer.find(Path.of(System.getProperty("ottla.home", ".")));
     for (int id = 1; id <= count; id++) {
-      Path own = Files.createDirectory(directory.resolve("node-" + id));
+      Path nodeDirectory = Files.createDirectory(directory.resolve("node-" + id));
       commands.add(
           new ServerProcess.Command(
               packaged.classPath(),
               packaged.jvmOptions(),
-              List.of("--port", "0", "--data-dir", own.resolve("data").toString()),
-              own,
-              own.resolve("server.log")));
+              List.of("--port", "0", "--data-dir", nodeDirectory.resolve("data").toString()),
+              nodeDirectory,
+              nodeDirectory.resolve("server.log")));
     }
     try (LocalNodes nodes = LocalNodes.start(commands, Duration.ofMinutes(3));
         Api api = new Api(nodes.node(1).url(), Duration.ofMinutes(2))) {
-      measure(nodes, api, together);
+      measure(nodes, api, barrier);
     } finally {
       try (Stream<Path> paths = Files.walk(directory)) {
         for (Path path : paths.sorted(Comparator.reverseOrder()).toList()) {
@@ -151,7 +159,7 @@ public final class NodesBench implements Callable<Integer> {
     }
   }
 
-  private void measure(LocalNodes nodes, Api api, Phaser together)
+  private void measure(LocalNodes nodes, Api api, Phaser barrier)
       throws IOException, InterruptedException {
     List<URI> urls = nodes.all().stream().map(ServerProcess::url).toList();
     int partitions = PARTITIONS_PER_NODE * urls.size();
@@ -163,42 +171,42 @@ public final class NodesBench implements Callable<Integer> {
     api.post(
             "/topic",
             Api.object()
-                .put("name", SpreadLoad.TOPIC)
+                .put("name", MultiNodeLoad.TOPIC)
                 .put("partitions", partitions)
                 .put("compression", "none"))
         .expect(201);
-    together.arriveAndAwaitAdvance();
+    barrier.arriveAndAwaitAdvance();
     try (var load =
-        new SpreadLoad(
+        new MultiNodeLoad(
             urls,
             partitions,
-            RUN,
+            BATCH_SIZE,
             Optional.of(
                 "127.0.0.1:" + cluster.required("brokers").findValue("kafka_port").asInt()))) {
-      measure("kafka", nodes, load, together);
+      measure("kafka", nodes, load, barrier);
     }
-    try (var load = new SpreadLoad(urls, partitions, RUN, Optional.empty())) {
-      measure("http", nodes, load, together);
+    try (var load = new MultiNodeLoad(urls, partitions, BATCH_SIZE, Optional.empty())) {
+      measure("http", nodes, load, barrier);
     }
-    if (!atOnce && urls.size() == counts.getLast()) {
+    if (!concurrent && urls.size() == nodeCounts.getLast()) {
       try (var load =
-          new SpreadLoad(urls.subList(0, urls.size() - 1), partitions, 1, Optional.empty())) {
-        load.pace(2.0 * partitions);
-        lose(nodes, api, load);
+          new MultiNodeLoad(urls.subList(0, urls.size() - 1), partitions, 1, Optional.empty())) {
+        load.setRate(2.0 * partitions);
+        measureNodeFailure(nodes, api, load);
       }
     }
   }
 
-  private void measure(String protocol, LocalNodes nodes, SpreadLoad load, Phaser together)
+  private void measure(String protocol, LocalNodes nodes, MultiNodeLoad load, Phaser barrier)
       throws IOException, InterruptedException {
-    Duration time = Duration.ofSeconds(seconds);
+    Duration duration = Duration.ofSeconds(seconds);
     int count = nodes.all().size();
-    load.during(time.multipliedBy(2));
-    together.arriveAndAwaitAdvance();
-    load.pace((double) rate * count);
-    load.during(Duration.ofSeconds(2));
+    load.collectAcks(duration.multipliedBy(2));
+    barrier.arriveAndAwaitAdvance();
+    load.setRate((double) rate * count);
+    load.collectAcks(Duration.ofSeconds(2));
     List<Long> before = cpuNanos(nodes);
-    double events = (double) RUN * load.during(time).size();
+    double events = (double) BATCH_SIZE * load.collectAcks(duration).size();
     List<Long> after = cpuNanos(nodes);
     double busiestMicros =
         (double)
@@ -208,25 +216,32 @@ public final class NodesBench implements Callable<Integer> {
                     .orElseThrow()
             / 1000
             / events;
-    double held = Double.NaN;
+    double cappedRate = Double.NaN;
     double throttled = Double.NaN;
-    if (CpuLimit.isPossible()) {
+    if (CpuLimit.isSupported()) {
       try (CpuLimit limit = new CpuLimit()) {
         for (ServerProcess node : nodes.all()) {
-          limit.hold(node.pid(), cpu);
+          limit.apply(node.pid(), cpuQuota);
         }
-        together.arriveAndAwaitAdvance();
-        load.pace(Double.POSITIVE_INFINITY);
-        load.during(Duration.ofSeconds(2));
-        held = (double) RUN * load.during(time).size() / seconds;
-        throttled = limit.throttled();
+        barrier.arriveAndAwaitAdvance();
+        load.setRate(Double.POSITIVE_INFINITY);
+        load.collectAcks(Duration.ofSeconds(2));
+        cappedRate = (double) BATCH_SIZE * load.collectAcks(duration).size() / seconds;
+        throttled = limit.throttledFraction();
       }
     }
-    double reached = events / seconds / rate / count;
-    scores.add(new NodesFigures(count, protocol, reached, busiestMicros, held, throttled));
+    double rateFraction = events / seconds / rate / count;
+    results.add(
+        new Measurement(count, protocol, rateFraction, busiestMicros, cappedRate, throttled));
     System.out.printf(
         "%5d %-8s %11.0f %% %17.1f %,14.0f %8.0f %% %9d%n",
-        count, protocol, 100 * reached, busiestMicros, held, 100 * throttled, load.failures());
+        count,
+        protocol,
+        100 * rateFraction,
+        busiestMicros,
+        cappedRate,
+        100 * throttled,
+        load.failures());
   }
 
   private static List<Long> cpuNanos(LocalNodes nodes) {
@@ -240,40 +255,51 @@ public final class NodesBench implements Callable<Integer> {
         .toList();
   }
 
-  /** Kills the last node, and compares the partitions that it led with the others. */
-  private static void lose(LocalNodes nodes, Api api, SpreadLoad load)
+  /**
+   * Kills the last node, and compares the latency of the partitions that lost their leader with
+   * that of the others.
+   */
+  private static void measureNodeFailure(LocalNodes nodes, Api api, MultiNodeLoad load)
       throws IOException, InterruptedException {
-    int last = nodes.all().size();
-    Duration time = Duration.ofSeconds(5);
-    load.during(time);
+    int lastNode = nodes.all().size();
+    Duration duration = Duration.ofSeconds(5);
+    load.collectAcks(duration);
     List<List<TimedAck>> before =
-        List.of(load.during(time), load.during(time), load.during(time), load.during(time));
+        List.of(
+            load.collectAcks(duration),
+            load.collectAcks(duration),
+            load.collectAcks(duration),
+            load.collectAcks(duration));
     List<String> brokers =
         api.get("/node")
             .expect(200)
             .required("nodes")
-            .get(last - 1)
+            .get(lastNode - 1)
             .required("brokers")
             .findValuesAsString("id");
     List<String> leaders =
-        api.get("/topic/" + SpreadLoad.TOPIC).expect(200).findValuesAsString("leader");
-    Predicate<TimedAck> wasLed = ack -> brokers.contains(leaders.get(ack.partition()));
-    nodes.node(last).kill();
-    List<TimedAck> after = load.during(time);
+        api.get("/topic/" + MultiNodeLoad.TOPIC).expect(200).findValuesAsString("leader");
+    Predicate<TimedAck> lostLeader = ack -> brokers.contains(leaders.get(ack.partition()));
+    nodes.node(lastNode).kill();
+    List<TimedAck> after = load.collectAcks(duration);
     System.out.printf(
-        "      node %d killed: it led %d of %d partitions; %d of them went on, after at most %.0f"
-            + " ms; the others' p99 was %.0f ms, and %s ms in four periods before%n",
-        last,
+        "      killed node %d, leader of %d of %d partitions; %d of them recovered within %.0f"
+            + " ms; p99 of the other partitions: %.0f ms (four previous periods: %s ms)%n",
+        lastNode,
         leaders.stream().filter(brokers::contains).count(),
         leaders.size(),
-        after.stream().filter(wasLed).map(TimedAck::partition).distinct().count(),
-        millis(after, wasLed, 1),
-        millis(after, wasLed.negate(), 0.99),
-        before.stream().map(acks -> Math.round(millis(acks, wasLed.negate(), 0.99))).toList());
+        after.stream().filter(lostLeader).map(TimedAck::partition).distinct().count(),
+        latencyMillis(after, lostLeader, 1),
+        latencyMillis(after, lostLeader.negate(), 0.99),
+        before.stream()
+            .map(acks -> Math.round(latencyMillis(acks, lostLeader.negate(), 0.99)))
+            .toList());
   }
 
-  private static double millis(List<TimedAck> acks, Predicate<TimedAck> which, double quantile) {
-    long[] nanos = acks.stream().filter(which).mapToLong(TimedAck::nanos).sorted().toArray();
+  private static double latencyMillis(
+      List<TimedAck> acks, Predicate<TimedAck> filter, double quantile) {
+    long[] nanos =
+        acks.stream().filter(filter).mapToLong(TimedAck::latencyNanos).sorted().toArray();
     return nanos.length == 0 ? Double.NaN : nanos[(int) ((nanos.length - 1) * quantile)] / 1e6;
   }
 }

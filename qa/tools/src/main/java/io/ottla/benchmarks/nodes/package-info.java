@@ -1,4 +1,6 @@
-/** Measures how the work spreads over more nodes, on one machine. */
+/**
+ * Scalability benchmark: measures how load is distributed as nodes are added, all on one machine.
+ */
 @NullMarked
 package io.ottla.benchmarks.nodes;
 

@@ -12,15 +12,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * A Java program that runs as a process of its own.
+ * A Java program that runs in a separate process.
  *
- * @param classPath the class path, as Java's command line takes it
- * @param mainClass the name of the main class
- * @param jvmOptions the options for Java's command line
+ * @param classPath the class path, in {@code -cp} syntax
+ * @param mainClass the fully qualified name of the main class
+ * @param jvmOptions the JVM options
  */
 record JavaProgram(String classPath, String mainClass, List<String> jvmOptions) {
-  /** What Kafka's own scripts pass to Java, besides the size of the heap. */
-  private static final List<String> KAFKAS_OPTIONS =
+  /** The JVM options that the Kafka launch scripts set, except for the heap size. */
+  private static final List<String> KAFKA_JVM_OPTIONS =
       List.of(
           "-server",
           "-XX:+UseG1GC",
@@ -30,53 +30,56 @@ record JavaProgram(String classPath, String mainClass, List<String> jvmOptions) 
           "-Djava.awt.headless=true");
 
   /**
-   * What a program printed, and the processor time that it took.
+   * The result of a program that has exited.
    *
-   * @param output both streams
-   * @param cpu the time of all its threads, up to its last line
+   * @param output stdout and stderr, merged
+   * @param cpuTime CPU time of all threads, sampled at the last line of output
    */
-  record Ended(String output, Duration cpu) {}
+  record ProgramResult(String output, Duration cpuTime) {}
 
-  /** Returns a program of Kafka's with the options that Kafka's scripts give it. */
-  static JavaProgram ofKafka(Path jars, String mainClass, String... heap) {
-    List<String> options = new ArrayList<>(List.of(heap));
-    options.addAll(KAFKAS_OPTIONS);
+  /** Returns a Kafka program with the JVM options of the Kafka launch scripts. */
+  static JavaProgram ofKafka(Path jars, String mainClass, String... heapOptions) {
+    List<String> options = new ArrayList<>(List.of(heapOptions));
+    options.addAll(KAFKA_JVM_OPTIONS);
     return new JavaProgram(jars + "/*", mainClass, options);
   }
 
-  /** Returns the same program compiled little, for one that is over in no time. */
-  JavaProgram brief() {
+  /** Returns a copy tuned for short runs, with only the C1 compiler and the serial collector. */
+  JavaProgram withFastStartup() {
     List<String> options = new ArrayList<>(jvmOptions);
     options.addAll(List.of("-XX:TieredStopAtLevel=1", "-XX:-UseG1GC", "-XX:+UseSerialGC"));
     return new JavaProgram(classPath, mainClass, options);
   }
 
-  /** Starts the program. Its output goes to the file. */
+  /** Starts the program and appends its output to {@code log}. */
   Process start(Path log, List<String> arguments) throws IOException {
     Process process =
-        command(arguments).redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile())).start();
+        processBuilder(arguments)
+            .redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()))
+            .start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
     return process;
   }
 
-  /** Runs the program to its end. */
-  Ended run(Duration limit, List<String> arguments) throws IOException, InterruptedException {
-    return run(limit, arguments, line -> {});
+  /** Runs the program to completion. */
+  ProgramResult run(Duration timeout, List<String> arguments)
+      throws IOException, InterruptedException {
+    return run(timeout, arguments, line -> {});
   }
 
   /**
-   * Runs the program to its end.
+   * Runs the program to completion.
    *
-   * @param limit the longest time that it may take
-   * @param onLine is told each line as soon as it was printed, on a thread of its own
-   * @throws IOException if it takes longer, or ends with another exit code than 0
+   * @param timeout maximum run time
+   * @param onLine called on a separate thread for each line of output as it is printed
+   * @throws IOException if the program times out or exits with a non-zero status
    */
-  Ended run(Duration limit, List<String> arguments, Consumer<String> onLine)
+  ProgramResult run(Duration timeout, List<String> arguments, Consumer<String> onLine)
       throws IOException, InterruptedException {
-    Process process = command(arguments).start();
+    Process process = processBuilder(arguments).start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
     StringBuilder output = new StringBuilder();
-    Duration[] cpu = {Duration.ZERO};
+    Duration[] cpuTime = {Duration.ZERO};
     Thread reader =
         Thread.ofVirtual()
             .start(
@@ -88,23 +91,24 @@ record JavaProgram(String classPath, String mainClass, List<String> jvmOptions) 
                     for (String line = lines.readLine(); line != null; line = lines.readLine()) {
                       onLine.accept(line);
                       output.append(line).append('\n');
-                      cpu[0] = process.info().totalCpuDuration().orElse(cpu[0]);
+                      cpuTime[0] = process.info().totalCpuDuration().orElse(cpuTime[0]);
                     }
                   } catch (IOException e) {
                     output.append(e).append('\n');
                   }
                 });
-    boolean ended = process.waitFor(limit.toMillis(), TimeUnit.MILLISECONDS);
+    boolean exited = process.waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
     process.destroyForcibly().waitFor();
     reader.join();
-    if (!ended || process.exitValue() != 0) {
-      String how = ended ? "exit code " + process.exitValue() : "still running after " + limit;
-      throw new IOException(mainClass + " " + arguments + ": " + how + "\n" + output);
+    if (!exited || process.exitValue() != 0) {
+      String reason =
+          exited ? "exit code " + process.exitValue() : "still running after " + timeout;
+      throw new IOException(mainClass + " " + arguments + ": " + reason + "\n" + output);
     }
-    return new Ended(output.toString(), cpu[0]);
+    return new ProgramResult(output.toString(), cpuTime[0]);
   }
 
-  private ProcessBuilder command(List<String> arguments) {
+  private ProcessBuilder processBuilder(List<String> arguments) {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(jvmOptions);

@@ -15,11 +15,11 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Kafka as it ships: three processes, each a broker and a controller, with the heap and the options
- * of Kafka's own scripts. One owner at a time.
+ * A stock Kafka cluster: three processes in combined broker and controller mode, with the heap size
+ * and JVM options of the Kafka launch scripts. Not thread-safe.
  */
-final class KafkaBrokers implements Contestant {
-  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+final class KafkaBrokers implements SystemUnderTest {
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
   private static final String CLUSTER_ID = "b3R0bGEtcmFjZS1rYWZrYQ";
 
   private final Path jars;
@@ -36,53 +36,55 @@ final class KafkaBrokers implements Contestant {
   }
 
   /**
-   * Starts three brokers and waits until they take connections.
+   * Starts three brokers and waits until they accept connections.
    *
-   * @param jars the directory with the release's jars
-   * @param directory a new directory for the data
-   * @param settings more settings for each broker, which override those that this class makes
+   * @param jars directory with the jars of the Kafka release
+   * @param directory a new data directory
+   * @param settings additional broker settings, which override the defaults of this class
    */
   static KafkaBrokers start(Path jars, Path directory, Map<String, String> settings)
       throws IOException, InterruptedException {
     KafkaBrokers brokers = new KafkaBrokers(jars, directory, settings);
     for (int id = 1; id <= BROKERS; id++) {
-      Path file = brokers.configuration(id);
+      Path file = brokers.configFile(id);
       Files.createDirectories(file.getParent());
-      Files.write(file, brokers.lines(id));
+      Files.write(file, brokers.configLines(id));
       JavaProgram.ofKafka(jars, "kafka.tools.StorageTool")
-          .brief()
-          .run(START_LIMIT, List.of("format", "-t", CLUSTER_ID, "-c", file.toString()));
+          .withFastStartup()
+          .run(START_TIMEOUT, List.of("format", "-t", CLUSTER_ID, "-c", file.toString()));
     }
     brokers.launch();
     for (int id = 1; id <= BROKERS; id++) {
-      Ports.awaitOpen(brokers.port(id), START_LIMIT);
+      Ports.awaitOpen(brokers.port(id), START_TIMEOUT);
     }
     return brokers;
   }
 
-  private List<String> lines(int id) {
-    Map<String, String> all = new TreeMap<>();
-    all.put("process.roles", "broker,controller");
-    all.put("node.id", Integer.toString(id));
-    all.put(
+  private List<String> configLines(int id) {
+    Map<String, String> properties = new TreeMap<>();
+    properties.put("process.roles", "broker,controller");
+    properties.put("node.id", Integer.toString(id));
+    properties.put(
         "controller.quorum.voters",
         IntStream.rangeClosed(1, BROKERS)
             .mapToObj(voter -> voter + "@127.0.0.1:" + controllerPort(voter))
             .collect(Collectors.joining(",")));
-    all.put(
+    properties.put(
         "listeners",
         "PLAINTEXT://127.0.0.1:%d,CONTROLLER://127.0.0.1:%d"
             .formatted(port(id), controllerPort(id)));
-    all.put("controller.listener.names", "CONTROLLER");
-    all.put("log.dirs", directory.resolve("broker-" + id).resolve("data").toString());
-    all.put("default.replication.factor", "3");
-    all.put("min.insync.replicas", "2");
-    all.put("offsets.topic.replication.factor", "3");
-    all.put("transaction.state.log.replication.factor", "3");
-    all.put("transaction.state.log.min.isr", "2");
-    all.put("group.initial.rebalance.delay.ms", "0");
-    all.putAll(settings);
-    return all.entrySet().stream().map(one -> one.getKey() + "=" + one.getValue()).toList();
+    properties.put("controller.listener.names", "CONTROLLER");
+    properties.put("log.dirs", directory.resolve("broker-" + id).resolve("data").toString());
+    properties.put("default.replication.factor", "3");
+    properties.put("min.insync.replicas", "2");
+    properties.put("offsets.topic.replication.factor", "3");
+    properties.put("transaction.state.log.replication.factor", "3");
+    properties.put("transaction.state.log.min.isr", "2");
+    properties.put("group.initial.rebalance.delay.ms", "0");
+    properties.putAll(settings);
+    return properties.entrySet().stream()
+        .map(entry -> entry.getKey() + "=" + entry.getValue())
+        .toList();
   }
 
   private int port(int id) {
@@ -93,7 +95,7 @@ final class KafkaBrokers implements Contestant {
     return firstControllerPort + id - 1;
   }
 
-  private Path configuration(int id) {
+  private Path configFile(int id) {
     return directory.resolve("broker-" + id).resolve("server.properties");
   }
 
@@ -105,20 +107,20 @@ final class KafkaBrokers implements Contestant {
   }
 
   @Override
-  public void createTopic(String name, int partitions, boolean forced)
+  public void createTopic(String name, int partitions, boolean fsync)
       throws IOException, InterruptedException {
     List<String> arguments =
         new ArrayList<>(
             List.of("--bootstrap-server", bootstrapServers(), "--create", "--topic", name));
     arguments.addAll(List.of("--partitions", Integer.toString(partitions)));
     arguments.addAll(List.of("--replication-factor", Integer.toString(BROKERS)));
-    if (forced) {
-      // The topic's name for log.flush.interval.messages.
+    if (fsync) {
+      // The topic-level equivalent of log.flush.interval.messages.
       arguments.addAll(List.of("--config", "flush.messages=1"));
     }
     JavaProgram.ofKafka(jars, "org.apache.kafka.tools.TopicCommand")
-        .brief()
-        .run(START_LIMIT, arguments);
+        .withFastStartup()
+        .run(START_TIMEOUT, arguments);
   }
 
   @Override
@@ -129,13 +131,13 @@ final class KafkaBrokers implements Contestant {
   @Override
   public void checkAlive() throws IOException {
     for (int id = 1; id <= BROKERS; id++) {
-      if (!processes[id - 1].isAlive() || !Ports.takesConnections(port(id))) {
-        throw new IOException("Kafka's broker " + id + " is gone; see " + log(id));
+      if (!processes[id - 1].isAlive() || !Ports.acceptsConnections(port(id))) {
+        throw new IOException("Kafka broker " + id + " is down; see " + logFile(id));
       }
     }
   }
 
-  private Path log(int id) {
+  private Path logFile(int id) {
     return directory.resolve("broker-" + id).resolve("server.log");
   }
 
@@ -145,20 +147,20 @@ final class KafkaBrokers implements Contestant {
   }
 
   @Override
-  public void revive(int broker) throws IOException, InterruptedException {
+  public void restart(int broker) throws IOException, InterruptedException {
     launch(broker);
-    Ports.awaitOpen(port(broker), START_LIMIT);
+    Ports.awaitOpen(port(broker), START_TIMEOUT);
   }
 
   @Override
   public void stop() throws IOException, InterruptedException {
-    // Together: a broker alone would wait for the others to take over.
+    // Signal all brokers first: one that stops on its own waits for the others to take over.
     for (Process process : processes) {
       process.destroy();
     }
     for (Process process : processes) {
       if (!process.waitFor(60, TimeUnit.SECONDS)) {
-        throw new IOException("Kafka does not stop");
+        throw new IOException("Kafka did not stop within 60 s");
       }
     }
   }
@@ -173,7 +175,7 @@ final class KafkaBrokers implements Contestant {
   private void launch(int id) throws IOException {
     processes[id - 1] =
         JavaProgram.ofKafka(jars, "kafka.Kafka", "-Xms1G", "-Xmx1G")
-            .start(log(id), List.of(configuration(id).toString()));
+            .start(logFile(id), List.of(configFile(id).toString()));
   }
 
   @Override

@@ -15,12 +15,12 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Ottla as it ships: one process with a cluster of three brokers, each with a port for Kafka's
- * clients. One owner at a time.
+ * A stock Ottla server: one process with a three-broker cluster and a Kafka listener for each
+ * broker. Not thread-safe.
  */
-final class OttlaBrokers implements Contestant {
+final class OttlaBrokers implements SystemUnderTest {
   static final String CLUSTER = "race";
-  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(5);
 
   private final ServerProcess.Command command;
   private final URI url;
@@ -35,16 +35,17 @@ final class OttlaBrokers implements Contestant {
   }
 
   /**
-   * Starts the server, creates the cluster, and waits until it takes connections.
+   * Starts the server, waits until it accepts connections, and creates the cluster.
    *
-   * @param home the checkout, whose server is built
-   * @param directory a new directory for the data
+   * @param ottlaHome root of a checkout in which the server has been built
+   * @param directory a new data directory
    */
-  static OttlaBrokers start(Path home, Path directory) throws IOException, InterruptedException {
+  static OttlaBrokers start(Path ottlaHome, Path directory)
+      throws IOException, InterruptedException {
     Files.createDirectories(directory);
-    PackagedServer packaged = PackagedServer.find(home);
+    PackagedServer packaged = PackagedServer.find(ottlaHome);
     List<String> options = new ArrayList<>(packaged.jvmOptions());
-    options.remove("-XX:TieredStopAtLevel=1"); // this one runs for longer than seconds
+    options.remove("-XX:TieredStopAtLevel=1"); // long-running, so enable C2
     int port = FreePorts.find(1).getFirst();
     OttlaBrokers brokers =
         new OttlaBrokers(
@@ -59,8 +60,8 @@ final class OttlaBrokers implements Contestant {
                 directory,
                 directory.resolve("server.log")),
             port);
-    Ports.awaitOpen(port, START_LIMIT);
-    try (Api api = new Api(brokers.url, START_LIMIT)) {
+    Ports.awaitOpen(port, START_TIMEOUT);
+    try (Api api = new Api(brokers.url, START_TIMEOUT)) {
       api.post(
               "/cluster",
               Api.object()
@@ -78,7 +79,7 @@ final class OttlaBrokers implements Contestant {
     return process;
   }
 
-  /** The address for Ottla's own clients. */
+  /** Returns the base URL of the HTTP API. */
   URI url() {
     return url;
   }
@@ -91,9 +92,9 @@ final class OttlaBrokers implements Contestant {
   }
 
   @Override
-  public void createTopic(String name, int partitions, boolean forced)
+  public void createTopic(String name, int partitions, boolean fsync)
       throws IOException, InterruptedException {
-    try (Api api = new Api(url, START_LIMIT)) {
+    try (Api api = new Api(url, START_TIMEOUT)) {
       var topic = Api.object().put("name", name).put("cluster", CLUSTER);
       api.post("/topic", topic.put("partitions", partitions)).expect(201);
     }
@@ -106,11 +107,11 @@ final class OttlaBrokers implements Contestant {
 
   @Override
   public void checkAlive() throws IOException, InterruptedException {
-    try (Api api = new Api(url, START_LIMIT)) {
+    try (Api api = new Api(url, START_TIMEOUT)) {
       var brokers = api.get("/cluster/" + CLUSTER).expect(200).required("brokers");
       for (var broker : brokers) {
         if (!broker.required("state").asString().equals("running")) {
-          throw new IOException("a broker is gone: " + broker + "; see " + command.log());
+          throw new IOException("broker is not running: " + broker + "; see " + command.log());
         }
       }
     }
@@ -118,14 +119,14 @@ final class OttlaBrokers implements Contestant {
 
   @Override
   public void crash(int broker) throws IOException, InterruptedException {
-    try (Api api = new Api(url, START_LIMIT)) {
+    try (Api api = new Api(url, START_TIMEOUT)) {
       api.post(path(broker, "stop"), Api.object().put("mode", "crash")).expect(200);
     }
   }
 
   @Override
-  public void revive(int broker) throws IOException, InterruptedException {
-    try (Api api = new Api(url, START_LIMIT)) {
+  public void restart(int broker) throws IOException, InterruptedException {
+    try (Api api = new Api(url, START_TIMEOUT)) {
       api.post(path(broker, "start"), Api.object()).expect(200);
     }
   }

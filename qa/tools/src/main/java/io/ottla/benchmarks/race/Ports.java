@@ -7,11 +7,11 @@ import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Tells whether somebody listens on a port of the loopback interface. Stateless. */
+/** Checks whether a loopback port accepts connections. Stateless. */
 final class Ports {
   private Ports() {}
 
-  static boolean takesConnections(int port) {
+  static boolean acceptsConnections(int port) {
     try (Socket socket = new Socket()) {
       socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 1_000);
       return true;
@@ -20,12 +20,16 @@ final class Ports {
     }
   }
 
-  /** Waits until somebody listens on the port. */
-  static void awaitOpen(int port, Duration limit) throws IOException, InterruptedException {
-    long deadlineNanos = System.nanoTime() + limit.toNanos();
-    while (!takesConnections(port)) {
+  /**
+   * Waits until the port accepts connections.
+   *
+   * @throws IOException on timeout
+   */
+  static void awaitOpen(int port, Duration timeout) throws IOException, InterruptedException {
+    long deadlineNanos = System.nanoTime() + timeout.toNanos();
+    while (!acceptsConnections(port)) {
       if (System.nanoTime() - deadlineNanos > 0) {
-        throw new IOException("nobody listens on port " + port + " after " + limit);
+        throw new IOException("port " + port + " did not accept connections within " + timeout);
       }
       TimeUnit.MILLISECONDS.sleep(20);
     }

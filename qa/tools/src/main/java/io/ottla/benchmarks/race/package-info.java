@@ -1,6 +1,6 @@
 /**
- * The race against Kafka: both systems as processes of their own, loaded by Kafka's own tools and
- * by Ottla's client library. One thread runs all of it.
+ * Benchmark that compares Ottla with Kafka. Both run as separate processes, under load from the
+ * Kafka performance tools and the Ottla client library. A single thread drives the benchmark.
  */
 @NullMarked
 package io.ottla.benchmarks.race;

@@ -11,30 +11,32 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Makes the server's classes read {@link ShiftedClock} instead of the wall clock. It replaces them
- * by those that {@link ClockReaders} wrote. Its argument is the directory of a {@link WallClock}.
+ * Java agent that makes the server read {@link ShiftedClock} instead of the wall clock, by
+ * installing the classes written by {@link ClockCallRewriter}. The agent argument is the directory
+ * of a {@link ClockShifter}.
  */
 public final class ClockAgent {
-  /** The directory with the changed classes, each in a file that has the class's name. */
-  static final String CLASSES = "clock-classes";
+  /** Directory of the rewritten classes. Each file is named after its class. */
+  static final String CLASSES_DIRECTORY = "clock-classes";
 
-  /** The file with the shift, in milliseconds. */
-  static final String SHIFT = "clock-shift";
+  /** File that contains the clock shift in milliseconds. */
+  static final String SHIFT_FILE = "clock-shift";
 
   private ClockAgent() {}
 
-  /** Installs the agent. Java calls this method before the server's main method. */
+  /** Installs the agent. Called by the JVM before the server's main method. */
   public static void premain(String directory, Instrumentation instrumentation)
       throws IOException, ClassNotFoundException, UnmodifiableClassException {
-    ShiftedClock.follow(Path.of(directory, SHIFT));
-    List<ClassDefinition> changed = new ArrayList<>();
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(Path.of(directory, CLASSES))) {
+    ShiftedClock.setShiftFile(Path.of(directory, SHIFT_FILE));
+    List<ClassDefinition> definitions = new ArrayList<>();
+    try (DirectoryStream<Path> files =
+        Files.newDirectoryStream(Path.of(directory, CLASSES_DIRECTORY))) {
       for (Path file : files) {
         String name = file.getFileName().toString();
         Class<?> type = Class.forName(name, false, ClassLoader.getSystemClassLoader());
-        changed.add(new ClassDefinition(type, Files.readAllBytes(file)));
+        definitions.add(new ClassDefinition(type, Files.readAllBytes(file)));
       }
     }
-    instrumentation.redefineClasses(changed.toArray(new ClassDefinition[0]));
+    instrumentation.redefineClasses(definitions.toArray(new ClassDefinition[0]));
   }
 }

@@ -10,21 +10,21 @@ import java.time.ZoneOffset;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The wall clock, shifted by the number of milliseconds in a file. Thread-safe; the file is read at
- * most every 20 ms.
+ * A wall clock that is offset by the number of milliseconds stored in a file. The file is reread at
+ * most every 20 ms. Thread-safe.
  */
 public final class ShiftedClock extends Clock {
-  static final String SHIFTED = "the wall clock is shifted: millis=";
+  static final String LOG_PREFIX = "the wall clock is shifted: millis=";
 
-  private static final long LOOK_EVERY_NANOS = 20_000_000;
-  private static volatile @Nullable Path file;
+  private static final long RELOAD_INTERVAL_NANOS = 20_000_000;
+  private static volatile @Nullable Path shiftFile;
   private static volatile long shiftMs;
-  private static volatile long lookedNanos = System.nanoTime() - LOOK_EVERY_NANOS;
+  private static volatile long lastReloadNanos = System.nanoTime() - RELOAD_INTERVAL_NANOS;
 
   private ShiftedClock() {}
 
-  static void follow(Path path) {
-    file = path;
+  static void setShiftFile(Path path) {
+    shiftFile = path;
   }
 
   /** Replaces {@link Clock#systemUTC}. */
@@ -40,23 +40,23 @@ public final class ShiftedClock extends Clock {
   /** Replaces {@link System#currentTimeMillis}. */
   public static long currentTimeMillis() {
     long nanos = System.nanoTime();
-    if (nanos - lookedNanos >= LOOK_EVERY_NANOS) {
-      lookedNanos = nanos;
-      look();
+    if (nanos - lastReloadNanos >= RELOAD_INTERVAL_NANOS) {
+      lastReloadNanos = nanos;
+      reloadShift();
     }
     return System.currentTimeMillis() + shiftMs;
   }
 
-  private static void look() {
+  private static void reloadShift() {
     try {
-      String text = Files.readString(file).strip();
-      long wanted = text.isEmpty() ? shiftMs : Long.parseLong(text);
-      if (wanted != shiftMs) {
-        shiftMs = wanted;
-        System.out.println(SHIFTED + wanted);
+      String text = Files.readString(shiftFile).strip();
+      long newShiftMs = text.isEmpty() ? shiftMs : Long.parseLong(text);
+      if (newShiftMs != shiftMs) {
+        shiftMs = newShiftMs;
+        System.out.println(LOG_PREFIX + newShiftMs);
       }
     } catch (IOException e) {
-      // The file cannot be read now; a later look reads it.
+      // Keep the current shift and retry at the next reload.
     }
   }
 

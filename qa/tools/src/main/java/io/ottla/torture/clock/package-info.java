@@ -1,7 +1,7 @@
 /**
- * A wall clock that jumps. An agent that is started with the server shifts every time that the
- * server's own classes read. A file holds the shift. The attacker changes those classes and writes
- * the file; the rest runs in the server's process.
+ * Wall-clock fault injection. A Java agent adds an offset, read from a file, to every wall-clock
+ * reading in the server's own classes. The torture process rewrites those classes and writes the
+ * file; everything else runs in the server process.
  */
 @NullMarked
 package io.ottla.torture.clock;

@@ -3,9 +3,9 @@ package io.ottla.torture.damage;
 import io.ottla.testkit.Api;
 import io.ottla.torture.history.Findings;
 import io.ottla.torture.history.History;
-import io.ottla.torture.run.AttackedServer;
-import io.ottla.torture.run.Insistence;
-import io.ottla.torture.run.Trees;
+import io.ottla.torture.run.DirectoryTrees;
+import io.ottla.torture.run.RetryingRequests;
+import io.ottla.torture.run.ServerUnderTest;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -18,73 +18,73 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A small deployment with everything that can be damaged: closed segments, closed and open journal
- * files, checkpoints, commits. It is made once, killed, and copied for each case. Immutable once
- * made.
+ * A small deployment that contains everything that can be damaged: closed segments, closed and open
+ * journal files, checkpoints and committed offsets. It is built once, killed, and copied for each
+ * case. Immutable once built.
  *
- * @param whole the variant in which all three brokers have everything
+ * @param inSync the variant in which all three brokers are in sync
  * @param lagging the variant in which one broker was stopped before the last writes
- * @param old a copy of the data directory from an earlier time
+ * @param staleCopy an earlier copy of the data directory
  */
-record BaseDeployment(Variant whole, Variant lagging, Path old) {
+record BaseDeployment(Variant inSync, Variant lagging, Path staleCopy) {
   static final String CLUSTER = "torture";
   static final String GROUP = "readers";
   static final String GROUP_TOPIC = "orders";
   static final Map<String, Integer> TOPICS = new TreeMap<>(Map.of("orders", 3, "visits", 3));
 
   private static final int SEGMENT_BYTES = 8_192;
-  private static final int BATCH = 40;
+  private static final int MAX_BATCH_SIZE = 40;
 
   /**
-   * A data directory as {@code kill -9} left it.
+   * A data directory as left by {@code kill -9}.
    *
-   * @param laggard the broker that was stopped before the last writes; 0 if none was
+   * @param laggingBroker id of the broker that was stopped before the last writes, or 0 if none was
    */
-  record Variant(Path data, Expected expected, int laggard) {}
+  record Variant(Path data, ExpectedState expected, int laggingBroker) {}
 
-  /** Makes the deployment, which takes several starts of the server. */
-  static BaseDeployment make(Workspace workspace, long seed, SplittableRandom random)
+  /** Builds the deployment, restarting the server several times. */
+  static BaseDeployment create(Workspace workspace, long seed, SplittableRandom random)
       throws IOException, InterruptedException {
-    AttackedServer server =
-        new AttackedServer(workspace.directory(), workspace.resolve("base"), List.of());
-    Maker maker = new Maker(server, new History(seed, new Findings()), random);
+    ServerUnderTest server =
+        new ServerUnderTest(workspace.directory(), workspace.resolve("base"), List.of());
+    Builder builder = new Builder(server, new History(seed, new Findings()), random);
     try {
-      maker.first();
-      Path old = workspace.resolve("old");
-      Trees.copy(server.dataDirectory(), old);
+      builder.initialize();
+      Path staleCopy = workspace.resolve("old");
+      DirectoryTrees.copy(server.dataDirectory(), staleCopy);
       server.start();
-      maker.write(6);
-      maker.commit();
+      builder.write(6);
+      builder.commit();
       server.stop();
       server.start();
-      maker.write(4);
-      Expected whole = maker.killedWith();
-      Path wholeData = workspace.resolve("whole");
-      Trees.copy(server.dataDirectory(), wholeData);
-      int laggard = 1 + random.nextInt(3);
+      builder.write(4);
+      ExpectedState inSync = builder.snapshotAndKill();
+      Path inSyncData = workspace.resolve("whole");
+      DirectoryTrees.copy(server.dataDirectory(), inSyncData);
+      int laggingBroker = 1 + random.nextInt(3);
       server.start();
-      maker.stopBroker(laggard);
-      maker.write(3);
-      maker.commit();
-      Expected lagging = maker.killedWith();
+      builder.stopBroker(laggingBroker);
+      builder.write(3);
+      builder.commit();
+      ExpectedState lagging = builder.snapshotAndKill();
       return new BaseDeployment(
-          new Variant(wholeData, whole, 0),
-          new Variant(server.dataDirectory(), lagging, laggard),
-          old);
+          new Variant(inSyncData, inSync, 0),
+          new Variant(server.dataDirectory(), lagging, laggingBroker),
+          staleCopy);
     } finally {
       server.kill();
     }
   }
 
-  /** Writes into the deployment while it is made. One owner. */
-  private static final class Maker {
-    private final AttackedServer server;
+  /** Populates the deployment. Not thread-safe. */
+  private static final class Builder {
+    private final ServerUnderTest server;
     private final History history;
     private final SplittableRandom random;
     private final int process;
-    private long consumer = -1;
+    private long consumerId = -1;
 
-    Maker(AttackedServer server, History history, SplittableRandom random) {
+    Builder(ServerUnderTest server, History history, SplittableRandom random) {
       this.server = server;
       this.history = history;
       this.random = random;
@@ -92,10 +92,10 @@ record BaseDeployment(Variant whole, Variant lagging, Path old) {
     }
 
     /**
-     * Creates the topics and writes the first events, with a clean stop on the way and a kill at
+     * Creates the topics and writes the first events, with a clean restart halfway and a kill at
      * the end.
      */
-    void first() throws IOException, InterruptedException {
+    void initialize() throws IOException, InterruptedException {
       server.start();
       try (Api api = server.api()) {
         api.post("/cluster", Api.object().put("name", CLUSTER)).expect(201);
@@ -116,10 +116,13 @@ record BaseDeployment(Variant whole, Variant lagging, Path old) {
       server.start();
       write(8);
       commit();
-      killedWith();
+      snapshotAndKill();
     }
 
-    /** Publishes this number of batches to each partition, all of which are acked. */
+    /**
+     * Publishes the given number of batches to each partition, and requires each to be
+     * acknowledged.
+     */
     void write(int batches) throws IOException, InterruptedException {
       try (Api api = server.api()) {
         for (int i = 0; i < batches; i++) {
@@ -127,47 +130,51 @@ record BaseDeployment(Variant whole, Variant lagging, Path old) {
             for (int partition = 0; partition < topic.getValue(); partition++) {
               ObjectNode request = Api.object().put("topic", topic.getKey());
               ArrayNode events = request.putArray("events");
-              for (int event = 0; event < 1 + random.nextInt(BATCH); event++) {
+              for (int event = 0; event < 1 + random.nextInt(MAX_BATCH_SIZE); event++) {
                 events.add(history.event(history.newEvent(process)).put("partition", partition));
               }
-              Insistence.post(api, "/events", request).expect(201);
+              RetryingRequests.post(api, "/events", request).expect(201);
             }
           }
         }
       }
     }
 
-    /** Lets the group read on and commit. */
+    /** Polls once as the group's consumer and commits the new position. */
     void commit() throws IOException, InterruptedException {
       try (Api api = server.api()) {
-        if (consumer < 0) {
+        if (consumerId < 0) {
           ObjectNode join =
               Api.object().put("group", GROUP).put("from", "earliest").put("auto_commit", false);
           join.putArray("topics").add(GROUP_TOPIC);
-          consumer =
-              Insistence.post(api, "/consumer", join).expect(201).required("consumer_id").asLong();
+          consumerId =
+              RetryingRequests.post(api, "/consumer", join)
+                  .expect(201)
+                  .required("consumer_id")
+                  .asLong();
         }
-        JsonNode answer =
-            Insistence.get(api, "/events?max_events=200&consumer_id=" + consumer).expect(200);
+        JsonNode response =
+            RetryingRequests.get(api, "/events?max_events=200&consumer_id=" + consumerId)
+                .expect(200);
         ObjectNode commit =
             Api.object()
-                .put("consumer_id", consumer)
-                .put("cursor", answer.required("cursor").asString());
-        Insistence.post(api, "/offset", commit).expect(200);
+                .put("consumer_id", consumerId)
+                .put("cursor", response.required("cursor").asString());
+        RetryingRequests.post(api, "/offset", commit).expect(200);
       }
     }
 
-    void stopBroker(int number) throws IOException, InterruptedException {
+    void stopBroker(int brokerId) throws IOException, InterruptedException {
       try (Api api = server.api()) {
-        String path = "/cluster/" + CLUSTER + "/brokers/" + number + "/stop";
+        String path = "/cluster/" + CLUSTER + "/brokers/" + brokerId + "/stop";
         api.post(path, Api.object().put("mode", "clean")).expect(200);
       }
     }
 
-    /** Returns what the server shows, and kills the server. */
-    Expected killedWith() throws IOException, InterruptedException {
+    /** Reads all events and committed offsets, and then kills the server. */
+    ExpectedState snapshotAndKill() throws IOException, InterruptedException {
       try (Api api = server.api()) {
-        return Expected.read(api, TOPICS, GROUP, GROUP_TOPIC);
+        return ExpectedState.read(api, TOPICS, GROUP, GROUP_TOPIC);
       } finally {
         server.kill();
       }

@@ -1,6 +1,6 @@
 package io.ottla.torture.damage;
 
-import io.ottla.torture.run.Trees;
+import io.ottla.torture.run.DirectoryTrees;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.file.Files;
@@ -9,122 +9,119 @@ import java.nio.file.StandardCopyOption;
 import java.util.Optional;
 import java.util.SplittableRandom;
 
-/** One way to damage a file or a directory. */
+/** A kind of damage to a file or directory. */
 enum Damage {
   FLIP_HEAD,
   FLIP_MIDDLE,
   FLIP_TAIL,
-  CUT,
-  CUT_TO_NOTHING,
+  TRUNCATE,
+  TRUNCATE_ALL,
   ZERO_RANGE,
   ZERO_TAIL,
   DELETE,
-  OLD_COPY;
+  STALE_COPY;
 
-  private static final int NEAR = 64;
+  private static final int EDGE_BYTES = 64;
 
-  /** Returns whether this damage can be done to a directory as a whole. */
-  boolean fitsDirectories() {
-    return this == DELETE || this == OLD_COPY;
+  /** Returns whether this kind of damage can be applied to an entire directory. */
+  boolean appliesToDirectories() {
+    return this == DELETE || this == STALE_COPY;
   }
 
   /**
-   * Damages a file or a directory.
+   * Damages a file or directory.
    *
-   * @param old the same file or directory as it was earlier; it may be missing
-   * @return a description with the position; empty if the damage would change nothing
+   * @param staleCopy an earlier version of the same file or directory, which need not exist
+   * @return a description that includes the affected position, or empty if nothing changed
    */
-  Optional<String> apply(Path path, Path old, SplittableRandom random) throws IOException {
+  Optional<String> apply(Path path, Path staleCopy, SplittableRandom random) throws IOException {
     return switch (this) {
-      case FLIP_HEAD -> flip(path, 0, NEAR, random);
-      case FLIP_MIDDLE -> flip(path, Files.size(path) / 4, Files.size(path) * 3 / 4, random);
-      case FLIP_TAIL -> flip(path, lastUsed(path) - NEAR, lastUsed(path), random);
-      case CUT -> cut(path, random);
-      case CUT_TO_NOTHING -> Files.size(path) == 0 ? Optional.empty() : cutTo(path, 0);
+      case FLIP_HEAD -> flipBit(path, 0, EDGE_BYTES, random);
+      case FLIP_MIDDLE -> flipBit(path, Files.size(path) / 4, Files.size(path) * 3 / 4, random);
+      case FLIP_TAIL -> flipBit(path, usedBytes(path) - EDGE_BYTES, usedBytes(path), random);
+      case TRUNCATE -> truncate(path, random);
+      case TRUNCATE_ALL -> Files.size(path) == 0 ? Optional.empty() : truncateTo(path, 0);
       case ZERO_RANGE -> zeroRange(path, random);
       case ZERO_TAIL -> {
-        long used = lastUsed(path);
+        long used = usedBytes(path);
         yield used == 0
             ? Optional.empty()
-            : zero(path, Math.max(0, used - length(used, random)), used);
+            : zero(path, Math.max(0, used - randomLength(used, random)), used);
       }
       case DELETE -> {
-        Trees.delete(path);
+        DirectoryTrees.delete(path);
         yield Optional.of("deleted");
       }
-      case OLD_COPY -> putBack(path, old);
+      case STALE_COPY -> restoreStaleCopy(path, staleCopy);
     };
   }
 
-  private static Optional<String> flip(Path path, long from, long to, SplittableRandom random)
+  private static Optional<String> flipBit(Path path, long from, long to, SplittableRandom random)
       throws IOException {
     long size = Files.size(path);
-    long first = Math.max(0, Math.min(from, size - 1));
-    long behind = Math.max(first + 1, Math.min(to, size));
+    long start = Math.max(0, Math.min(from, size - 1));
+    long end = Math.max(start + 1, Math.min(to, size));
     if (size == 0) {
       return Optional.empty();
     }
-    long at = random.nextLong(first, behind);
+    long position = random.nextLong(start, end);
     int bit = random.nextInt(8);
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
-      file.seek(at);
+      file.seek(position);
       int value = file.read();
-      file.seek(at);
+      file.seek(position);
       file.write(value ^ (1 << bit));
     }
-    return Optional.of("bit " + bit + " of byte " + at + " of " + size);
+    return Optional.of("flipped bit " + bit + " of byte " + position + " of " + size);
   }
 
-  private static Optional<String> cut(Path path, SplittableRandom random) throws IOException {
-    long used = lastUsed(path);
-    return used < 2 ? Optional.empty() : cutTo(path, used - length(used - 1, random));
+  private static Optional<String> truncate(Path path, SplittableRandom random) throws IOException {
+    long used = usedBytes(path);
+    return used < 2 ? Optional.empty() : truncateTo(path, used - randomLength(used - 1, random));
   }
 
-  private static Optional<String> cutTo(Path path, long size) throws IOException {
-    long before = Files.size(path);
+  private static Optional<String> truncateTo(Path path, long size) throws IOException {
+    long oldSize = Files.size(path);
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
       file.setLength(size);
     }
-    return Optional.of("cut from " + before + " to " + size);
+    return Optional.of("truncated from " + oldSize + " to " + size);
   }
 
   private static Optional<String> zeroRange(Path path, SplittableRandom random) throws IOException {
-    long used = lastUsed(path);
+    long used = usedBytes(path);
     if (used == 0) {
       return Optional.empty();
     }
-    long length = length(used, random);
+    long length = randomLength(used, random);
     long from = random.nextLong(used - length + 1);
     return zero(path, from, from + length);
   }
 
   private static Optional<String> zero(Path path, long from, long to) throws IOException {
-    byte[] before = new byte[(int) (to - from)];
+    byte[] original = new byte[(int) (to - from)];
     try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
       file.seek(from);
-      file.readFully(before);
+      file.readFully(original);
       file.seek(from);
-      file.write(new byte[before.length]);
+      file.write(new byte[original.length]);
     }
-    for (byte one : before) {
-      if (one != 0) {
-        return Optional.of("zeros from " + from + " to " + to);
+    for (byte b : original) {
+      if (b != 0) {
+        return Optional.of("zeroed from " + from + " to " + to);
       }
     }
     return Optional.empty();
   }
 
-  /** Returns a random length, mostly short and sometimes {@code most}. */
-  private static long length(long most, SplittableRandom random) {
-    long length = random.nextInt(4) == 0 ? most : 1 + random.nextInt(3_000);
-    return Math.max(1, Math.min(length, most));
+  /** Returns a random length that is usually short and sometimes {@code max}. */
+  private static long randomLength(long max, SplittableRandom random) {
+    long length = random.nextInt(4) == 0 ? max : 1 + random.nextInt(3_000);
+    return Math.max(1, Math.min(length, max));
   }
 
-  /**
-   * Returns the position after the last byte that is not zero. Files are filled with zeros in
-   * advance.
-   */
-  private static long lastUsed(Path path) throws IOException {
+  /** Returns the position after the last non-zero byte. Preallocated files end in zeros. */
+  private static long usedBytes(Path path) throws IOException {
     byte[] bytes = Files.readAllBytes(path);
     int used = bytes.length;
     while (used > 0 && bytes[used - 1] == 0) {
@@ -133,19 +130,19 @@ enum Damage {
     return used;
   }
 
-  private static Optional<String> putBack(Path path, Path old) throws IOException {
-    if (!Files.exists(old)) {
+  private static Optional<String> restoreStaleCopy(Path path, Path staleCopy) throws IOException {
+    if (!Files.exists(staleCopy)) {
       return Optional.empty();
     }
-    if (Files.isDirectory(old)) {
-      Trees.delete(path);
-      Trees.copy(old, path);
-      return Optional.of("an old copy of the directory");
+    if (Files.isDirectory(staleCopy)) {
+      DirectoryTrees.delete(path);
+      DirectoryTrees.copy(staleCopy, path);
+      return Optional.of("restored a stale copy of the directory");
     }
-    if (Files.mismatch(old, path) < 0) {
+    if (Files.mismatch(staleCopy, path) < 0) {
       return Optional.empty();
     }
-    Files.copy(old, path, StandardCopyOption.REPLACE_EXISTING);
-    return Optional.of("an old copy of the file");
+    Files.copy(staleCopy, path, StandardCopyOption.REPLACE_EXISTING);
+    return Optional.of("restored a stale copy of the file");
   }
 }

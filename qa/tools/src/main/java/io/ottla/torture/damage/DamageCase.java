@@ -2,8 +2,8 @@ package io.ottla.torture.damage;
 
 import io.ottla.testkit.Api;
 import io.ottla.torture.damage.BaseDeployment.Variant;
-import io.ottla.torture.run.Insistence;
-import io.ottla.torture.run.Trees;
+import io.ottla.torture.run.DirectoryTrees;
+import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.Workspace;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -12,71 +12,71 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One start of the server on damaged files, and the judgement of its result. Immutable once {@link
- * DamagePlan} has made it.
+ * A test case that starts the server once on damaged files and verifies the outcome. Immutable once
+ * built by {@link DamagePlan}.
  *
- * @param number the number in the name of the case's directory
- * @param mode the kind of case, which decides what may be expected
- * @param done the damages that were done
+ * @param number the case number, used in its directory name
+ * @param mode which part of the deployment is damaged; determines the acceptable outcomes
+ * @param faults the injected faults
  */
-record DamageCase(int number, DamagedPart mode, Variant base, List<Done> done) {
-  private static final Duration HEAL_WITHIN = Duration.ofSeconds(60);
-  private static final Duration REFUSE_WITHIN = Duration.ofSeconds(20);
+record DamageCase(int number, Mode mode, Variant base, List<InjectedFault> faults) {
+  private static final Duration RECOVERY_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration DEGRADED_READY_TIMEOUT = Duration.ofSeconds(20);
 
   /** The part of the deployment that is damaged. */
-  enum DamagedPart {
-    /** One broker of three; the others have everything. */
-    ONE,
-    /** One broker of three, while another was stopped before the last writes. */
+  enum Mode {
+    /** One of three brokers; the other two are in sync. */
+    ONE_BROKER,
+    /** One of three brokers, while another was stopped before the last writes. */
     LAGGING,
-    /** Two brokers of three, with the same kinds of damage to the same files. */
-    TWO,
-    /** The files that all brokers of a process share. */
-    PROCESS;
+    /** Two of three brokers, with the same kinds of damage to the same files. */
+    TWO_BROKERS,
+    /** The files common to all brokers of the process. */
+    SHARED_FILES;
 
     String title() {
       return switch (this) {
-        case ONE -> "one broker";
+        case ONE_BROKER -> "one broker";
         case LAGGING -> "one broker, another lags";
-        case TWO -> "two brokers";
-        case PROCESS -> "shared";
+        case TWO_BROKERS -> "two brokers";
+        case SHARED_FILES -> "shared";
       };
     }
   }
 
-  /** A damage that was done. */
-  record Done(DamageTarget target, Damage damage, String what) {
+  /** Damage that was applied to a target. */
+  record InjectedFault(DamageTarget target, Damage damage, String description) {
     @Override
     public String toString() {
-      return target.path() + ": " + what;
+      return target.path() + ": " + description;
     }
   }
 
   /** The result of a case. */
   sealed interface DamageResult {
     /**
-     * Everything is there again. Every replica is whole, too, which is not checked for {@link
-     * DamagedPart#TWO}.
+     * All data is readable again and all replicas are in sync. The latter is not checked for {@link
+     * Mode#TWO_BROKERS}.
      */
-    record Healed(Duration time) implements DamageResult {}
+    record Recovered(Duration time) implements DamageResult {}
 
-    /** The server refuses with a clear message and has shown nothing wrong. */
-    record Refused(String word) implements DamageResult {}
+    /** The server reported a clear error and returned no wrong data. */
+    record Rejected(String reason) implements DamageResult {}
 
-    /** The server has broken its promise, or does not heal. */
-    record Failed(String what) implements DamageResult {}
+    /** The server violated a guarantee or did not recover. */
+    record Failed(String reason) implements DamageResult {}
   }
 
   /** Starts the server on the damaged copy and returns the result. */
-  DamageResult judge(Workspace workspace) throws IOException, InterruptedException {
+  DamageResult verify(Workspace workspace) throws IOException, InterruptedException {
     Path directory = directory(workspace);
     try (DamagedServer server = DamagedServer.launch(directory, directory.resolve("data"))) {
-      String notListening = server.await(server::notListening, HEAL_WITHIN);
-      if (!notListening.isEmpty()) {
-        return notStarted(server, notListening);
+      String livenessError = server.await(server::checkLive, RECOVERY_TIMEOUT);
+      if (!livenessError.isEmpty()) {
+        return verifyStartupFailure(server, livenessError);
       }
-      return mode == DamagedPart.TWO ? judgeTwo(server) : judgeOne(server);
-    } catch (WrongException e) {
+      return mode == Mode.TWO_BROKERS ? verifyNoWrongData(server) : verifyRecovery(server);
+    } catch (WrongDataException e) {
       return new DamageResult.Failed(e.getMessage());
     }
   }
@@ -86,123 +86,132 @@ record DamageCase(int number, DamagedPart mode, Variant base, List<Done> done) {
   }
 
   void remove(Workspace workspace) throws IOException {
-    Trees.delete(directory(workspace));
+    DirectoryTrees.delete(directory(workspace));
   }
 
   /**
-   * Judges a server that has not started. Only damage to a shared file may prevent a start, and the
-   * server must name this file.
+   * Classifies a startup failure. It is acceptable only if a shared file is damaged and the
+   * server's output names that file.
    */
-  private DamageResult notStarted(DamagedServer server, String why) throws IOException {
-    String printed = server.printed();
-    if (mode == DamagedPart.PROCESS && server.hasEnded() && server.exitCode() == 1) {
-      String name = done.getFirst().target().path().getFileName().toString();
-      boolean named = printed.contains(name);
-      return named
-          ? new DamageResult.Refused("does not start, and names " + name)
-          : new DamageResult.Failed(
-              "does not start, and does not name " + name + ": " + tail(printed));
+  private DamageResult verifyStartupFailure(DamagedServer server, String reason)
+      throws IOException {
+    String output = server.output();
+    if (mode == Mode.SHARED_FILES && server.hasExited() && server.exitCode() == 1) {
+      String name = faults.getFirst().target().path().getFileName().toString();
+      boolean mentionsFile = output.contains(name);
+      return mentionsFile
+          ? new DamageResult.Rejected("startup failed with a message that names " + name)
+          : new DamageResult.Failed("startup failed without naming " + name + ": " + tail(output));
     }
-    return new DamageResult.Failed("does not start: " + why + ": " + tail(printed));
+    return new DamageResult.Failed("startup failed: " + reason + ": " + tail(output));
   }
 
-  private static String tail(String printed) {
-    return printed.substring(Math.max(0, printed.length() - 600)).strip();
+  private static String tail(String output) {
+    return output.substring(Math.max(0, output.length() - 600)).strip();
   }
 
-  private DamageResult judgeOne(DamagedServer server) throws IOException, InterruptedException {
-    String missing = server.await(server::notReady, HEAL_WITHIN);
-    if (!missing.isEmpty()) {
-      return new DamageResult.Failed("not ready: " + missing);
+  private DamageResult verifyRecovery(DamagedServer server)
+      throws IOException, InterruptedException {
+    String error = server.await(server::checkReady, RECOVERY_TIMEOUT);
+    if (!error.isEmpty()) {
+      return new DamageResult.Failed("not ready: " + error);
     }
-    missing = server.await(() -> notRight(server.api()), HEAL_WITHIN);
-    if (!missing.isEmpty()) {
-      return new DamageResult.Failed(missing);
+    error = server.await(() -> checkContents(server.api()), RECOVERY_TIMEOUT);
+    if (!error.isEmpty()) {
+      return new DamageResult.Failed(error);
     }
-    missing = server.await(server::notWhole, HEAL_WITHIN);
-    if (!missing.isEmpty()) {
-      return new DamageResult.Failed("not healed: " + missing);
+    error = server.await(server::checkInSync, RECOVERY_TIMEOUT);
+    if (!error.isEmpty()) {
+      return new DamageResult.Failed("not recovered: " + error);
     }
-    Duration healed = server.age();
-    String wrong = lastLook(server.api());
-    return wrong.isEmpty() ? new DamageResult.Healed(healed) : new DamageResult.Failed(wrong);
+    Duration recoveryTime = server.uptime();
+    String finalError = checkAfterRecovery(server.api());
+    return finalError.isEmpty()
+        ? new DamageResult.Recovered(recoveryTime)
+        : new DamageResult.Failed(finalError);
   }
 
   /**
-   * Returns the first refusal, which may pass, or an empty text. Throws a {@link WrongException}
-   * for wrong content, which never becomes right.
+   * Compares all data with the expected state.
+   *
+   * @return the first rejection, which may be transient, or an empty string if everything matches
+   * @throws WrongDataException if the server returns wrong data
    */
-  private String notRight(Api api) throws IOException, InterruptedException {
-    for (Expected.Shown shown : look(api)) {
-      if (shown instanceof Expected.Shown.Wrong wrong) {
-        throw new WrongException(wrong.what());
+  private String checkContents(Api api) throws IOException, InterruptedException {
+    for (ExpectedState.Comparison comparison : compareAll(api)) {
+      if (comparison instanceof ExpectedState.Comparison.Mismatch mismatch) {
+        throw new WrongDataException(mismatch.reason());
       }
-      if (shown instanceof Expected.Shown.Refused refused) {
-        return "refused: " + refused.word();
+      if (comparison instanceof ExpectedState.Comparison.Rejected rejection) {
+        return "rejected: " + rejection.reason();
       }
     }
     return "";
   }
 
-  private List<Expected.Shown> look(Api api) throws IOException, InterruptedException {
-    List<Expected.Shown> shown = new ArrayList<>();
+  private List<ExpectedState.Comparison> compareAll(Api api)
+      throws IOException, InterruptedException {
+    List<ExpectedState.Comparison> comparisons = new ArrayList<>();
     for (var topic : BaseDeployment.TOPICS.entrySet()) {
       for (int partition = 0; partition < topic.getValue(); partition++) {
-        shown.add(base.expected().show(api, topic.getKey(), partition));
+        comparisons.add(base.expected().comparePartition(api, topic.getKey(), partition));
       }
     }
-    shown.add(base.expected().showCommits(api, BaseDeployment.GROUP, BaseDeployment.GROUP_TOPIC));
-    return shown;
+    comparisons.add(
+        base.expected().compareCommits(api, BaseDeployment.GROUP, BaseDeployment.GROUP_TOPIC));
+    return comparisons;
   }
 
   /**
-   * Checks after healing that everything is still right and that every partition can be written.
-   * Returns what is wrong; empty if nothing is.
+   * Verifies that the data is still correct after recovery and that every partition is writable.
+   * Returns the error, or an empty string on success.
    */
-  private String lastLook(Api api) throws IOException, InterruptedException {
-    String wrong = notRight(api);
+  private String checkAfterRecovery(Api api) throws IOException, InterruptedException {
+    String error = checkContents(api);
     for (var topic : BaseDeployment.TOPICS.entrySet()) {
-      for (int partition = 0; wrong.isEmpty() && partition < topic.getValue(); partition++) {
+      for (int partition = 0; error.isEmpty() && partition < topic.getValue(); partition++) {
         var event =
             Api.object()
                 .put("topic", topic.getKey())
                 .put("partition", partition)
                 .put("value", "after");
-        Api.Reply reply = Insistence.post(api, "/events", event);
+        Api.Reply reply = RetryingRequests.post(api, "/events", event);
         long expected = base.expected().events().get(topic.getKey()).get(partition).size();
         if (reply.status() != 201) {
-          wrong = topic.getKey() + "-" + partition + " cannot be written: " + reply;
+          error = topic.getKey() + "-" + partition + " is not writable: " + reply;
         } else if (reply.body().path("offset").asLong() < expected) {
-          wrong = topic.getKey() + "-" + partition + " gives an offset again: " + reply;
+          error = topic.getKey() + "-" + partition + " reused an offset: " + reply;
         }
       }
     }
-    return wrong;
+    return error;
   }
 
-  private DamageResult judgeTwo(DamagedServer server) throws IOException, InterruptedException {
-    String notReady = server.await(server::notReady, REFUSE_WITHIN);
-    String refused = notReady.isEmpty() ? "" : "not ready: " + notReady;
-    for (Expected.Shown shown : look(server.api())) {
-      switch (shown) {
-        case Expected.Shown.Wrong wrong -> {
-          return new DamageResult.Failed((notReady.isEmpty() ? "ready, and " : "") + wrong.what());
+  private DamageResult verifyNoWrongData(DamagedServer server)
+      throws IOException, InterruptedException {
+    String readinessError = server.await(server::checkReady, DEGRADED_READY_TIMEOUT);
+    String rejection = readinessError.isEmpty() ? "" : "not ready: " + readinessError;
+    for (ExpectedState.Comparison comparison : compareAll(server.api())) {
+      switch (comparison) {
+        case ExpectedState.Comparison.Mismatch mismatch -> {
+          return new DamageResult.Failed(
+              (readinessError.isEmpty() ? "ready, but " : "") + mismatch.reason());
         }
-        case Expected.Shown.Refused word -> refused = word.word();
-        case Expected.Shown.Right _ -> {}
+        case ExpectedState.Comparison.Rejected rejected -> rejection = rejected.reason();
+        case ExpectedState.Comparison.Match _ -> {}
       }
     }
-    return refused.isEmpty()
-        ? new DamageResult.Healed(server.age())
-        : new DamageResult.Refused(refused);
+    return rejection.isEmpty()
+        ? new DamageResult.Recovered(server.uptime())
+        : new DamageResult.Rejected(rejection);
   }
 
-  /** The failure of a server that has shown something wrong, which waiting does not make right. */
-  private static final class WrongException extends RuntimeException {
+  /** Thrown when the server returns wrong data, which fails the case without further retries. */
+  private static final class WrongDataException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    WrongException(String what) {
-      super(what);
+    WrongDataException(String reason) {
+      super(reason);
     }
   }
 }

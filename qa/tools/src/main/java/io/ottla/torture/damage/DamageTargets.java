@@ -10,42 +10,41 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds the files and directories that can be damaged in a data directory, by their names. A file
- * of an unknown kind is a target too, under its own name. So a new kind of file is attacked from
- * its first day.
+ * Finds the damage targets in a data directory and classifies them by name. An unrecognized file is
+ * also a target, with its name as its kind, so new file types are covered automatically.
  */
 final class DamageTargets {
   private static final Pattern GROUP_FILE = Pattern.compile("raft/([^/]+)/(.*/)?([^/]+)");
   private static final Pattern CHECKPOINT = Pattern.compile("checkpoints/([^/]+)/[^/]+");
   private static final Pattern PARTITION_FILE = Pattern.compile("topics/([^/]+)/([^/]+)");
 
-  private final Path data;
+  private final Path dataDirectory;
   private final String cluster;
 
-  DamageTargets(Path data, String cluster) {
-    this.data = data;
+  DamageTargets(Path dataDirectory, String cluster) {
+    this.dataDirectory = dataDirectory;
     this.cluster = cluster;
   }
 
-  /** Returns the files of which a process or a cluster has only one. */
-  List<DamageTarget> ofTheProcess() {
+  /** Returns the files that exist once per process or cluster. */
+  List<DamageTarget> ofProcess() {
     List<DamageTarget> targets = new ArrayList<>();
     for (String name : List.of("deployment.json", cluster + "/cluster.json")) {
-      if (Files.exists(data.resolve(name))) {
+      if (Files.exists(dataDirectory.resolve(name))) {
         Path path = Path.of(name);
         String kind = path.getFileName().toString();
-        targets.add(new DamageTarget(kind, DamageTarget.PROCESS, path, false));
+        targets.add(new DamageTarget(kind, DamageTarget.PROCESS_SCOPE, path, false));
       }
     }
     return targets;
   }
 
   /** Returns the files and directories of one broker. */
-  List<DamageTarget> ofBroker(int number) throws IOException {
-    Path broker = Path.of(cluster, "broker-" + number);
+  List<DamageTarget> ofBroker(int brokerId) throws IOException {
+    Path broker = Path.of(cluster, "broker-" + brokerId);
     List<DamageTarget> targets = new ArrayList<>();
-    targets.add(new DamageTarget("broker directory", DamageTarget.BROKER, broker, true));
-    Path root = data.resolve(broker);
+    targets.add(new DamageTarget("broker directory", DamageTarget.BROKER_SCOPE, broker, true));
+    Path root = dataDirectory.resolve(broker);
     try (var paths = Files.walk(root)) {
       for (Path path : paths.sorted().toList()) {
         String name = root.relativize(path).toString().replace('\\', '/');
@@ -58,7 +57,7 @@ final class DamageTargets {
   }
 
   private Optional<DamageTarget> target(Path path, String name) throws IOException {
-    Path relative = data.relativize(path);
+    Path relative = dataDirectory.relativize(path);
     if (Files.isDirectory(path)) {
       return directoryKind(name).map(kind -> new DamageTarget(kind, scope(name), relative, true));
     }
@@ -76,14 +75,14 @@ final class DamageTargets {
   }
 
   /**
-   * Returns the first two parts of a name, or the broker's scope if there is only one part. So a
-   * group's journal and its checkpoints are two scopes.
+   * Returns the first two path elements, or the broker scope if there is only one. A group's
+   * journal and its checkpoints are therefore separate scopes.
    */
   private static String scope(String name) {
     Path path = Path.of(name);
     return path.getNameCount() > 1
         ? path.subpath(0, 2).toString().replace('\\', '/')
-        : DamageTarget.BROKER;
+        : DamageTarget.BROKER_SCOPE;
   }
 
   private static String fileKind(Path path, String name) throws IOException {
@@ -100,8 +99,8 @@ final class DamageTargets {
     }
     Matcher partition = PARTITION_FILE.matcher(name);
     if (partition.matches() && partition.group(2).endsWith(".log")) {
-      String owner = partition.group(1).startsWith("__") ? "offsets segment" : "segment";
-      return isLast(path) ? owner + " last" : owner + " closed";
+      String segmentKind = partition.group(1).startsWith("__") ? "offsets segment" : "segment";
+      return isLast(path) ? segmentKind + " last" : segmentKind + " closed";
     }
     String file = path.getFileName().toString();
     return file.matches("\\d+.*") ? file.substring(file.lastIndexOf('.') + 1) : file;
@@ -109,11 +108,11 @@ final class DamageTargets {
 
   private static boolean isLast(Path path) throws IOException {
     String name = path.getFileName().toString();
-    String ending = name.substring(name.lastIndexOf('.'));
+    String extension = name.substring(name.lastIndexOf('.'));
     try (var files = Files.list(path.getParent())) {
       return files
           .map(file -> file.getFileName().toString())
-          .filter(file -> file.endsWith(ending))
+          .filter(file -> file.endsWith(extension))
           .noneMatch(file -> file.compareTo(name) > 0);
     }
   }

@@ -3,7 +3,7 @@ package io.ottla.torture.damage;
 import io.ottla.testkit.Api;
 import io.ottla.testkit.FreePorts;
 import io.ottla.torture.history.ReplicaFiles;
-import io.ottla.torture.run.AttackedServer;
+import io.ottla.torture.run.ServerUnderTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
@@ -17,9 +17,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.JsonNode;
 
-/** A server on damaged files. It may work, refuse to start, or never get ready. One owner. */
+/**
+ * A server started on damaged files. It may work, fail to start, or never become ready. Not
+ * thread-safe.
+ */
 final class DamagedServer implements AutoCloseable {
-  private static final Duration POLL = Duration.ofMillis(50);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
   private final Process process;
@@ -35,9 +38,9 @@ final class DamagedServer implements AutoCloseable {
     this.log = log;
   }
 
-  /** Launches the server, which may end at once. */
+  /** Launches the server without waiting. The process may exit immediately. */
   static DamagedServer launch(Path directory, Path data) throws IOException {
-    AttackedServer server = new AttackedServer(directory, data, List.of());
+    ServerUnderTest server = new ServerUnderTest(directory, data, List.of());
     int port = FreePorts.find(1).getFirst();
     Process process = server.launch(port);
     Api api = new Api(URI.create("http://127.0.0.1:" + port), REQUEST_TIMEOUT);
@@ -48,11 +51,11 @@ final class DamagedServer implements AutoCloseable {
     return api;
   }
 
-  Duration age() {
+  Duration uptime() {
     return Duration.ofNanos(System.nanoTime() - startedNanos);
   }
 
-  boolean hasEnded() {
+  boolean hasExited() {
     return !process.isAlive();
   }
 
@@ -60,7 +63,7 @@ final class DamagedServer implements AutoCloseable {
     return process.exitValue();
   }
 
-  String printed() throws IOException {
+  String output() throws IOException {
     return Files.exists(log)
         ? new String(Files.readAllBytes(log), StandardCharsets.UTF_8)
         : "nothing";
@@ -68,58 +71,59 @@ final class DamagedServer implements AutoCloseable {
 
   /** A condition to wait for. */
   @FunctionalInterface
-  interface Awaited {
-    /** Returns what is missing; empty if nothing is. */
-    String missing() throws IOException, InterruptedException;
+  interface Condition {
+    /** Returns why the condition is not met, or an empty string if it is. */
+    String check() throws IOException, InterruptedException;
   }
 
   /**
-   * Waits until a condition is met, and then returns an empty text. Returns the reason if the
-   * server ends or the time is over before.
+   * Polls until the condition is met, the server exits, or its uptime exceeds {@code maxUptime}.
+   *
+   * @return an empty string if the condition was met, otherwise the reason for the failure
    */
-  String await(Awaited condition, Duration untilAge) throws InterruptedException {
+  String await(Condition condition, Duration maxUptime) throws InterruptedException {
     while (true) {
-      String missing;
+      String error;
       try {
-        missing = condition.missing();
+        error = condition.check();
       } catch (IOException | UncheckedIOException e) {
-        missing = e.toString();
+        error = e.toString();
       }
-      if (missing.isEmpty()) {
-        return missing;
+      if (error.isEmpty()) {
+        return error;
       }
-      if (hasEnded()) {
-        return "the server ended with " + exitCode();
+      if (hasExited()) {
+        return "the server exited with code " + exitCode();
       }
-      if (age().compareTo(untilAge) > 0) {
-        return missing;
+      if (uptime().compareTo(maxUptime) > 0) {
+        return error;
       }
-      LockSupport.parkNanos(POLL.toNanos());
+      LockSupport.parkNanos(POLL_INTERVAL.toNanos());
     }
   }
 
-  String notReady() throws IOException, InterruptedException {
+  String checkReady() throws IOException, InterruptedException {
     Api.Reply reply = api.get("/health/ready");
     return reply.status() == 200 ? "" : reply.body().toString();
   }
 
-  String notListening() throws IOException, InterruptedException {
+  String checkLive() throws IOException, InterruptedException {
     return api.get("/health/live").status() == 200 ? "" : "not live";
   }
 
   /**
-   * Checks that every broker runs and that every replica has all events and the same files. Returns
-   * what is missing; empty if nothing is.
+   * Checks that all brokers are running, and that all replicas are caught up and have identical
+   * files. Returns the errors, or an empty string if there are none.
    */
-  String notWhole() throws IOException, InterruptedException {
-    List<String> missing = new ArrayList<>();
+  String checkInSync() throws IOException, InterruptedException {
+    List<String> errors = new ArrayList<>();
     Api.Reply cluster = api.get("/cluster/" + BaseDeployment.CLUSTER);
     if (cluster.status() != 200) {
-      missing.add("the cluster: " + cluster);
+      errors.add("cluster request failed: " + cluster);
     }
     for (JsonNode broker : cluster.body().path("brokers")) {
       if (!broker.path("state").asString("").equals("running")) {
-        missing.add("broker " + broker.path("id") + " is " + broker.path("state"));
+        errors.add("broker " + broker.path("id") + " is " + broker.path("state"));
       }
     }
     List<String> topics = new ArrayList<>(BaseDeployment.TOPICS.keySet());
@@ -128,26 +132,37 @@ final class DamagedServer implements AutoCloseable {
       Api.Reply reply = api.get("/topic/" + topic);
       JsonNode partitions = reply.body().path("partitions");
       if (reply.status() != 200 || partitions.isEmpty()) {
-        missing.add(topic + ": " + reply);
+        errors.add(topic + ": " + reply);
       }
       for (JsonNode partition : partitions) {
         JsonNode replicas = partition.path("replica_details");
         if (replicas.size() < 3) {
-          missing.add(topic + "-" + partition.path("partition") + " has only " + replicas.size());
+          errors.add(
+              topic
+                  + "-"
+                  + partition.path("partition")
+                  + " has only "
+                  + replicas.size()
+                  + " replicas");
         }
         for (JsonNode replica : replicas) {
           if (!replica.path("end_offset").equals(partition.path("end_offset"))) {
-            missing.add(topic + "-" + partition.path("partition") + " ends at " + replica);
+            errors.add(
+                topic
+                    + "-"
+                    + partition.path("partition")
+                    + " has an out-of-sync replica: "
+                    + replica);
           }
         }
       }
     }
-    if (missing.isEmpty()) {
-      missing.addAll(
+    if (errors.isEmpty()) {
+      errors.addAll(
           new ReplicaFiles(data.resolve(BaseDeployment.CLUSTER), 3, BaseDeployment.TOPICS)
               .differences());
     }
-    return String.join("; ", missing);
+    return String.join("; ", errors);
   }
 
   /** Kills the server. */

@@ -1,6 +1,6 @@
 /**
- * Damages to a server's files, and the checks of the server that runs on them. This package uses
- * files and plain HTTP. The attacker's thread calls it.
+ * Corrupts or deletes a server's files, and verifies how the server behaves when started on them.
+ * Uses only the file system and plain HTTP. Called from the fault injection thread.
  */
 @NullMarked
 package io.ottla.torture.damage;

@@ -7,35 +7,38 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Fills the server's heap once a file exists. The option is {@code -javaagent:agent.jar=FILE}. The
- * last part is filled in small pieces, so that any thread may be the one that finds no memory.
+ * Java agent that fills the server's heap once a trigger file exists. Usage: {@code
+ * -javaagent:agent.jar=FILE}. The last few megabytes are allocated in small chunks, so that the
+ * {@link OutOfMemoryError} can hit any thread.
  */
 public final class HeapAgent {
-  static final String FILLING = "the heap is being filled";
+  static final String FILL_MESSAGE = "the heap is being filled";
 
-  private static final long LOOK_EVERY_NANOS = 10_000_000;
-  private static final int LARGE_PIECE_BYTES = 1 << 20;
-  private static final int SMALL_PIECE_BYTES = 1 << 10;
-  private static final long LEFT_FOR_SMALL_BYTES = 8L << 20;
+  private static final long POLL_NANOS = 10_000_000;
+  private static final int LARGE_CHUNK_BYTES = 1 << 20;
+  private static final int SMALL_CHUNK_BYTES = 1 << 10;
+  private static final long SMALL_CHUNK_THRESHOLD_BYTES = 8L << 20;
 
   private HeapAgent() {}
 
-  /**
-   * Starts the thread that fills the heap. Java calls this method before the server's main method.
-   */
-  public static void premain(String file) {
-    Thread.ofPlatform().daemon().name("heap-filler").start(() -> fillOnce(Path.of(file)));
+  /** Starts the thread that fills the heap. Called by the JVM before the server's main method. */
+  public static void premain(String triggerFile) {
+    Thread.ofPlatform()
+        .daemon()
+        .name("heap-filler")
+        .start(() -> fillWhenTriggered(Path.of(triggerFile)));
   }
 
-  private static void fillOnce(Path file) {
-    while (!Files.exists(file)) {
-      LockSupport.parkNanos(LOOK_EVERY_NANOS);
+  private static void fillWhenTriggered(Path triggerFile) {
+    while (!Files.exists(triggerFile)) {
+      LockSupport.parkNanos(POLL_NANOS);
     }
-    System.out.println(FILLING);
-    List<byte[]> held = new ArrayList<>();
-    while (held.size() < Integer.MAX_VALUE) {
-      held.add(
-          new byte[freeBytes() > LEFT_FOR_SMALL_BYTES ? LARGE_PIECE_BYTES : SMALL_PIECE_BYTES]);
+    System.out.println(FILL_MESSAGE);
+    List<byte[]> retained = new ArrayList<>();
+    while (retained.size() < Integer.MAX_VALUE) {
+      retained.add(
+          new byte
+              [freeBytes() > SMALL_CHUNK_THRESHOLD_BYTES ? LARGE_CHUNK_BYTES : SMALL_CHUNK_BYTES]);
     }
   }
 

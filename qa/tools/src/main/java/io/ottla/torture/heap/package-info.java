@@ -1,6 +1,4 @@
-/**
- * An agent that fills the heap of the server with which it is started, when the attacker says so.
- */
+/** Out-of-memory fault injection: a Java agent that fills the server's heap on demand. */
 @NullMarked
 package io.ottla.torture.heap;
 

@@ -2,48 +2,49 @@ package io.ottla.torture.history;
 
 import java.util.Locale;
 
-/** One way in which a server broke its promise. */
+/** A kind of guarantee violation, or other failure, that a run can detect. */
 public enum Anomaly {
-  /** One offset shows two values, or a value is not where its answer said. */
+  /** Two values were observed at one offset, or a value is not at its acknowledged offset. */
   INCONSISTENT_OFFSET,
-  /** A read returns a value whose publish definitely failed. */
+  /** A read returned a value whose publish definitely failed. */
   ABORTED_READ,
-  /** A value that was acked, or proven by a read, is missing below the highest offset read. */
+  /**
+   * A value that was acknowledged or read earlier is missing below the end offset of the final
+   * read.
+   */
   LOST_WRITE,
-  /** A value that was acked lies past everything that is read at the end. */
+  /** An acknowledged value lies past the end of the final read. */
   UNSEEN,
-  /** One value stands at two offsets. */
+  /** The same value is stored at two offsets. */
   DUPLICATE,
-  /** No read returns a certain offset between start and end. */
+  /** An offset between the start and end offsets is not returned by any read. */
   GAP,
-  /** An answer does not go on where it should. */
-  POLL_SKIP_OR_BACK,
-  /** A read that began after an acknowledgement does not see the event. */
+  /** A response does not continue at the expected offset. */
+  POLL_SKIP_OR_REWIND,
+  /** A read that started after an acknowledgement did not return the event. */
   STALE_READ,
-  /** A value that nobody sent. */
+  /** A read returned a value that no producer sent. */
   PHANTOM,
-  /** A value whose checksum, key, headers or timestamp differ from what was sent. */
+  /** An event's checksum, key, headers or timestamp differ from what was sent. */
   CORRUPT,
   /** Two replicas hold different bytes. */
   DIVERGENCE,
-  /** A commit that was acked is no longer shown. */
-  COMMIT_LOST_OR_BACK,
+  /** An acknowledged offset commit is missing, or the committed offset moved backward. */
+  COMMIT_LOST_OR_REWOUND,
   /** A commit was accepted from a consumer that no longer owned the partition. */
   ZOMBIE_COMMIT,
-  /** Two members own one partition in one generation. */
+  /** Two members own the same partition in the same generation. */
   OVERLAP,
-  /** An event is removed before its time, or a start offset goes back. */
+  /** An event was deleted before its retention expired, or a start offset moved backward. */
   EARLY_RETENTION,
-  /** An answer that the contract does not allow. */
-  UNEXPECTED_ANSWER,
-  /** The server does not recover as it should, or not in time, or it ends by itself. */
-  NOT_HEALED,
-  /**
-   * The time was over before everything was done to the server. The run shows less than it says.
-   */
-  NOT_DONE;
+  /** A response violates the API contract. */
+  UNEXPECTED_RESPONSE,
+  /** The server did not recover correctly or in time, or exited unexpectedly. */
+  NOT_RECOVERED,
+  /** The run ended before all requested faults were injected, so it verified less than intended. */
+  INCOMPLETE_RUN;
 
-  /** Returns the name as it stands in a report: {@code lost write}. */
+  /** Returns the name used in reports, such as {@code lost write}. */
   public String title() {
     return name().toLowerCase(Locale.ROOT).replace('_', ' ');
   }

@@ -7,14 +7,14 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The content of events, which follows from a run's seed and the event's id. So nothing has to be
- * kept to know what a reader must see. Immutable.
+ * Derives the content of an event from the run's seed and the event id, so that reads can be
+ * verified without storing what was sent. Immutable.
  *
- * <p>The value is an object: the id, a filling of random length, and a checksum over both. Most
- * events have a key. Half have a timestamp of their own, and half have one or two headers.
+ * <p>The value is an object with the id, padding of random length, and a checksum over both. Most
+ * events have a key, half have an explicit timestamp, and half have one or two headers.
  */
 final class EventContent {
-  private static final long FIRST_TIMESTAMP_MS = 1_700_000_000_000L;
+  private static final long BASE_TIMESTAMP_MS = 1_700_000_000_000L;
 
   private final long seed;
 
@@ -22,7 +22,7 @@ final class EventContent {
     this.seed = seed;
   }
 
-  /** Returns the event as a publish wants it, without topic and partition. */
+  /** Returns the event in the format of a publish request, without topic and partition. */
   ObjectNode event(long id) {
     long hash = hash(id);
     ObjectNode event = Api.object();
@@ -40,23 +40,26 @@ final class EventContent {
     return event;
   }
 
-  /** Returns what is wrong with an event as it was read; empty if nothing is. */
-  String complaint(long id, JsonNode read) {
+  /**
+   * Describes how an event differs from its expected content, or returns an empty string if it
+   * matches.
+   */
+  String describeMismatch(long id, JsonNode actual) {
     long hash = hash(id);
-    if (!value(id, hash).equals(read.path("value"))) {
-      return "value " + read.path("value");
+    if (!value(id, hash).equals(actual.path("value"))) {
+      return "value " + actual.path("value");
     }
-    String key = read.path("key").isString() ? read.path("key").asString() : null;
+    String key = actual.path("key").isString() ? actual.path("key").asString() : null;
     if (hasKey(hash) ? !key(hash).equals(key) : key != null) {
-      return "key " + read.path("key") + " instead of " + (hasKey(hash) ? key(hash) : "none");
+      return "key " + actual.path("key") + " instead of " + (hasKey(hash) ? key(hash) : "none");
     }
-    if (hasTimestamp(hash) && read.path("timestamp").asLong(-1) != timestamp(hash)) {
-      return "timestamp " + read.path("timestamp") + " instead of " + timestamp(hash);
+    if (hasTimestamp(hash) && actual.path("timestamp").asLong(-1) != timestamp(hash)) {
+      return "timestamp " + actual.path("timestamp") + " instead of " + timestamp(hash);
     }
-    JsonNode headers = read.path("headers");
+    JsonNode headers = actual.path("headers");
     ObjectNode expected = headers(hash);
-    boolean same = expected.isEmpty() ? headers.isEmpty() : expected.equals(headers);
-    return same ? "" : "headers " + headers + " instead of " + expected;
+    boolean matches = expected.isEmpty() ? headers.isEmpty() : expected.equals(headers);
+    return matches ? "" : "headers " + headers + " instead of " + expected;
   }
 
   private static boolean hasKey(long hash) {
@@ -72,7 +75,7 @@ final class EventContent {
   }
 
   private static long timestamp(long hash) {
-    return FIRST_TIMESTAMP_MS + (hash >>> 32 & 0xfffff);
+    return BASE_TIMESTAMP_MS + (hash >>> 32 & 0xfffff);
   }
 
   private static ObjectNode headers(long hash) {
@@ -84,18 +87,21 @@ final class EventContent {
   }
 
   private static ObjectNode value(long id, long hash) {
-    String text = EventId.text(id);
-    int fillingBytes = (int) (hash >>> 40 & 127) * ((hash >>> 48 & 31) == 0 ? 20 : 1);
-    String filling = Character.toString('a' + (int) (hash >>> 56 & 15)).repeat(fillingBytes);
-    CRC32C sum = new CRC32C();
-    sum.update((text + filling).getBytes(StandardCharsets.US_ASCII));
+    String text = EventId.format(id);
+    int paddingBytes = (int) (hash >>> 40 & 127) * ((hash >>> 48 & 31) == 0 ? 20 : 1);
+    String padding = Character.toString('a' + (int) (hash >>> 56 & 15)).repeat(paddingBytes);
+    CRC32C checksum = new CRC32C();
+    checksum.update((text + padding).getBytes(StandardCharsets.US_ASCII));
     return Api.object()
         .put("id", text)
-        .put("filling", filling)
-        .put("sum", Long.toHexString(sum.getValue()));
+        .put("filling", padding)
+        .put("sum", Long.toHexString(checksum.getValue()));
   }
 
-  /** Returns the result of SplitMix64's finalizer: all its bits depend on all bits of the input. */
+  /**
+   * Hashes the id with the SplitMix64 finalizer, so that every output bit depends on every input
+   * bit.
+   */
   private long hash(long id) {
     long mixed = seed + id * 0x9E3779B97F4A7C15L;
     mixed = (mixed ^ (mixed >>> 30)) * 0xBF58476D1CE4E5B9L;

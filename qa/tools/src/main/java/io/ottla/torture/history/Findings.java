@@ -6,21 +6,24 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The anomalies of a run: the number of each kind, and the first ones in words. Thread-safe. */
+/**
+ * The anomalies found in a run: a count for each kind, and details of the first 20 of each.
+ * Thread-safe.
+ */
 public final class Findings {
-  private static final int KEPT_PER_KIND = 20;
+  private static final int MAX_DETAILS_PER_KIND = 20;
 
   private final Map<Anomaly, Integer> counts = new EnumMap<>(Anomaly.class);
   private final Map<Anomaly, List<String>> details = new EnumMap<>(Anomaly.class);
 
-  /** Adds an anomaly with the present time, by which it can be found in the servers' logs. */
+  /** Records an anomaly with the current time, for correlation with the server logs. */
   public void add(Anomaly kind, String detail) {
-    keep(kind, detail + " (at " + Instant.now() + ")");
+    store(kind, detail + " (at " + Instant.now() + ")");
   }
 
-  private synchronized void keep(Anomaly kind, String detail) {
+  private synchronized void store(Anomaly kind, String detail) {
     int count = counts.merge(kind, 1, Integer::sum);
-    if (count <= KEPT_PER_KIND) {
+    if (count <= MAX_DETAILS_PER_KIND) {
       details.computeIfAbsent(kind, _ -> new ArrayList<>()).add(detail);
     }
   }
@@ -29,12 +32,12 @@ public final class Findings {
     return counts.isEmpty();
   }
 
-  /** Returns the number of anomalies by kind, without the kinds that did not occur. */
+  /** Returns the number of anomalies by kind, omitting kinds that did not occur. */
   public synchronized Map<Anomaly, Integer> counts() {
     return Map.copyOf(counts);
   }
 
-  /** Returns a line for each of the first anomalies of every kind. */
+  /** Returns the report lines: the retained details of each kind, and the number omitted. */
   public synchronized List<String> lines() {
     List<String> lines = new ArrayList<>();
     counts.forEach(
@@ -42,8 +45,8 @@ public final class Findings {
           for (String detail : details.get(kind)) {
             lines.add(kind.title() + ": " + detail);
           }
-          if (count > KEPT_PER_KIND) {
-            lines.add(kind.title() + ": " + (count - KEPT_PER_KIND) + " more");
+          if (count > MAX_DETAILS_PER_KIND) {
+            lines.add(kind.title() + ": " + (count - MAX_DETAILS_PER_KIND) + " more");
           }
         });
     return lines;

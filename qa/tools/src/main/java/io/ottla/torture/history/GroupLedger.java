@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * The offsets that the members of one group were given and have committed. It checks that a
- * partition has one owner, that no member commits another's partition, and that no commit goes
- * back. The members commit by cursor only, so commits only grow. Thread-safe.
+ * Tracks the assignments and offset commits of one consumer group. Verifies that a partition has
+ * one owner per generation, that only its owner commits, and that committed offsets never decrease.
+ * The last holds because members commit only by cursor. Thread-safe.
  */
 public final class GroupLedger {
   private final String group;
@@ -18,28 +18,29 @@ public final class GroupLedger {
   /** The owners by partition and generation. */
   private final Map<Integer, NavigableMap<Integer, Owner>> owners = new HashMap<>();
 
-  private final Map<Integer, Long> floors = new TreeMap<>();
-  private final Map<Integer, Long> attempted = new HashMap<>();
+  private final Map<Integer, Long> ackedOffsets = new TreeMap<>();
+  private final Map<Integer, Long> attemptedOffsets = new HashMap<>();
   private long commits;
 
   /**
-   * The owner of a partition, and the time (nanoTime) since which a client has known this owner.
+   * The owner of a partition, and the {@link System#nanoTime} at which a client first observed the
+   * assignment.
    */
-  private record Owner(long consumer, long knownAtNanos) {}
+  private record Owner(long consumer, long observedAtNanos) {}
 
   /**
-   * A commit that is to be sent.
+   * An offset commit request.
    *
-   * @param generation the generation of the answer whose cursor the commit names
-   * @param given the offset after the events that the answer gave, by partition
-   * @param reached the same for all answers that the consumer ever got, since the cursor may hold
-   *     more than its answer
+   * @param generation generation of the poll response whose cursor is committed
+   * @param polledOffsets next offset after the events in that response, by partition
+   * @param highestOffsets the same over all responses that the consumer has received, because a
+   *     cursor may cover more than its own response
    */
   public record Commit(
       long consumer,
       int generation,
-      Map<Integer, Long> given,
-      Map<Integer, Long> reached,
+      Map<Integer, Long> polledOffsets,
+      Map<Integer, Long> highestOffsets,
       long sentAtNanos) {}
 
   public GroupLedger(String group, Findings findings) {
@@ -51,66 +52,71 @@ public final class GroupLedger {
     return group;
   }
 
-  /** Notes the partitions that a consumer owns according to an answer. */
-  public synchronized void owns(
+  /** Records the assignment that a response reported for a consumer, and checks it for overlaps. */
+  public synchronized void recordAssignment(
       long consumer, int generation, Set<Integer> partitions, long atNanos) {
     for (int partition : partitions) {
       Owner owner = new Owner(consumer, atNanos);
-      Owner other =
+      Owner previous =
           owners.computeIfAbsent(partition, _ -> new TreeMap<>()).putIfAbsent(generation, owner);
-      if (other != null && other.consumer() != consumer) {
+      if (previous != null && previous.consumer() != consumer) {
         findings.add(
             Anomaly.OVERLAP,
-            "%s: partition %d in generation %d belongs to %d and to %d"
-                .formatted(group, partition, generation, other.consumer(), consumer));
+            "%s: partition %d in generation %d is assigned to both %d and %d"
+                .formatted(group, partition, generation, previous.consumer(), consumer));
       }
     }
   }
 
   /**
-   * Returns the highest offset that any member has tried to commit. No member begins past it,
-   * unless its own cursor goes on there.
+   * Returns the highest offset that any member has tried to commit. A member may start past it only
+   * when continuing from its own cursor.
    */
   public synchronized long highestAttempted(int partition) {
-    return attempted.getOrDefault(partition, 0L);
+    return attemptedOffsets.getOrDefault(partition, 0L);
   }
 
-  /** Notes a commit that is about to be sent. */
-  public synchronized void attempted(Commit commit) {
-    commit.given().forEach((partition, offset) -> attempted.merge(partition, offset, Math::max));
-    commit.reached().forEach((partition, offset) -> attempted.merge(partition, offset, Math::max));
+  /** Records a commit that is about to be sent. */
+  public synchronized void recordAttempt(Commit commit) {
+    commit
+        .polledOffsets()
+        .forEach((partition, offset) -> attemptedOffsets.merge(partition, offset, Math::max));
+    commit
+        .highestOffsets()
+        .forEach((partition, offset) -> attemptedOffsets.merge(partition, offset, Math::max));
   }
 
-  /** Notes that a commit was acked, and checks the offsets that its answer shows. */
-  public synchronized void acked(Commit commit, Map<Integer, Long> shown) {
+  /** Records an acknowledged commit and verifies the offsets in its response. */
+  public synchronized void recordAck(Commit commit, Map<Integer, Long> reported) {
     commits++;
-    for (int partition : commit.given().keySet()) {
-      if (shown.containsKey(partition)) {
-        findZombie(commit, partition);
+    for (int partition : commit.polledOffsets().keySet()) {
+      if (reported.containsKey(partition)) {
+        checkZombieCommit(commit, partition);
       }
     }
     commit
-        .given()
+        .polledOffsets()
         .forEach(
             (partition, offset) -> {
-              if (shown.getOrDefault(partition, -1L) < offset) {
-                back(partition, offset, shown.get(partition));
+              if (reported.getOrDefault(partition, -1L) < offset) {
+                reportLostCommit(partition, offset, reported.get(partition));
               }
             });
-    shown.forEach((partition, offset) -> floors.merge(partition, offset, Math::max));
+    reported.forEach((partition, offset) -> ackedOffsets.merge(partition, offset, Math::max));
   }
 
-  private void findZombie(Commit commit, int partition) {
+  private void checkZombieCommit(Commit commit, int partition) {
     owners
         .getOrDefault(partition, new TreeMap<>())
         .tailMap(commit.generation(), false)
         .forEach(
             (generation, owner) -> {
               if (owner.consumer() != commit.consumer()
-                  && owner.knownAtNanos() < commit.sentAtNanos()) {
+                  && owner.observedAtNanos() < commit.sentAtNanos()) {
                 findings.add(
                     Anomaly.ZOMBIE_COMMIT,
-                    "%s: %d committed partition %d by generation %d, and %d owned it in %d"
+                    ("%s: consumer %d committed partition %d with generation %d, but consumer %d"
+                            + " owned it in generation %d")
                         .formatted(
                             group,
                             commit.consumer(),
@@ -122,28 +128,35 @@ public final class GroupLedger {
             });
   }
 
-  /** Returns the least offsets that every request from now on must show, by partition. */
-  public synchronized Map<Integer, Long> floors() {
-    return Map.copyOf(floors);
+  /**
+   * Returns the highest acknowledged commit of each partition. Any later offset fetch must return
+   * at least these offsets.
+   */
+  public synchronized Map<Integer, Long> ackedOffsets() {
+    return Map.copyOf(ackedOffsets);
   }
 
   /**
-   * Checks the committed offsets that a request has shown. The floors are from before this request.
+   * Verifies the result of an offset fetch.
+   *
+   * @param ackedBefore the value of {@link #ackedOffsets()} before the request was sent
+   * @param reported the committed offsets in the response
    */
-  public synchronized void looked(Map<Integer, Long> floorsBefore, Map<Integer, Long> shown) {
-    floorsBefore.forEach(
-        (partition, floor) -> {
-          if (shown.getOrDefault(partition, -1L) < floor) {
-            back(partition, floor, shown.get(partition));
+  public synchronized void verifyCommitted(
+      Map<Integer, Long> ackedBefore, Map<Integer, Long> reported) {
+    ackedBefore.forEach(
+        (partition, ackedOffset) -> {
+          if (reported.getOrDefault(partition, -1L) < ackedOffset) {
+            reportLostCommit(partition, ackedOffset, reported.get(partition));
           }
         });
   }
 
-  private void back(int partition, long floor, Long shown) {
+  private void reportLostCommit(int partition, long ackedOffset, Long reported) {
     findings.add(
-        Anomaly.COMMIT_LOST_OR_BACK,
-        "%s: partition %d was committed at %d and shows %s"
-            .formatted(group, partition, floor, shown));
+        Anomaly.COMMIT_LOST_OR_REWOUND,
+        "%s: partition %d was committed at %d, but the server reports %s"
+            .formatted(group, partition, ackedOffset, reported));
   }
 
   public synchronized long commitCount() {

@@ -11,24 +11,24 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The record of what the clients of a run sent, were told and read. Contradictions are found as
- * they come. {@link #judge} finds what is missing once everything has been read at the end.
- * Thread-safe; takes about 25 bytes per event.
+ * Records what the clients of a run sent, which outcomes they received, and what they read.
+ * Inconsistencies are reported immediately; {@link #verify} detects missing events after the final
+ * read. Uses about 25 bytes per event. Thread-safe.
  */
 public final class History {
   private final Findings findings;
   private final EventContent content;
   private final List<ProcessLog> processes = new CopyOnWriteArrayList<>();
-  private final Map<Place, PartitionOrder> orders = new ConcurrentHashMap<>();
-  private final Map<Place, Long> readUpTo = new ConcurrentHashMap<>();
+  private final Map<PartitionRef, PartitionOrder> orders = new ConcurrentHashMap<>();
+  private final Map<PartitionRef, Long> finalEndOffsets = new ConcurrentHashMap<>();
 
-  /** The number of places that have a number. Guarded by this. */
-  private int places;
+  /** The number of partitions seen so far, used to number them. Guarded by {@code this}. */
+  private int partitionCount;
 
   private final LongAdder acked = new LongAdder();
   private final LongAdder reads = new LongAdder();
 
-  /** Creates an empty history of events whose contents follow from the seed. */
+  /** Creates an empty history. Event contents are derived from the seed. */
   public History(long seed, Findings findings) {
     this.content = new EventContent(seed);
     this.findings = findings;
@@ -38,200 +38,200 @@ public final class History {
     return findings;
   }
 
-  /** Adds a client process and returns its number. */
+  /** Registers a logical client process and returns its number. */
   public synchronized int newProcess() {
     processes.add(new ProcessLog());
     return processes.size() - 1;
   }
 
-  /**
-   * Adds an event of that process and returns its id. Its outcome is unknown until an answer tells
-   * it.
-   */
+  /** Allocates an event for the process and returns its id. Its outcome is initially unknown. */
   public long newEvent(int process) {
     return EventId.of(process, processes.get(process).add());
   }
 
-  /** Returns the event as a publish wants it, without topic and partition. */
+  /** Returns the event in the format of a publish request, without topic and partition. */
   public ObjectNode event(long id) {
     return content.event(id);
   }
 
   /**
-   * Notes that a publish was acked.
+   * Records that an event was acknowledged.
    *
-   * @param offset the event's offset; −1 if the answer did not say
+   * @param offset the event's offset, or -1 if the response does not determine it
    */
-  public void acked(long id, Place place, long offset) {
-    PartitionOrder order = order(place);
+  public void recordAck(long id, PartitionRef partition, long offset) {
+    PartitionOrder order = order(partition);
     ProcessLog log = log(id);
-    int event = EventId.count(id);
+    int event = EventId.index(id);
     if (log.state(event) != ProcessLog.ACKED) {
       acked.increment();
     }
     if (!log.ack(event, order.number(), offset)) {
       findings.add(
           Anomaly.INCONSISTENT_OFFSET,
-          "%s is acked at %s:%d and was at %s"
-              .formatted(EventId.text(id), place, offset, where(log, event)));
+          "%s was acked at %s:%d but previously observed at %s"
+              .formatted(EventId.format(id), partition, offset, describePosition(log, event)));
     }
     if (offset >= 0) {
-      put(order, offset, id);
+      recordOffset(order, offset, id);
     }
   }
 
-  /**
-   * Notes that a publish failed for certain, and that none of its earlier attempts can have
-   * succeeded.
-   */
-  public void failed(long id) {
-    log(id).fail(EventId.count(id));
+  /** Records that a publish definitely failed, including all earlier attempts. */
+  public void recordFailure(long id) {
+    log(id).fail(EventId.index(id));
   }
 
-  /** Returns whether all attempts to publish an event have failed for certain. */
+  /** Returns whether all attempts to publish an event definitely failed. */
   public boolean hasFailed(long id) {
-    return log(id).state(EventId.count(id)) == ProcessLog.FAILED;
+    return log(id).state(EventId.index(id)) == ProcessLog.FAILED;
   }
 
-  /** Notes that an event is sent again. Until the next answer, it may be there or not. */
-  public void sentAgain(long id) {
-    log(id).reopen(EventId.count(id));
+  /** Records that an event is being retried. If it had failed, its outcome is unknown again. */
+  public void recordRetry(long id) {
+    log(id).retry(EventId.index(id));
   }
 
   /**
-   * Notes an event that was read, and checks it.
+   * Records and verifies an event that was read.
    *
-   * @param atTheEnd whether the last reader has read it, after everything had healed
+   * @param finalRead whether this is the final read, after recovery from all faults
    * @return the event's offset
    */
-  public long read(Place place, JsonNode event, boolean atTheEnd) {
+  public long recordRead(PartitionRef partition, JsonNode event, boolean finalRead) {
     reads.increment();
     long offset = event.path("offset").asLong(-1);
     OptionalLong parsed = EventId.parse(event.path("value").path("id").asString(""));
-    if (parsed.isEmpty() || !isSent(parsed.getAsLong())) {
+    if (parsed.isEmpty() || !wasSent(parsed.getAsLong())) {
       Anomaly kind = parsed.isEmpty() ? Anomaly.CORRUPT : Anomaly.PHANTOM;
-      findings.add(kind, "%s:%d holds %s".formatted(place, offset, event));
+      findings.add(kind, "%s:%d holds %s".formatted(partition, offset, event));
       return offset;
     }
     long id = parsed.getAsLong();
-    String complaint = content.complaint(id, event);
-    if (!complaint.isEmpty()) {
+    String mismatch = content.describeMismatch(id, event);
+    if (!mismatch.isEmpty()) {
       findings.add(
           Anomaly.CORRUPT,
-          "%s at %s:%d has %s".formatted(EventId.text(id), place, offset, complaint));
+          "%s at %s:%d has %s".formatted(EventId.format(id), partition, offset, mismatch));
     }
-    PartitionOrder order = order(place);
-    put(order, offset, id);
-    see(order, id, offset, atTheEnd);
+    PartitionOrder order = order(partition);
+    recordOffset(order, offset, id);
+    checkPosition(order, id, offset, finalRead);
     return offset;
   }
 
-  private void see(PartitionOrder order, long id, long offset, boolean atTheEnd) {
+  private void checkPosition(PartitionOrder order, long id, long offset, boolean finalRead) {
     ProcessLog log = log(id);
-    int event = EventId.count(id);
-    ProcessLog.Verdict verdict = log.judge(event, order.number(), offset, atTheEnd);
-    if (verdict != ProcessLog.Verdict.FINE) {
+    int event = EventId.index(id);
+    ProcessLog.ReadResult result = log.recordRead(event, order.number(), offset, finalRead);
+    if (result != ProcessLog.ReadResult.CONSISTENT) {
       Anomaly kind =
-          verdict == ProcessLog.Verdict.AGAIN ? Anomaly.DUPLICATE : Anomaly.INCONSISTENT_OFFSET;
+          result == ProcessLog.ReadResult.DUPLICATE
+              ? Anomaly.DUPLICATE
+              : Anomaly.INCONSISTENT_OFFSET;
       findings.add(
           kind,
-          "%s is at %s:%d and at %s"
-              .formatted(EventId.text(id), order.place(), offset, where(log, event)));
+          "%s is at both %s:%d and %s"
+              .formatted(
+                  EventId.format(id), order.partition(), offset, describePosition(log, event)));
     }
   }
 
-  private void put(PartitionOrder order, long offset, long id) {
-    long there = order.put(offset, id);
-    if (there != id) {
+  private void recordOffset(PartitionOrder order, long offset, long id) {
+    long existingId = order.putIfAbsent(offset, id);
+    if (existingId != id) {
       findings.add(
           Anomaly.INCONSISTENT_OFFSET,
-          "%s:%d shows %s, and %s before"
-              .formatted(order.place(), offset, EventId.text(id), EventId.text(there)));
+          "%s:%d holds %s but previously held %s"
+              .formatted(
+                  order.partition(), offset, EventId.format(id), EventId.format(existingId)));
     }
   }
 
   /**
-   * Notes the offset at which a partition starts. Every change is an anomaly, since no event is old
-   * enough to be removed.
+   * Records the start offset of a partition. Any change is an anomaly, because no event is old
+   * enough for retention to delete it.
    */
-  public void started(Place place, long startOffset) {
-    long before = order(place).start(startOffset);
-    if (startOffset < before) {
+  public void recordStartOffset(PartitionRef partition, long startOffset) {
+    long previous = order(partition).advanceStartOffset(startOffset);
+    if (startOffset < previous) {
       findings.add(
           Anomaly.EARLY_RETENTION,
-          "the start of %s went back from %d to %d".formatted(place, before, startOffset));
-    } else if (startOffset > before) {
+          "the start offset of %s moved back from %d to %d"
+              .formatted(partition, previous, startOffset));
+    } else if (startOffset > previous) {
       findings.add(
           Anomaly.EARLY_RETENTION,
-          "%s starts at %d, and nothing is to go yet".formatted(place, startOffset));
+          "%s starts at offset %d, but no event has expired".formatted(partition, startOffset));
     }
   }
 
-  /** Notes that the last reader has read the whole partition up to an offset, exclusive. */
-  public void readToTheEnd(Place place, long endOffset) {
-    readUpTo.put(place, endOffset);
+  /** Records the offset, exclusive, up to which the final read covered the partition. */
+  public void recordFinalEndOffset(PartitionRef partition, long endOffset) {
+    finalEndOffsets.put(partition, endOffset);
   }
 
   /**
-   * Finds the events that were acked, or proven by a read, and are missing at the end. Also finds
-   * those that failed and were read nevertheless.
+   * Reports events that were acknowledged or read but are missing from the final read, and events
+   * that were read although their publish failed.
    */
-  public void judge() {
-    Map<Integer, Place> places = new TreeMap<>();
-    orders.values().forEach(order -> places.put(order.number(), order.place()));
+  public void verify() {
+    Map<Integer, PartitionRef> partitions = new TreeMap<>();
+    orders.values().forEach(order -> partitions.put(order.number(), order.partition()));
     for (int process = 0; process < processes.size(); process++) {
       ProcessLog log = processes.get(process);
       for (int event = 0; event < log.count(); event++) {
-        judge(log, event, EventId.of(process, event), places);
+        verify(log, event, EventId.of(process, event), partitions);
       }
     }
   }
 
-  private void judge(ProcessLog log, int event, long id, Map<Integer, Place> places) {
+  private void verify(ProcessLog log, int event, long id, Map<Integer, PartitionRef> partitions) {
     if (log.state(event) == ProcessLog.FAILED && log.isSeen(event)) {
       findings.add(
           Anomaly.ABORTED_READ,
-          "%s failed for certain and is at %s".formatted(EventId.text(id), where(log, event)));
+          "%s definitely failed but was read at %s"
+              .formatted(EventId.format(id), describePosition(log, event)));
     }
-    boolean proven = log.state(event) == ProcessLog.ACKED || log.isSeen(event);
-    if (proven && !log.isSeenAtTheEnd(event)) {
-      Place place = places.get(log.place(event));
-      long end = place == null ? -1 : readUpTo.getOrDefault(place, 0L);
+    boolean mustExist = log.state(event) == ProcessLog.ACKED || log.isSeen(event);
+    if (mustExist && !log.isSeenInFinalRead(event)) {
+      PartitionRef partition = partitions.get(log.partition(event));
+      long end = partition == null ? -1 : finalEndOffsets.getOrDefault(partition, 0L);
       Anomaly kind = log.offset(event) < end ? Anomaly.LOST_WRITE : Anomaly.UNSEEN;
       findings.add(
           kind,
-          "%s, at %s, is not there; the partition was read up to %d"
-              .formatted(EventId.text(id), where(log, event), end));
+          "%s is missing at %s; the partition was read up to %d"
+              .formatted(EventId.format(id), describePosition(log, event), end));
     }
   }
 
-  private String where(ProcessLog log, int event) {
-    int number = log.place(event);
+  private String describePosition(ProcessLog log, int event) {
+    int number = log.partition(event);
     return orders.values().stream()
             .filter(order -> order.number() == number)
-            .map(order -> order.place().toString())
+            .map(order -> order.partition().toString())
             .findFirst()
-            .orElse("an unknown place")
+            .orElse("unknown partition")
         + ":"
         + log.offset(event);
   }
 
-  private boolean isSent(long id) {
+  private boolean wasSent(long id) {
     int process = EventId.process(id);
-    return process < processes.size() && EventId.count(id) < processes.get(process).count();
+    return process < processes.size() && EventId.index(id) < processes.get(process).count();
   }
 
   private ProcessLog log(long id) {
     return processes.get(EventId.process(id));
   }
 
-  private PartitionOrder order(Place place) {
-    PartitionOrder order = orders.get(place);
+  private PartitionOrder order(PartitionRef partition) {
+    PartitionOrder order = orders.get(partition);
     if (order != null) {
       return order;
     }
     synchronized (this) {
-      return orders.computeIfAbsent(place, name -> new PartitionOrder(name, places++));
+      return orders.computeIfAbsent(partition, name -> new PartitionOrder(name, partitionCount++));
     }
   }
 
@@ -239,7 +239,7 @@ public final class History {
     return acked.sum();
   }
 
-  /** Returns the number of events that failed for certain. */
+  /** Returns the number of events whose publish definitely failed. */
   public long failedCount() {
     return count(ProcessLog.FAILED);
   }

@@ -3,28 +3,30 @@ package io.ottla.torture.history;
 import java.util.Arrays;
 
 /**
- * The event at each offset of a partition, known from acknowledgements and from reads. It takes 8
- * bytes per offset. Guarded by itself.
+ * Maps the offsets of a partition to event ids, as observed in acknowledgements and reads. Uses 8
+ * bytes per offset. Thread-safe.
  */
 final class PartitionOrder {
-  private static final long NOTHING = -1;
+  private static final long NO_EVENT = -1;
   private static final long MAX_OFFSET = 1L << 28;
 
-  private final Place place;
+  private final PartitionRef partition;
   private final int number;
-  private long[] ids = new long[0];
+  private long[] eventIds = new long[0];
   private long startOffset;
 
   /**
-   * @param number the place's number in {@link ProcessLog}
+   * Creates an empty mapping.
+   *
+   * @param number the number that identifies the partition in {@link ProcessLog}
    */
-  PartitionOrder(Place place, int number) {
-    this.place = place;
+  PartitionOrder(PartitionRef partition, int number) {
+    this.partition = partition;
     this.number = number;
   }
 
-  Place place() {
-    return place;
+  PartitionRef partition() {
+    return partition;
   }
 
   int number() {
@@ -32,35 +34,36 @@ final class PartitionOrder {
   }
 
   /**
-   * Notes the event at an offset.
+   * Records the event at an offset, unless one is already recorded.
    *
-   * @return the event that stood there already; the same event if nothing contradicts
+   * @return the id recorded at the offset, which differs from {@code id} on a conflict
    */
-  synchronized long put(long offset, long id) {
+  synchronized long putIfAbsent(long offset, long id) {
     if (offset < 0 || offset > MAX_OFFSET) {
-      throw new IllegalArgumentException(place + ": offset " + offset);
+      throw new IllegalArgumentException(partition + ": offset out of range: " + offset);
     }
-    if (offset >= ids.length) {
-      int before = ids.length;
-      ids = Arrays.copyOf(ids, (int) Math.max(offset + 1, Math.min(before * 2L, MAX_OFFSET)));
-      Arrays.fill(ids, before, ids.length, NOTHING);
+    if (offset >= eventIds.length) {
+      int oldLength = eventIds.length;
+      eventIds =
+          Arrays.copyOf(eventIds, (int) Math.max(offset + 1, Math.min(oldLength * 2L, MAX_OFFSET)));
+      Arrays.fill(eventIds, oldLength, eventIds.length, NO_EVENT);
     }
-    int at = (int) offset;
-    if (ids[at] == NOTHING) {
-      ids[at] = id;
+    int index = (int) offset;
+    if (eventIds[index] == NO_EVENT) {
+      eventIds[index] = id;
     }
-    return ids[at];
+    return eventIds[index];
   }
 
   /**
-   * Notes the offset at which the partition starts.
+   * Records an observed start offset.
    *
-   * @return the start that was known before; it is higher than {@code offset} if the start went
-   *     back
+   * @return the highest start offset observed before, which exceeds {@code offset} if the start
+   *     moved backward
    */
-  synchronized long start(long offset) {
-    long before = startOffset;
-    startOffset = Math.max(before, offset);
-    return before;
+  synchronized long advanceStartOffset(long offset) {
+    long previous = startOffset;
+    startOffset = Math.max(previous, offset);
+    return previous;
   }
 }

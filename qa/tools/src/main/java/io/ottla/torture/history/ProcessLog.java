@@ -3,37 +3,36 @@ package io.ottla.torture.history;
 import java.util.Arrays;
 
 /**
- * The events of one client process and their outcomes, with 13 bytes for each event. Guarded by
- * itself.
+ * The events of one client process and their outcomes. Uses 13 bytes per event. Thread-safe.
  *
- * <p>An event begins as unknown. An answer makes it acked or failed. An acked event stays acked,
- * whatever comes later. A failed one that is sent again is unknown again.
+ * <p>An event starts as unknown, and a response makes it acked or failed. The acked state is final.
+ * A failed event becomes unknown again when it is retried.
  */
 final class ProcessLog {
   static final byte UNKNOWN = 0;
   static final byte FAILED = 1;
   static final byte ACKED = 2;
 
-  private static final int STATE = 3;
+  private static final int STATE_MASK = 3;
   private static final int SEEN = 4;
-  private static final int SEEN_AT_THE_END = 8;
-  private static final int NOWHERE = -1;
+  private static final int SEEN_IN_FINAL_READ = 8;
+  private static final int UNSET = -1;
 
   private int count;
   private byte[] flags = new byte[64];
-  private int[] places = new int[64];
+  private int[] partitions = new int[64];
   private long[] offsets = new long[64];
 
-  /** Adds an event and returns its number. */
+  /** Adds an event and returns its index. */
   synchronized int add() {
     if (count == flags.length) {
-      int longer = count * 2;
-      flags = Arrays.copyOf(flags, longer);
-      places = Arrays.copyOf(places, longer);
-      offsets = Arrays.copyOf(offsets, longer);
+      int newCapacity = count * 2;
+      flags = Arrays.copyOf(flags, newCapacity);
+      partitions = Arrays.copyOf(partitions, newCapacity);
+      offsets = Arrays.copyOf(offsets, newCapacity);
     }
-    places[count] = NOWHERE;
-    offsets[count] = NOWHERE;
+    partitions[count] = UNSET;
+    offsets[count] = UNSET;
     return count++;
   }
 
@@ -41,30 +40,30 @@ final class ProcessLog {
     return count;
   }
 
-  /** Returns the number of events in that state. */
+  /** Returns the number of events in the given state. */
   synchronized long count(byte state) {
-    long found = 0;
+    long matches = 0;
     for (int i = 0; i < count; i++) {
-      found += state(i) == state ? 1 : 0;
+      matches += state(i) == state ? 1 : 0;
     }
-    return found;
+    return matches;
   }
 
   synchronized byte state(int event) {
-    return (byte) (flags[event] & STATE);
+    return (byte) (flags[event] & STATE_MASK);
   }
 
   synchronized boolean isSeen(int event) {
     return (flags[event] & SEEN) != 0;
   }
 
-  synchronized boolean isSeenAtTheEnd(int event) {
-    return (flags[event] & SEEN_AT_THE_END) != 0;
+  synchronized boolean isSeenInFinalRead(int event) {
+    return (flags[event] & SEEN_IN_FINAL_READ) != 0;
   }
 
-  /** Returns the number of the event's place; −1 if the place is unknown. */
-  synchronized int place(int event) {
-    return places[event];
+  /** Returns the {@link PartitionOrder#number} of the event's partition, or -1 if it is unknown. */
+  synchronized int partition(int event) {
+    return partitions[event];
   }
 
   synchronized long offset(int event) {
@@ -77,46 +76,46 @@ final class ProcessLog {
     }
   }
 
-  /** Notes that an event is sent again, so that it may be there although it had failed. */
-  synchronized void reopen(int event) {
+  /** Resets a failed event to unknown, because the retry may succeed. */
+  synchronized void retry(int event) {
     if (state(event) == FAILED) {
-      flags[event] &= ~STATE;
+      flags[event] &= ~STATE_MASK;
     }
   }
 
   /**
-   * Notes that an event was acked, and its offset if the answer said so. Returns false if the event
-   * was known to be somewhere else.
+   * Marks an event as acked, and records its position unless {@code offset} is negative. Returns
+   * false if a different position was already recorded.
    */
-  synchronized boolean ack(int event, int place, long offset) {
-    flags[event] = (byte) ((flags[event] & ~STATE) | ACKED);
-    return offset < 0 || settle(event, place, offset);
+  synchronized boolean ack(int event, int partition, long offset) {
+    flags[event] = (byte) ((flags[event] & ~STATE_MASK) | ACKED);
+    return offset < 0 || setOrCheckPosition(event, partition, offset);
   }
 
-  /** The result of comparing an event that was read with what was known of it. */
-  enum Verdict {
-    FINE,
+  /** The result of comparing the position at which an event was read with its recorded position. */
+  enum ReadResult {
+    CONSISTENT,
     MOVED,
-    AGAIN
+    DUPLICATE
   }
 
-  /** Notes that a reader has seen an event at an offset. */
-  synchronized Verdict judge(int event, int place, long offset, boolean atTheEnd) {
-    boolean before = isSeen(event);
-    boolean same = settle(event, place, offset);
-    if (same) {
-      flags[event] |= (byte) (atTheEnd ? SEEN | SEEN_AT_THE_END : SEEN);
-      return Verdict.FINE;
+  /** Records that an event was read at the given position. */
+  synchronized ReadResult recordRead(int event, int partition, long offset, boolean finalRead) {
+    boolean seenBefore = isSeen(event);
+    boolean samePosition = setOrCheckPosition(event, partition, offset);
+    if (samePosition) {
+      flags[event] |= (byte) (finalRead ? SEEN | SEEN_IN_FINAL_READ : SEEN);
+      return ReadResult.CONSISTENT;
     }
-    return before ? Verdict.AGAIN : Verdict.MOVED;
+    return seenBefore ? ReadResult.DUPLICATE : ReadResult.MOVED;
   }
 
-  private boolean settle(int event, int place, long offset) {
-    if (offsets[event] == NOWHERE) {
-      places[event] = place;
+  private boolean setOrCheckPosition(int event, int partition, long offset) {
+    if (offsets[event] == UNSET) {
+      partitions[event] = partition;
       offsets[event] = offset;
       return true;
     }
-    return places[event] == place && offsets[event] == offset;
+    return partitions[event] == partition && offsets[event] == offset;
   }
 }

@@ -1,7 +1,7 @@
 /**
- * The record of what clients were told and what they read, and the check that both agree. The
- * clients of a run call it, each from a thread of its own. Only {@code ReplicaFiles} does I/O; the
- * attacker calls it at the end.
+ * Records the acknowledgements and reads that clients observe, and checks them for consistency.
+ * Called concurrently by the client threads. Only {@code ReplicaFiles} does I/O; the fault
+ * injection thread calls it at the end of a run.
  */
 @NullMarked
 package io.ottla.torture.history;

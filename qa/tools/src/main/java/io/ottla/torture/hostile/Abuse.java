@@ -4,21 +4,22 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * One way to misuse a server. Immutable; called by several threads, each with a random generator of
- * its own.
+ * One kind of hostile client behavior. Immutable; used by several threads, each with its own random
+ * generator.
  *
- * @param title the name in a report, such as "deep bodies"
- * @param step misuses the server once, with bounded time and resources
+ * @param title the name in reports, such as "gzip bombs"
+ * @param action performs the behavior once, with bounded time and resources
  */
-record Abuse(String title, AbuseStep step) {
-  /** The action of an abuse. */
+record Abuse(String title, Action action) {
+  /** One iteration of a hostile client. */
   @FunctionalInterface
-  interface AbuseStep {
+  interface Action {
     /**
-     * Misuses the server once.
+     * Performs the action once.
      *
-     * @throws IOException if the connection ends: the server may close it on such a client
+     * @throws IOException if the connection fails; the server is allowed to disconnect hostile
+     *     clients
      */
-    void take(Victim victim, String title, SplittableRandom random) throws IOException;
+    void run(TargetServer server, String title, SplittableRandom random) throws IOException;
   }
 }

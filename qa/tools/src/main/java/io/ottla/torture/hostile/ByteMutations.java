@@ -4,13 +4,17 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.SplittableRandom;
 
-/** Changes of a request's bytes that a careless or hostile sender may make. Stateless. */
+/**
+ * Random byte-level mutations of a request, as a buggy or hostile client might produce. Stateless.
+ */
 final class ByteMutations {
-  private static final int MOST_CHANGES = 6;
-  private static final int LONGEST_RANGE = 40;
+  private static final int MAX_MUTATIONS = 6;
+  private static final int MAX_RANGE_BYTES = 40;
 
-  /** Pieces of HTTP, of JSON and of URLs that are understood in more than one way, or in none. */
-  private static final String[] PIECES = {
+  /**
+   * Fragments of HTTP, JSON and URLs that are ambiguous or invalid when inserted into a request.
+   */
+  private static final String[] TOKENS = {
     "\r\n",
     "\n",
     "\r\n\r\n",
@@ -49,10 +53,10 @@ final class ByteMutations {
 
   private ByteMutations() {}
 
-  /** Returns a copy of the bytes with one to six changes. */
+  /** Returns a copy of the bytes with one to six mutations. */
   static byte[] mutate(byte[] bytes, SplittableRandom random) {
     byte[] mutated = bytes;
-    for (int i = random.nextInt(1, MOST_CHANGES + 1); i > 0; i--) {
+    for (int i = random.nextInt(1, MAX_MUTATIONS + 1); i > 0; i--) {
       mutated = mutateOnce(mutated, random);
     }
     return mutated;
@@ -60,25 +64,25 @@ final class ByteMutations {
 
   private static byte[] mutateOnce(byte[] bytes, SplittableRandom random) {
     int from = random.nextInt(bytes.length + 1);
-    int to = Math.min(bytes.length, from + random.nextInt(1, LONGEST_RANGE));
+    int to = Math.min(bytes.length, from + random.nextInt(1, MAX_RANGE_BYTES));
     return switch (random.nextInt(6)) {
-      case 0 -> flipped(bytes, random);
-      case 1 -> replaced(bytes, from, to, new byte[0]);
-      case 2 -> replaced(bytes, to, to, Arrays.copyOfRange(bytes, from, to));
+      case 0 -> flipRandomBit(bytes, random);
+      case 1 -> replaceRange(bytes, from, to, new byte[0]);
+      case 2 -> replaceRange(bytes, to, to, Arrays.copyOfRange(bytes, from, to));
       case 3 -> Arrays.copyOf(bytes, from);
       case 4 -> {
-        byte[] noise = new byte[random.nextInt(1, LONGEST_RANGE)];
+        byte[] noise = new byte[random.nextInt(1, MAX_RANGE_BYTES)];
         random.nextBytes(noise);
-        yield replaced(bytes, from, from, noise);
+        yield replaceRange(bytes, from, from, noise);
       }
       default -> {
-        String piece = PIECES[random.nextInt(PIECES.length)];
-        yield replaced(bytes, from, from, piece.getBytes(StandardCharsets.ISO_8859_1));
+        String token = TOKENS[random.nextInt(TOKENS.length)];
+        yield replaceRange(bytes, from, from, token.getBytes(StandardCharsets.ISO_8859_1));
       }
     };
   }
 
-  private static byte[] flipped(byte[] bytes, SplittableRandom random) {
+  private static byte[] flipRandomBit(byte[] bytes, SplittableRandom random) {
     if (bytes.length == 0) {
       return bytes;
     }
@@ -87,12 +91,12 @@ final class ByteMutations {
     return flipped;
   }
 
-  /** Returns a copy with {@code piece} in the place of {@code bytes[from, to)}. */
-  private static byte[] replaced(byte[] bytes, int from, int to, byte[] piece) {
-    byte[] all = new byte[bytes.length - (to - from) + piece.length];
-    System.arraycopy(bytes, 0, all, 0, from);
-    System.arraycopy(piece, 0, all, from, piece.length);
-    System.arraycopy(bytes, to, all, from + piece.length, bytes.length - to);
-    return all;
+  /** Returns a copy with {@code bytes[from, to)} replaced by {@code replacement}. */
+  private static byte[] replaceRange(byte[] bytes, int from, int to, byte[] replacement) {
+    byte[] result = new byte[bytes.length - (to - from) + replacement.length];
+    System.arraycopy(bytes, 0, result, 0, from);
+    System.arraycopy(replacement, 0, result, from, replacement.length);
+    System.arraycopy(bytes, to, result, from + replacement.length, bytes.length - to);
+    return result;
   }
 }

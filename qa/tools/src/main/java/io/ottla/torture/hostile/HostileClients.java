@@ -14,92 +14,96 @@ import java.util.concurrent.atomic.LongAdder;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * All kinds of hostile clients at once, each on threads of its own, during an attack. One owner,
- * the attacker.
+ * Runs all kinds of hostile clients concurrently, each on its own threads. Controlled by the fault
+ * injection thread only.
  */
 public final class HostileClients {
-  private static final int THREADS_EACH = 2;
+  private static final int THREADS_PER_KIND = 2;
   private static final long RECONNECT_NANOS = 20_000_000;
 
   private final List<Abuse> abuses = new ArrayList<>();
-  private final Map<String, LongAdder> taken = new TreeMap<>();
+  private final Map<String, LongAdder> completedCounts = new TreeMap<>();
   private final InetSocketAddress server;
   private final String topic;
-  private final Answers answers;
+  private final ResponseTally responses;
   private final SplittableRandom random;
 
   /**
-   * @param topic the topic that the clients read and write; nobody else uses it
-   * @param findings gets the answers that show a failure of the server
-   * @param random the source of every choice
+   * Creates the clients without starting them.
+   *
+   * @param topic a topic reserved for these clients
+   * @param findings receives an anomaly for each response that indicates a server failure
+   * @param random the source of all random choices
    */
   public HostileClients(
       InetSocketAddress server, String topic, Findings findings, SplittableRandom random) {
     this.server = server;
     this.topic = topic;
-    this.answers = new Answers(findings);
+    this.responses = new ResponseTally(findings);
     this.random = random;
-    abuses.addAll(BadBodies.all());
-    abuses.addAll(BadGrammar.all());
-    abuses.addAll(Stallers.all());
-    abuses.addAll(StateMakers.all());
-    abuses.forEach(abuse -> taken.put(abuse.title(), new LongAdder()));
+    abuses.addAll(ExpensiveBodies.all());
+    abuses.addAll(MalformedHttp.all());
+    abuses.addAll(StallingClients.all());
+    abuses.addAll(AbandoningClients.all());
+    abuses.forEach(abuse -> completedCounts.put(abuse.title(), new LongAdder()));
   }
 
   /**
-   * Starts all clients. They stop when the returned attack is closed.
+   * Starts all clients. They run until the returned session is closed.
    *
-   * @param token what the clients show to be let in
-   * @param rest the pause of each client after each action
+   * @param token the bearer token to authenticate with
+   * @param thinkTime delay after each action of a client
    */
-  public Attack begin(String token, Duration rest) {
-    Attack attack = new Attack();
-    Victim victim = new Victim(server, token, topic, answers, attack.over::get);
+  public Session start(String token, Duration thinkTime) {
+    Session session = new Session();
+    TargetServer target = new TargetServer(server, token, topic, responses, session.stopped::get);
     for (Abuse abuse : abuses) {
-      for (int i = 0; i < THREADS_EACH; i++) {
-        SplittableRandom own = random.split();
-        attack.threads.add(Thread.startVirtualThread(() -> repeat(abuse, victim, rest, own)));
+      for (int i = 0; i < THREADS_PER_KIND; i++) {
+        SplittableRandom threadRandom = random.split();
+        session.threads.add(
+            Thread.startVirtualThread(() -> runClient(abuse, target, thinkTime, threadRandom)));
       }
     }
-    return attack;
+    return session;
   }
 
-  private void repeat(Abuse abuse, Victim victim, Duration rest, SplittableRandom own) {
-    while (!victim.isOver().getAsBoolean()) {
+  private void runClient(
+      Abuse abuse, TargetServer target, Duration thinkTime, SplittableRandom threadRandom) {
+    while (!target.shouldStop().getAsBoolean()) {
       try {
-        abuse.step().take(victim, abuse.title(), own);
-        taken.get(abuse.title()).increment();
+        abuse.action().run(target, abuse.title(), threadRandom);
+        completedCounts.get(abuse.title()).increment();
       } catch (IOException e) {
-        // The server, or this process, has no connection left at the moment.
+        // The server or this process is temporarily out of connections.
         LockSupport.parkNanos(RECONNECT_NANOS);
       }
-      LockSupport.parkNanos(rest.toNanos());
+      LockSupport.parkNanos(thinkTime.toNanos());
     }
   }
 
   /** Returns the number of completed actions of each kind of client, by title. */
   public Map<String, Long> counts() {
     Map<String, Long> counts = new TreeMap<>();
-    taken.forEach((title, count) -> counts.put(title, count.sum()));
+    completedCounts.forEach((title, count) -> counts.put(title, count.sum()));
     return counts;
   }
 
-  /** Returns the number of answers by status and code. */
-  public Map<String, Integer> answers() {
-    return answers.counts();
+  /** Returns the number of responses by status and error code. */
+  public Map<String, Integer> responseCounts() {
+    return responses.counts();
   }
 
-  /** An attack that is under way. One owner. */
-  public static final class Attack implements AutoCloseable {
-    private final AtomicBoolean over = new AtomicBoolean();
+  /** A handle to the running clients. Not thread-safe. */
+  public static final class Session implements AutoCloseable {
+    private final AtomicBoolean stopped = new AtomicBoolean();
     private final List<Thread> threads = new ArrayList<>();
 
-    private Attack() {}
+    private Session() {}
 
-    /** Ends the attack and waits until every client has stopped. */
+    /** Stops all clients and waits for their threads to exit. */
     @Override
     public void close() {
-      over.set(true);
+      stopped.set(true);
       for (Thread thread : threads) {
         try {
           thread.join();

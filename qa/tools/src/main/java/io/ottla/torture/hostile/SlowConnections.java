@@ -13,133 +13,135 @@ import java.util.Map;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Many connections that use almost nothing. Some are idle, some send a byte of their request each
- * second, and some take a byte of their answer each second. A thread of its own opens a connection
- * again when the server has closed it. One owner.
+ * Holds many nearly inactive connections: some idle, some sending one request byte per second, and
+ * some reading one response byte per second. A background thread drives them and reopens those that
+ * the server closes. Must be controlled from a single thread.
  */
 public final class SlowConnections implements AutoCloseable {
-  private static final long PASS_NANOS = 1_000_000_000;
-  private static final int RECEIVE_BYTES = 4_096;
+  private static final long TICK_NANOS = 1_000_000_000;
+  private static final int RECEIVE_BUFFER_BYTES = 4_096;
 
-  /** What a connection does. */
+  /** The behavior of a connection. */
   public enum Kind {
     /** Sends nothing. */
     IDLE,
-    /** Sends a byte of an endless head each second. */
+    /** Sends one byte per second of a header that never ends. */
     SENDS_SLOWLY,
-    /** Asks for many events, and takes a byte each second. */
+    /** Requests many events and reads one byte per second. */
     READS_SLOWLY
   }
 
   private final InetSocketAddress server;
-  private final byte[] question;
+  private final byte[] fetchRequest;
   private final List<Connection> connections = new ArrayList<>();
-  private final Map<Kind, Integer> closed = new EnumMap<>(Kind.class);
-  private final Thread thread = new Thread(this::repeat, "slow-connections");
-  private volatile boolean over;
+  private final Map<Kind, Integer> closedCounts = new EnumMap<>(Kind.class);
+  private final Thread thread = new Thread(this::runLoop, "slow-connections");
+  private volatile boolean stopped;
 
-  /** A connection, which is replaced after the server has closed it. */
+  /** A connection that is reopened when the server closes it. */
   private final class Connection {
     private final Kind kind;
     private SocketChannel channel;
-    private int sent;
+    private int sentBytes;
 
     private Connection(Kind kind) throws IOException {
       this.kind = kind;
       this.channel = open(kind);
     }
 
-    /** Sends or takes a byte. */
+    /** Sends or reads one byte. */
     private void step() throws IOException {
       if (kind == Kind.SENDS_SLOWLY) {
-        byte[] head =
+        byte[] header =
             "GET /health/live HTTP/1.1\r\nHost: x\r\nA: ".getBytes(StandardCharsets.UTF_8);
-        channel.write(ByteBuffer.wrap(new byte[] {sent < head.length ? head[sent++] : (byte) 'a'}));
+        channel.write(
+            ByteBuffer.wrap(
+                new byte[] {sentBytes < header.length ? header[sentBytes++] : (byte) 'a'}));
       }
       if (channel.read(ByteBuffer.allocate(1)) < 0) {
         throw new IOException("the server has closed the connection");
       }
     }
 
-    private void replace() throws IOException {
-      closed.merge(kind, 1, Integer::sum);
+    private void reconnect() throws IOException {
+      closedCounts.merge(kind, 1, Integer::sum);
       channel.close();
       channel = open(kind);
-      sent = 0;
+      sentBytes = 0;
     }
   }
 
   private SlowConnections(InetSocketAddress server, String topic) {
     this.server = server;
     String target = "/events?topic=" + topic + "&partition=0&offset=0&max_bytes=16777216";
-    this.question =
+    this.fetchRequest =
         ("GET " + target + " HTTP/1.1\r\nHost: " + server.getHostString() + "\r\n\r\n")
             .getBytes(StandardCharsets.UTF_8);
   }
 
   /**
-   * Opens all connections.
+   * Opens all connections and starts the background thread.
    *
-   * @param topic a topic with more events than fit into the buffers of a connection
+   * @param topic a topic with more data than fits into a connection's buffers
    * @param counts the number of connections of each kind
    */
   public static SlowConnections open(
       InetSocketAddress server, String topic, Map<Kind, Integer> counts) throws IOException {
-    SlowConnections slow = new SlowConnections(server, topic);
+    SlowConnections pool = new SlowConnections(server, topic);
     try {
-      for (Map.Entry<Kind, Integer> each : counts.entrySet()) {
-        for (int i = 0; i < each.getValue(); i++) {
-          slow.connections.add(slow.new Connection(each.getKey()));
+      for (Map.Entry<Kind, Integer> entry : counts.entrySet()) {
+        for (int i = 0; i < entry.getValue(); i++) {
+          pool.connections.add(pool.new Connection(entry.getKey()));
         }
       }
     } catch (IOException e) {
-      slow.closeAll();
+      pool.closeAll();
       throw e;
     }
-    slow.thread.setDaemon(true);
-    slow.thread.start();
-    return slow;
+    pool.thread.setDaemon(true);
+    pool.thread.start();
+    return pool;
   }
 
   private SocketChannel open(Kind kind) throws IOException {
     SocketChannel channel = SocketChannel.open();
     if (kind == Kind.READS_SLOWLY) {
-      channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BYTES);
+      channel.setOption(StandardSocketOptions.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
     }
     channel.connect(server);
     if (kind == Kind.READS_SLOWLY) {
-      channel.write(ByteBuffer.wrap(question));
+      channel.write(ByteBuffer.wrap(fetchRequest));
     }
     channel.configureBlocking(false);
     return channel;
   }
 
-  private void repeat() {
-    while (!over) {
-      long nextNanos = System.nanoTime() + PASS_NANOS;
+  private void runLoop() {
+    while (!stopped) {
+      long nextNanos = System.nanoTime() + TICK_NANOS;
       for (Connection connection : connections) {
         try {
           connection.step();
         } catch (IOException e) {
-          replace(connection);
+          reconnect(connection);
         }
       }
       LockSupport.parkNanos(nextNanos - System.nanoTime());
     }
   }
 
-  private static void replace(Connection connection) {
+  private static void reconnect(Connection connection) {
     try {
-      connection.replace();
+      connection.reconnect();
     } catch (IOException e) {
-      // The next pass tries it again.
+      // Retried on the next tick.
     }
   }
 
-  /** Closes all connections. Returns when the thread has ended. */
+  /** Stops the background thread, waits for it to exit, and closes all connections. */
   @Override
   public void close() throws IOException {
-    over = true;
+    stopped = true;
     LockSupport.unpark(thread);
     try {
       thread.join();
@@ -155,8 +157,8 @@ public final class SlowConnections implements AutoCloseable {
     }
   }
 
-  /** Returns how often the server has closed a connection of each kind. Called after the end. */
-  public Map<Kind, Integer> closed() {
-    return Map.copyOf(closed);
+  /** Returns how often the server closed a connection, by kind. Call only after {@link #close}. */
+  public Map<Kind, Integer> closedCounts() {
+    return Map.copyOf(closedCounts);
   }
 }

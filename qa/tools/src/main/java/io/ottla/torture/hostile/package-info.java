@@ -1,6 +1,6 @@
 /**
- * Clients that misuse a server in every known way, and a neighbour beside them that only wants to
- * publish. Each client is bounded in its time and resources.
+ * Hostile clients that misuse a server, and well-behaved canary clients that measure the effect on
+ * normal publishing. Each client uses bounded time and resources.
  */
 @NullMarked
 package io.ottla.torture.hostile;

@@ -3,87 +3,98 @@ package io.ottla.torture.load;
 import io.ottla.testkit.Api;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.History;
-import io.ottla.torture.history.Place;
-import io.ottla.torture.history.Sequel;
+import io.ottla.torture.history.OffsetContinuityChecker;
+import io.ottla.torture.history.PartitionRef;
 import java.io.IOException;
 import java.time.Duration;
 import tools.jackson.databind.JsonNode;
 
-/** Reads all events once everything has healed. One owner. */
+/** Reads all events after the server has recovered from all faults. Not thread-safe. */
 public final class FinalReader {
   private static final int MAX_EVENTS = 20_000;
 
   private final Api api;
   private final History history;
-  private final Duration patience;
+  private final Duration retryTimeout;
 
   /**
-   * @param patience the time for which a partition may be refused before this counts as an anomaly
+   * Creates a reader.
+   *
+   * @param retryTimeout how long to retry a rejected request before recording an anomaly
    */
-  public FinalReader(Api api, History history, Duration patience) {
+  public FinalReader(Api api, History history, Duration retryTimeout) {
     this.api = api;
     this.history = history;
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
   }
 
-  /** Reads a partition from its start to its end, and notes in the history how far it was read. */
-  public void read(Place place) throws IOException, InterruptedException {
-    JsonNode partition = description(place);
-    if (partition.isMissingNode()) {
-      history.findings().add(Anomaly.NOT_HEALED, place + " is not there");
+  /**
+   * Reads a partition from its start offset to its end offset, and records the events and the
+   * offset reached in the history.
+   */
+  public void read(PartitionRef partition) throws IOException, InterruptedException {
+    JsonNode metadata = describePartition(partition);
+    if (metadata.isMissingNode()) {
+      history.findings().add(Anomaly.NOT_RECOVERED, partition + " is missing");
       return;
     }
-    long start = partition.path("start_offset").asLong();
-    long end = partition.path("end_offset").asLong();
-    history.started(place, start);
-    Sequel sequel = new Sequel("the last reader", history.findings());
-    sequel.from(place, start);
-    long offset = start;
-    while (offset < end) {
-      JsonNode answer = answer(place, offset);
-      if (answer.isMissingNode()) {
+    long startOffset = metadata.path("start_offset").asLong();
+    long endOffset = metadata.path("end_offset").asLong();
+    history.recordStartOffset(partition, startOffset);
+    OffsetContinuityChecker continuity =
+        new OffsetContinuityChecker("the final reader", history.findings());
+    continuity.seek(partition, startOffset);
+    long offset = startOffset;
+    while (offset < endOffset) {
+      JsonNode response = fetch(partition, offset);
+      if (response.isMissingNode()) {
         break;
       }
-      for (JsonNode event : answer.path("events")) {
-        sequel.came(place, history.read(place, event, true));
+      for (JsonNode event : response.path("events")) {
+        continuity.onEvent(partition, history.recordRead(partition, event, true));
       }
-      long next = answer.path("next_offset").asLong();
-      if (next <= offset || next != sequel.next(place)) {
+      long nextOffset = response.path("next_offset").asLong();
+      if (nextOffset <= offset || nextOffset != continuity.nextOffset(partition)) {
         history
             .findings()
-            .add(Anomaly.GAP, "%s: from %d to %d nothing is read".formatted(place, offset, next));
+            .add(
+                Anomaly.GAP,
+                "%s: events are missing between offsets %d and %d"
+                    .formatted(partition, offset, nextOffset));
       }
-      if (next <= offset) {
+      if (nextOffset <= offset) {
         break;
       }
-      sequel.from(place, next);
-      offset = next;
+      continuity.seek(partition, nextOffset);
+      offset = nextOffset;
     }
-    history.readToTheEnd(place, offset);
+    history.recordFinalEndOffset(partition, offset);
   }
 
-  private JsonNode description(Place place) throws IOException, InterruptedException {
-    Api.Reply reply = insist("/topic/" + place.topic());
-    return reply.body().path("partitions").path(place.partition());
+  private JsonNode describePartition(PartitionRef partition)
+      throws IOException, InterruptedException {
+    Api.Reply reply = getWithRetry("/topic/" + partition.topic());
+    return reply.body().path("partitions").path(partition.partition());
   }
 
-  private JsonNode answer(Place place, long offset) throws IOException, InterruptedException {
-    Api.Reply reply = insist(PartitionReads.path(place, offset, MAX_EVENTS));
+  private JsonNode fetch(PartitionRef partition, long offset)
+      throws IOException, InterruptedException {
+    Api.Reply reply = getWithRetry(RandomReader.path(partition, offset, MAX_EVENTS));
     return reply.status() == 200 ? reply.body() : reply.body().path("nothing");
   }
 
-  private Api.Reply insist(String path) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + patience.toNanos();
+  private Api.Reply getWithRetry(String path) throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + retryTimeout.toNanos();
     while (true) {
       Api.Reply reply = api.get(path);
       if (reply.status() == 200) {
         return reply;
       }
       if (System.nanoTime() > deadline) {
-        history.findings().add(Anomaly.NOT_HEALED, path + ": " + reply);
+        history.findings().add(Anomaly.NOT_RECOVERED, path + ": " + reply);
         return reply;
       }
-      Site.pause();
+      WorkloadContext.backOff();
     }
   }
 }

@@ -5,9 +5,9 @@ import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.Findings;
 import io.ottla.torture.history.GroupLedger;
 import io.ottla.torture.history.History;
-import io.ottla.torture.history.Place;
-import io.ottla.torture.history.Sequel;
-import io.ottla.torture.run.Insistence;
+import io.ottla.torture.history.OffsetContinuityChecker;
+import io.ottla.torture.history.PartitionRef;
+import io.ottla.torture.run.RetryingRequests;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
@@ -20,80 +20,83 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * A member of a consumer group. It polls by cursor and commits the last answer's cursor now and
- * then. Sometimes it falls silent, or leaves and comes back as another member. One owner, the
- * thread that runs it.
+ * A consumer group member that polls by cursor and occasionally commits its latest cursor. At
+ * random, it also stalls, or leaves and rejoins as a new member. Confined to the thread that runs
+ * it.
  */
 final class GroupMember implements Runnable {
-  static final Duration SESSION = Duration.ofMillis(1_500);
-  private static final long NONE = -1;
+  static final Duration SESSION_TIMEOUT = Duration.ofMillis(1_500);
+  private static final long NO_CONSUMER = -1;
 
-  private final Site site;
+  private final WorkloadContext context;
   private final String topic;
   private final GroupLedger ledger;
   private final History history;
   private final SplittableRandom random;
-  private final Sequel sequel;
-  private long consumer = NONE;
+  private final OffsetContinuityChecker continuity;
+  private long consumerId = NO_CONSUMER;
   private @Nullable String cursor;
 
   /**
-   * Set when a request was not answered in time, or a node called a poll's outcome unknown. The
-   * server may handle that request after later ones.
+   * Set when a request got no response, or a node reported the outcome of a poll as unknown. The
+   * server may still process that request after later ones.
    */
-  private boolean hasGivenUp;
+  private boolean hasRequestInDoubt;
 
   private int generation;
-  private final Map<Integer, Long> given = new HashMap<>();
+  private final Map<Integer, Long> polledOffsets = new HashMap<>();
 
-  /** The offset after the events that this member was given, by partition. */
-  private final Map<Integer, Long> reached = new HashMap<>();
+  /** The offset after the highest event delivered to this member, by partition. */
+  private final Map<Integer, Long> highestOffsets = new HashMap<>();
 
-  GroupMember(Site site, String topic, GroupLedger ledger, SplittableRandom random) {
-    this.site = site;
+  GroupMember(WorkloadContext context, String topic, GroupLedger ledger, SplittableRandom random) {
+    this.context = context;
     this.topic = topic;
     this.ledger = ledger;
-    this.history = site.history();
+    this.history = context.history();
     this.random = random;
-    this.sequel = new Sequel("a member of " + ledger.group(), history.findings());
+    this.continuity =
+        new OffsetContinuityChecker("a member of " + ledger.group(), history.findings());
   }
 
   @Override
   public void run() {
     try {
-      while (!site.hasEnded()) {
-        step();
-        site.rest();
+      while (!context.isStopped()) {
+        runOnce();
+        context.awaitNextRequest();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void step() throws InterruptedException {
+  private void runOnce() throws InterruptedException {
     try {
-      int chance = random.nextInt(100);
-      if (consumer == NONE) {
+      int roll = random.nextInt(100);
+      if (consumerId == NO_CONSUMER) {
         join();
-      } else if (chance < 60 || cursor == null) {
+      } else if (roll < 60 || cursor == null) {
         poll();
-      } else if (chance < 92) {
+      } else if (roll < 92) {
         commit();
-      } else if (chance < 96) {
-        // The pause is often longer than the session. The member commits nevertheless.
-        Site.pause(SESSION.multipliedBy(50 + random.nextInt(100)).dividedBy(100));
+      } else if (roll < 96) {
+        // Stall, often past the session timeout, and then commit anyway.
+        WorkloadContext.sleep(
+            SESSION_TIMEOUT.multipliedBy(50 + random.nextInt(100)).dividedBy(100));
         commit();
       } else {
         leave();
       }
     } catch (IOException e) {
-      hasGivenUp = true;
+      hasRequestInDoubt = true;
       if (cursor == null) {
-        // The first answer may be lost, and a poll without a cursor would go on behind it.
-        consumer = NONE;
-        reached.clear();
+        // The first response may have been lost, and another poll without a cursor would skip its
+        // events. Rejoin as a new member.
+        consumerId = NO_CONSUMER;
+        highestOffsets.clear();
       }
-      Site.pause();
+      WorkloadContext.backOff();
     }
   }
 
@@ -102,19 +105,19 @@ final class GroupMember implements Runnable {
         Api.object()
             .put("group", ledger.group())
             .put("from", "earliest")
-            .put("session_timeout_ms", SESSION.toMillis())
+            .put("session_timeout_ms", SESSION_TIMEOUT.toMillis())
             .put("auto_commit", false);
     request.putArray("topics").add(topic);
-    Api.Reply reply = site.api().post("/consumer", request);
+    Api.Reply reply = context.api().post("/consumer", request);
     if (reply.status() == 201) {
-      consumer = reply.body().required("consumer_id").asLong();
-      hasGivenUp = false;
+      consumerId = reply.body().required("consumer_id").asLong();
+      hasRequestInDoubt = false;
       cursor = null;
-      given.clear();
-      sequel.forgetAll();
-      owned(reply.body());
+      polledOffsets.clear();
+      continuity.reset();
+      updateAssignment(reply.body());
     } else {
-      refused(reply, "");
+      handleError(reply, "");
     }
   }
 
@@ -122,79 +125,81 @@ final class GroupMember implements Runnable {
     String query =
         "/events?consumer_id=%d&max_events=%d&wait_ms=%d%s"
             .formatted(
-                consumer,
+                consumerId,
                 1 + random.nextInt(1_000),
                 random.nextInt(200),
                 cursor == null ? "" : "&cursor=" + cursor);
-    Api.Reply reply = site.api().get(query);
+    Api.Reply reply = context.api().get(query);
     if (reply.status() == 200) {
-      answered(reply.body());
+      handlePollResponse(reply.body());
     } else {
-      refused(reply, hasGivenUp ? "poll_superseded" : "");
-      hasGivenUp |= reply.body().path("code").asString("").equals("not_committed");
+      handleError(reply, hasRequestInDoubt ? "poll_superseded" : "");
+      hasRequestInDoubt |= reply.body().path("code").asString("").equals("not_committed");
     }
     if (cursor == null && reply.status() != 200) {
       leave();
     }
   }
 
-  private void answered(JsonNode answer) {
-    int before = generation;
-    owned(answer);
-    if (generation != before) {
+  private void handlePollResponse(JsonNode response) {
+    int previousGeneration = generation;
+    updateAssignment(response);
+    if (generation != previousGeneration) {
       // Another member may have owned these partitions in the meantime.
-      sequel.forgetAll();
+      continuity.reset();
     }
-    if (answer.path("skipped").size() > 0) {
+    if (response.path("skipped").size() > 0) {
       history
           .findings()
-          .add(Anomaly.EARLY_RETENTION, ledger.group() + ": " + answer.path("skipped"));
+          .add(Anomaly.EARLY_RETENTION, ledger.group() + ": " + response.path("skipped"));
     }
-    given.clear();
-    for (JsonNode event : answer.path("events")) {
-      Place place = new Place(topic, event.path("partition").asInt());
-      if (!sequel.knows(place)) {
-        begins(place, event.path("offset").asLong());
+    polledOffsets.clear();
+    for (JsonNode event : response.path("events")) {
+      PartitionRef topicPartition = new PartitionRef(topic, event.path("partition").asInt());
+      if (!continuity.hasPosition(topicPartition)) {
+        verifyFirstOffset(topicPartition, event.path("offset").asLong());
       }
-      long offset = history.read(place, event, false);
-      sequel.came(place, offset);
-      given.put(place.partition(), offset + 1);
+      long offset = history.recordRead(topicPartition, event, false);
+      continuity.onEvent(topicPartition, offset);
+      polledOffsets.put(topicPartition.partition(), offset + 1);
     }
-    cursor = answer.path("cursor").asString();
+    cursor = response.path("cursor").asString();
   }
 
   /**
-   * Checks that this member does not begin past every offset that it was given or that anybody has
-   * tried to commit.
+   * Verifies that the first offset received for a partition skips no events. It must not exceed
+   * both this member's earlier position and every attempted commit.
    */
-  private void begins(Place place, long offset) {
-    long highest = Math.max(highestGiven(place), ledger.highestAttempted(place.partition()));
+  private void verifyFirstOffset(PartitionRef topicPartition, long offset) {
+    long highest =
+        Math.max(
+            highestOffset(topicPartition), ledger.highestAttempted(topicPartition.partition()));
     if (offset > highest) {
       history
           .findings()
           .add(
-              Anomaly.POLL_SKIP_OR_BACK,
-              "%s: %d begins with %s:%d, and nobody committed more than %d"
-                  .formatted(ledger.group(), consumer, place, offset, highest));
+              Anomaly.POLL_SKIP_OR_REWIND,
+              "%s: consumer %d started at %s:%d, but no member committed past %d"
+                  .formatted(ledger.group(), consumerId, topicPartition, offset, highest));
     }
   }
 
   /**
-   * Returns the offset after the events of the partition that this member was given before. Its
-   * cursor may go on there.
+   * Returns the offset after the highest event previously delivered to this member, from which its
+   * cursor may resume.
    */
-  private long highestGiven(Place place) {
-    return reached.getOrDefault(place.partition(), 0L);
+  private long highestOffset(PartitionRef topicPartition) {
+    return highestOffsets.getOrDefault(topicPartition.partition(), 0L);
   }
 
-  private void owned(JsonNode answer) {
+  private void updateAssignment(JsonNode response) {
     long now = System.nanoTime();
-    given.forEach((partition, next) -> reached.merge(partition, next, Math::max));
-    generation = answer.path("generation").asInt();
+    polledOffsets.forEach((partition, next) -> highestOffsets.merge(partition, next, Math::max));
+    generation = response.path("generation").asInt();
     Set<Integer> partitions = new HashSet<>();
-    answer.path("assignment").forEach(row -> partitions.add(row.path("partition").asInt()));
-    answer.path("revoking").forEach(row -> partitions.add(row.path("partition").asInt()));
-    ledger.owns(consumer, generation, partitions, now);
+    response.path("assignment").forEach(row -> partitions.add(row.path("partition").asInt()));
+    response.path("revoking").forEach(row -> partitions.add(row.path("partition").asInt()));
+    ledger.recordAssignment(consumerId, generation, partitions, now);
   }
 
   private void commit() throws IOException, InterruptedException {
@@ -203,41 +208,49 @@ final class GroupMember implements Runnable {
     }
     var commit =
         new GroupLedger.Commit(
-            consumer, generation, Map.copyOf(given), Map.copyOf(reached), System.nanoTime());
-    ledger.attempted(commit);
+            consumerId,
+            generation,
+            Map.copyOf(polledOffsets),
+            Map.copyOf(highestOffsets),
+            System.nanoTime());
+    ledger.recordAttempt(commit);
     Api.Reply reply =
-        site.api().post("/offset", Api.object().put("consumer_id", consumer).put("cursor", cursor));
+        context
+            .api()
+            .post("/offset", Api.object().put("consumer_id", consumerId).put("cursor", cursor));
     if (reply.status() / 100 == 2) {
-      ledger.acked(commit, offsets(reply.body().path("committed"), "offset"));
+      ledger.recordAck(commit, parseOffsets(reply.body().path("committed"), "offset"));
     } else {
-      refused(reply, "not_assigned");
+      handleError(reply, "not_assigned");
     }
   }
 
   private void leave() throws IOException, InterruptedException {
-    long leaving = consumer;
-    consumer = NONE;
-    reached.clear();
-    refused(site.api().delete("/consumer/" + leaving), "");
+    long leavingId = consumerId;
+    consumerId = NO_CONSUMER;
+    highestOffsets.clear();
+    handleError(context.api().delete("/consumer/" + leavingId), "");
   }
 
   /**
-   * Checks that a group's commits are not below those that were acked before. The group may be
-   * unknown until anybody has committed; any other refusal is a finding.
+   * Verifies that the group's committed offsets are at least those acknowledged earlier. A 404 is
+   * allowed before the first commit; any other error is an anomaly.
    */
-  static void look(Api api, String topic, GroupLedger ledger, Findings findings)
+  static void verifyCommits(Api api, String topic, GroupLedger ledger, Findings findings)
       throws IOException, InterruptedException {
-    Map<Integer, Long> floors = ledger.floors();
+    Map<Integer, Long> ackedOffsets = ledger.ackedOffsets();
     String path = "/offset?group=" + ledger.group() + "&topic=" + topic;
-    Api.Reply reply = Insistence.get(api, path);
+    Api.Reply reply = RetryingRequests.get(api, path);
     switch (reply.status()) {
-      case 200 -> ledger.looked(floors, offsets(reply.body().path("partitions"), "committed"));
-      case 404 -> ledger.looked(floors, Map.of());
-      default -> findings.add(Anomaly.UNEXPECTED_ANSWER, path + ": " + reply);
+      case 200 ->
+          ledger.verifyCommitted(
+              ackedOffsets, parseOffsets(reply.body().path("partitions"), "committed"));
+      case 404 -> ledger.verifyCommitted(ackedOffsets, Map.of());
+      default -> findings.add(Anomaly.UNEXPECTED_RESPONSE, path + ": " + reply);
     }
   }
 
-  private static Map<Integer, Long> offsets(JsonNode rows, String field) {
+  private static Map<Integer, Long> parseOffsets(JsonNode rows, String field) {
     Map<Integer, Long> offsets = new TreeMap<>();
     for (JsonNode row : rows) {
       if (row.path(field).isNumber()) {
@@ -248,18 +261,19 @@ final class GroupMember implements Runnable {
   }
 
   /**
-   * Accepts a temporary refusal (503) and the named conflict (409). Any other refusal is a finding.
+   * Backs off after an error response. Records an anomaly unless it is a 503, or a 409 with the
+   * given code.
    */
-  private void refused(Api.Reply reply, String conflict) {
+  private void handleError(Api.Reply reply, String allowedConflict) {
     if (reply.status() / 100 == 2) {
       return;
     }
     String code = reply.body().path("code").asString("");
-    if (reply.status() != 503 && !(reply.status() == 409 && code.equals(conflict))) {
+    if (reply.status() != 503 && !(reply.status() == 409 && code.equals(allowedConflict))) {
       history
           .findings()
-          .add(Anomaly.UNEXPECTED_ANSWER, ledger.group() + " " + consumer + ": " + reply);
+          .add(Anomaly.UNEXPECTED_RESPONSE, ledger.group() + " " + consumerId + ": " + reply);
     }
-    Site.pause();
+    WorkloadContext.backOff();
   }
 }

@@ -3,7 +3,7 @@ package io.ottla.torture.load;
 import io.ottla.testkit.Api;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.History;
-import io.ottla.torture.history.Place;
+import io.ottla.torture.history.PartitionRef;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.http.HttpConnectTimeoutException;
@@ -17,25 +17,25 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A client that publishes in every way: single events, batches, batches with a sequence, and
- * uploads of lines. Only a batch with a sequence is sent again, until it is answered. Now and then
- * the client reads back an event that was just acked. One owner, the thread that runs it.
+ * A client that publishes a random mix of single events, batches, idempotent batches and NDJSON
+ * uploads. Only idempotent batches are retried. It occasionally reads back an event right after its
+ * acknowledgement. Confined to the thread that runs it.
  */
 final class Producer implements Runnable {
   private static final int MAX_BATCH = 200;
   private static final int MAX_LINES = 600;
   private static final int READ_BACK_ONE_IN = 12;
 
-  private final Site site;
+  private final WorkloadContext context;
   private final History history;
   private final SplittableRandom random;
   private final int process;
   private OptionalLong producerId = OptionalLong.empty();
   private long sequence;
 
-  Producer(Site site, SplittableRandom random) {
-    this.site = site;
-    this.history = site.history();
+  Producer(WorkloadContext context, SplittableRandom random) {
+    this.context = context;
+    this.history = context.history();
     this.random = random;
     this.process = history.newProcess();
   }
@@ -43,32 +43,32 @@ final class Producer implements Runnable {
   @Override
   public void run() {
     try {
-      while (!site.hasEnded()) {
-        step();
+      while (!context.isStopped()) {
+        runOnce();
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void step() throws InterruptedException {
-    site.rest();
-    if (site.hasEnough()) {
-      Site.pause();
+  private void runOnce() throws InterruptedException {
+    context.awaitNextRequest();
+    if (context.shouldThrottle()) {
+      WorkloadContext.backOff();
     }
-    int chance = random.nextInt(100);
-    if (chance < 25) {
-      single();
-    } else if (chance < 65) {
-      batch();
-    } else if (chance < 90) {
-      sequence();
+    int roll = random.nextInt(100);
+    if (roll < 25) {
+      publishSingle();
+    } else if (roll < 65) {
+      publishBatch();
+    } else if (roll < 90) {
+      publishIdempotent();
     } else {
       upload();
     }
   }
 
-  private List<Long> events(int count) {
+  private List<Long> newEvents(int count) {
     List<Long> ids = new ArrayList<>(count);
     for (int i = 0; i < count; i++) {
       ids.add(history.newEvent(process));
@@ -76,113 +76,118 @@ final class Producer implements Runnable {
     return ids;
   }
 
-  private void single() throws InterruptedException {
-    String topic = site.anyTopic(random);
-    List<Long> ids = events(1);
+  private void publishSingle() throws InterruptedException {
+    String topic = context.randomTopic(random);
+    List<Long> ids = newEvents(1);
     ObjectNode request = history.event(ids.getFirst()).put("topic", topic);
     try {
-      Api.Reply reply = site.api().post("/events", request);
-      Outcome outcome = Outcome.of(reply, history.findings());
-      if (outcome == Outcome.OK) {
-        acked(ids.getFirst(), topic, reply.body());
-        readBack(new Place(topic, reply.body().path("partition").asInt()), reply.body());
+      Api.Reply reply = context.api().post("/events", request);
+      PublishOutcome outcome = PublishOutcome.of(reply, history.findings());
+      if (outcome == PublishOutcome.OK) {
+        recordAck(ids.getFirst(), topic, reply.body());
+        maybeReadBack(
+            new PartitionRef(topic, reply.body().path("partition").asInt()), reply.body());
       } else {
-        record(ids, outcome, false);
-        Site.pause();
+        recordOutcome(ids, outcome, false);
+        WorkloadContext.backOff();
       }
     } catch (IOException e) {
-      record(ids, outcome(e), false);
-      Site.pause();
+      recordOutcome(ids, outcomeOf(e), false);
+      WorkloadContext.backOff();
     }
   }
 
-  private void batch() throws InterruptedException {
-    String topic = site.anyTopic(random);
-    List<Long> ids = events(2 + random.nextInt(MAX_BATCH));
-    sendBatch(request(topic, ids), topic, ids, false);
+  private void publishBatch() throws InterruptedException {
+    String topic = context.randomTopic(random);
+    List<Long> ids = newEvents(2 + random.nextInt(MAX_BATCH));
+    sendBatch(buildRequest(topic, ids), topic, ids, false);
   }
 
   /**
    * Sends a batch once.
    *
-   * @param again whether an earlier attempt may have succeeded; a failure then says nothing about
-   *     it
-   * @return whether every event is known to be there, or the batch will never be accepted
+   * @param maybeAppended whether an earlier attempt may have succeeded, in which case a failure of
+   *     this one is not conclusive
+   * @return true if no retry is needed, because all events were acknowledged or the error is
+   *     permanent
    */
-  private boolean sendBatch(ObjectNode request, String topic, List<Long> ids, boolean again)
+  private boolean sendBatch(ObjectNode request, String topic, List<Long> ids, boolean maybeAppended)
       throws InterruptedException {
     try {
-      Api.Reply reply = site.api().post("/events", request);
+      Api.Reply reply = context.api().post("/events", request);
       if (reply.status() == 201 || reply.status() == 207) {
-        return answered(topic, ids, reply, again);
+        return handleBatchResponse(topic, ids, reply, maybeAppended);
       }
-      Outcome outcome = Outcome.of(reply, history.findings());
-      record(ids, outcome, again);
-      Site.pause();
-      return isFinal(reply);
+      PublishOutcome outcome = PublishOutcome.of(reply, history.findings());
+      recordOutcome(ids, outcome, maybeAppended);
+      WorkloadContext.backOff();
+      return checkFatalError(reply);
     } catch (IOException e) {
-      record(ids, outcome(e), again);
-      Site.pause();
+      recordOutcome(ids, outcomeOf(e), maybeAppended);
+      WorkloadContext.backOff();
       return false;
     }
   }
 
   /**
-   * Returns whether a refusal is permanent. No request of this client deserves such a refusal, and
-   * the server forgets no producer id, so this is a finding.
+   * Returns whether the error is permanent, and if so records an anomaly: this client sends only
+   * valid requests, and the server never expires a producer id.
    */
-  private boolean isFinal(Api.Reply reply) {
-    boolean final4xx =
-        reply.status() / 100 == 4 && !reply.body().path("retriable").asBoolean(false);
-    if (final4xx) {
-      unexpected(reply);
+  private boolean checkFatalError(Api.Reply reply) {
+    boolean fatal = reply.status() / 100 == 4 && !reply.body().path("retriable").asBoolean(false);
+    if (fatal) {
+      reportUnexpected(reply);
       producerId = OptionalLong.empty();
     }
-    return final4xx;
+    return fatal;
   }
 
-  private boolean answered(String topic, List<Long> ids, Api.Reply reply, boolean again)
+  private boolean handleBatchResponse(
+      String topic, List<Long> ids, Api.Reply reply, boolean maybeAppended)
       throws InterruptedException {
-    JsonNode answers = reply.body().path("events");
-    if (answers.size() != ids.size()) {
-      unexpected(reply);
+    JsonNode results = reply.body().path("events");
+    if (results.size() != ids.size()) {
+      reportUnexpected(reply);
       return true;
     }
-    boolean all = true;
+    boolean allAcked = true;
     for (int i = 0; i < ids.size(); i++) {
-      JsonNode answer = answers.path(i);
-      if (answer.has("error")) {
-        all = false;
-        Outcome outcome = Outcome.of(answer.path("error"), reply.status(), history.findings());
-        record(List.of(ids.get(i)), outcome, again);
+      JsonNode result = results.path(i);
+      if (result.has("error")) {
+        allAcked = false;
+        PublishOutcome outcome =
+            PublishOutcome.of(result.path("error"), reply.status(), history.findings());
+        recordOutcome(List.of(ids.get(i)), outcome, maybeAppended);
       } else {
-        acked(ids.get(i), topic, answer);
+        recordAck(ids.get(i), topic, result);
       }
     }
-    JsonNode last = answers.path(ids.size() - 1);
+    JsonNode last = results.path(ids.size() - 1);
     if (!last.has("error")) {
-      readBack(new Place(topic, last.path("partition").asInt()), last);
+      maybeReadBack(new PartitionRef(topic, last.path("partition").asInt()), last);
     }
-    return all;
+    return allAcked;
   }
 
   /**
-   * Publishes a batch with a sequence until it is answered, whatever happens in between. The batch
-   * must be there exactly once.
+   * Publishes a batch with a producer id and sequence number, and retries until the outcome is
+   * final. The batch must be stored exactly once.
    */
-  private void sequence() throws InterruptedException {
+  private void publishIdempotent() throws InterruptedException {
     if (producerId.isEmpty() && !register()) {
       return;
     }
-    String topic = site.anyTopic(random);
-    List<Long> ids = events(1 + random.nextInt(MAX_BATCH / 2));
+    String topic = context.randomTopic(random);
+    List<Long> ids = newEvents(1 + random.nextInt(MAX_BATCH / 2));
     ObjectNode request =
-        request(topic, ids).put("producer_id", producerId.getAsLong()).put("sequence", sequence++);
+        buildRequest(topic, ids)
+            .put("producer_id", producerId.getAsLong())
+            .put("sequence", sequence++);
     boolean done = sendBatch(request, topic, ids, false);
-    while (!done && !site.hasEnded()) {
-      boolean mayBeThere = !ids.stream().allMatch(history::hasFailed);
-      ids.forEach(history::sentAgain);
-      done = sendBatch(request, topic, ids, mayBeThere);
+    while (!done && !context.isStopped()) {
+      boolean maybeAppended = !ids.stream().allMatch(history::hasFailed);
+      ids.forEach(history::recordRetry);
+      done = sendBatch(request, topic, ids, maybeAppended);
     }
     if (done && random.nextInt(10) == 0) {
       sendBatch(request, topic, ids, true);
@@ -192,120 +197,129 @@ final class Producer implements Runnable {
   private boolean register() throws InterruptedException {
     try {
       ObjectNode request = Api.object().put("name", "torture-" + process);
-      Api.Reply reply = site.api().post("/producer", request.put("cluster", Workload.CLUSTER));
+      Api.Reply reply = context.api().post("/producer", request.put("cluster", Workload.CLUSTER));
       if (reply.status() == 201) {
         producerId = OptionalLong.of(reply.body().required("producer_id").asLong());
         return true;
       }
       if (reply.status() / 100 == 4) {
-        unexpected(reply);
+        reportUnexpected(reply);
       }
     } catch (IOException e) {
-      // The server is gone: the client registers later.
+      // The server is down. Register on a later attempt.
     }
-    Site.pause();
+    WorkloadContext.backOff();
     return false;
   }
 
-  /** Uploads lines to one partition, so that the answer tells the offset of each line. */
+  /**
+   * Uploads NDJSON to a single partition, so that the offset of each line can be derived from the
+   * response.
+   */
   private void upload() throws InterruptedException {
-    Place place = site.anyPlace(random);
-    List<Long> ids = events(1 + random.nextInt(MAX_LINES));
+    PartitionRef partition = context.randomPartition(random);
+    List<Long> ids = newEvents(1 + random.nextInt(MAX_LINES));
     StringBuilder body = new StringBuilder();
     for (long id : ids) {
-      body.append(history.event(id).put("partition", place.partition())).append('\n');
+      body.append(history.event(id).put("partition", partition.partition())).append('\n');
     }
     try {
       Api.Reply reply =
-          site.api()
+          context
+              .api()
               .post(
-                  "/events?topic=" + place.topic(),
+                  "/events?topic=" + partition.topic(),
                   "application/x-ndjson",
                   body.toString().getBytes(StandardCharsets.UTF_8));
-      uploaded(place, ids, reply);
+      handleUploadResponse(partition, ids, reply);
     } catch (IOException e) {
-      record(ids, outcome(e), false);
-      Site.pause();
+      recordOutcome(ids, outcomeOf(e), false);
+      WorkloadContext.backOff();
     }
   }
 
-  private void uploaded(Place place, List<Long> ids, Api.Reply reply) {
-    Outcome outcome = Outcome.of(reply, history.findings());
-    JsonNode extent = reply.body().path("partitions").path(Integer.toString(place.partition()));
-    int count = extent.path("count").asInt(0);
-    long first = extent.path("first").asLong(-1);
-    boolean together = extent.path("last").asLong() - first + 1 == count;
-    if (count > ids.size() || (outcome == Outcome.OK && count != ids.size())) {
-      unexpected(reply);
+  private void handleUploadResponse(PartitionRef partition, List<Long> ids, Api.Reply reply) {
+    PublishOutcome outcome = PublishOutcome.of(reply, history.findings());
+    JsonNode range = reply.body().path("partitions").path(Integer.toString(partition.partition()));
+    int count = range.path("count").asInt(0);
+    long firstOffset = range.path("first").asLong(-1);
+    boolean contiguous = range.path("last").asLong() - firstOffset + 1 == count;
+    if (count > ids.size() || (outcome == PublishOutcome.OK && count != ids.size())) {
+      reportUnexpected(reply);
       return;
     }
     for (int i = 0; i < count; i++) {
-      history.acked(ids.get(i), place, together ? first + i : -1);
+      history.recordAck(ids.get(i), partition, contiguous ? firstOffset + i : -1);
     }
-    if (outcome != Outcome.OK) {
-      record(ids.subList(count, ids.size()), outcome, false);
-      Site.pause();
+    if (outcome != PublishOutcome.OK) {
+      recordOutcome(ids.subList(count, ids.size()), outcome, false);
+      WorkloadContext.backOff();
     }
   }
 
-  private static ObjectNode request(String topic, History history, List<Long> ids) {
+  private static ObjectNode buildRequest(String topic, History history, List<Long> ids) {
     ObjectNode request = Api.object().put("topic", topic);
     ArrayNode events = request.putArray("events");
     ids.forEach(id -> events.add(history.event(id)));
     return request;
   }
 
-  private ObjectNode request(String topic, List<Long> ids) {
-    return request(topic, history, ids);
+  private ObjectNode buildRequest(String topic, List<Long> ids) {
+    return buildRequest(topic, history, ids);
   }
 
-  private void acked(long id, String topic, JsonNode answer) {
-    Place place = new Place(topic, answer.path("partition").asInt(-1));
-    history.acked(id, place, answer.path("offset").asLong(-1));
+  private void recordAck(long id, String topic, JsonNode result) {
+    PartitionRef partition = new PartitionRef(topic, result.path("partition").asInt(-1));
+    history.recordAck(id, partition, result.path("offset").asLong(-1));
   }
 
-  private void record(List<Long> ids, Outcome outcome, boolean again) {
-    if (outcome == Outcome.FAIL && !again) {
-      ids.forEach(history::failed);
+  private void recordOutcome(List<Long> ids, PublishOutcome outcome, boolean maybeAppended) {
+    if (outcome == PublishOutcome.FAIL && !maybeAppended) {
+      ids.forEach(history::recordFailure);
     }
   }
 
   /**
-   * Returns the outcome of a request without an answer. A connection that was refused carried
-   * nothing.
+   * Returns the outcome of a request that got no response. If connecting failed, nothing was sent.
    */
-  private static Outcome outcome(IOException e) {
+  private static PublishOutcome outcomeOf(IOException e) {
     return e instanceof ConnectException || e instanceof HttpConnectTimeoutException
-        ? Outcome.FAIL
-        : Outcome.UNKNOWN;
+        ? PublishOutcome.FAIL
+        : PublishOutcome.UNKNOWN;
   }
 
   /**
-   * Checks now and then that a read after the acknowledgement returns the event, unless the
-   * partition has no leader.
+   * For a random sample of acknowledged events, verifies that an immediate read returns the event,
+   * unless the partition has no leader.
    */
-  private void readBack(Place place, JsonNode acked) throws InterruptedException {
+  private void maybeReadBack(PartitionRef partition, JsonNode ack) throws InterruptedException {
     if (random.nextInt(READ_BACK_ONE_IN) != 0) {
       return;
     }
-    long offset = acked.path("offset").asLong(-1);
+    long offset = ack.path("offset").asLong(-1);
     try {
-      Api.Reply reply = site.api().get(PartitionReads.path(place, offset, 1));
+      Api.Reply reply = context.api().get(RandomReader.path(partition, offset, 1));
       if (reply.status() == 200 && reply.body().path("leader").asBoolean(true)) {
         JsonNode events = reply.body().path("events");
         if (events.isEmpty()) {
           history
               .findings()
-              .add(Anomaly.STALE_READ, place + ":" + offset + " was acked, then: " + reply.body());
+              .add(
+                  Anomaly.STALE_READ,
+                  partition
+                      + ":"
+                      + offset
+                      + " was acked, but a later read returned "
+                      + reply.body());
         }
-        events.forEach(event -> history.read(place, event, false));
+        events.forEach(event -> history.recordRead(partition, event, false));
       }
     } catch (IOException e) {
-      // The server is gone: nothing was read.
+      // The server is down, so there is nothing to verify.
     }
   }
 
-  private void unexpected(Api.Reply reply) {
-    history.findings().add(Anomaly.UNEXPECTED_ANSWER, reply.toString());
+  private void reportUnexpected(Api.Reply reply) {
+    history.findings().add(Anomaly.UNEXPECTED_RESPONSE, reply.toString());
   }
 }

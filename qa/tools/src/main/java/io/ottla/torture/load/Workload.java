@@ -4,8 +4,8 @@ import io.ottla.testkit.Api;
 import io.ottla.torture.history.Anomaly;
 import io.ottla.torture.history.GroupLedger;
 import io.ottla.torture.history.History;
-import io.ottla.torture.history.Place;
-import io.ottla.torture.run.Insistence;
+import io.ottla.torture.history.PartitionRef;
+import io.ottla.torture.run.RetryingRequests;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.time.Duration;
@@ -17,20 +17,20 @@ import java.util.TreeMap;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * The mixed load of a run: producers, readers and the members of a group per topic, from the first
- * server's start to the end. One owner, the attacker.
+ * The mixed workload of a run: producers, partition readers and one consumer group per topic. It
+ * keeps running across server restarts. Controlled by the fault injection thread only.
  */
 public final class Workload {
-  /** The name of the cluster that is attacked. */
+  /** The name of the cluster under test. */
   public static final String CLUSTER = "torture";
 
   private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(20);
   private static final Duration CREATE_TIMEOUT = Duration.ofSeconds(90);
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration FINAL_READ_TIMEOUT = Duration.ofSeconds(30);
 
   private static final int CONFLICT = 409;
 
-  private final Site site;
+  private final WorkloadContext context;
   private final Map<String, GroupLedger> ledgers = new TreeMap<>();
   private final SplittableRandom random;
   private final Size size;
@@ -42,16 +42,16 @@ public final class Workload {
    * @param membersPerGroup the number of members of each group; every topic has one group
    */
   public record Size(int producers, int readers, int membersPerGroup) {
-    /** Returns the load that two processor cores can bear. */
+    /** Returns the default size, which two CPU cores can sustain. */
     public static Size normal() {
       return new Size(8, 2, 3);
     }
   }
 
-  /** Creates the clients' site and ledgers; no client runs yet. */
+  /** Creates the workload without starting any clients. */
   public Workload(
       History history, Map<String, Integer> topics, Size size, SplittableRandom random) {
-    this.site = new Site(history, topics, REQUEST_TIMEOUT);
+    this.context = new WorkloadContext(history, topics, REQUEST_TIMEOUT);
     this.size = size;
     this.random = random;
     for (String topic : topics.keySet()) {
@@ -59,31 +59,35 @@ public final class Workload {
     }
   }
 
-  public Site site() {
-    return site;
+  public WorkloadContext context() {
+    return context;
   }
 
   /**
-   * Creates the cluster and the topics on an empty server. Every second topic is not compressed.
+   * Creates the cluster and the topics on an empty server. Topics alternate between LZ4 and no
+   * compression.
    */
   public void create(int brokers, ObjectNode topicSettings)
       throws IOException, InterruptedException {
-    try (Api api = new Api(site.api().url(), CREATE_TIMEOUT)) {
+    try (Api api = new Api(context.api().url(), CREATE_TIMEOUT)) {
       create(api, "/cluster", Api.object().put("name", CLUSTER).put("num_brokers", brokers));
-      List<String> topics = site.topics();
+      List<String> topics = context.topics();
       for (String topic : topics) {
         ObjectNode request = topicSettings.deepCopy().put("name", topic);
-        request.put("partitions", site.partitions(topic));
+        request.put("partitions", context.partitionCount(topic));
         request.put("compression", topics.indexOf(topic) % 2 == 0 ? "lz4" : "none");
         create(api, "/topic", request);
       }
     }
   }
 
-  /** Creates what is not there yet, unless an earlier try did so and was answered with 503. */
-  private static void create(Api api, String path, ObjectNode wanted)
+  /**
+   * Creates a resource. Accepts a 409, because an earlier attempt that returned 503 may have
+   * succeeded.
+   */
+  private static void create(Api api, String path, ObjectNode request)
       throws IOException, InterruptedException {
-    Api.Reply reply = Insistence.post(api, path, wanted);
+    Api.Reply reply = RetryingRequests.post(api, path, request);
     if (reply.status() != CONFLICT) {
       reply.expect(201);
     }
@@ -92,20 +96,23 @@ public final class Workload {
   /** Starts every client. */
   public void start() {
     for (int i = 0; i < size.producers(); i++) {
-      start(new Producer(site, random.split()));
+      start(new Producer(context, random.split()));
     }
     for (int i = 0; i < size.readers(); i++) {
-      start(new PartitionReads(site, random.split()));
+      start(new RandomReader(context, random.split()));
     }
     ledgers.forEach(
         (topic, ledger) -> {
           for (int i = 0; i < size.membersPerGroup(); i++) {
-            start(new GroupMember(site, topic, ledger, random.split()));
+            start(new GroupMember(context, topic, ledger, random.split()));
           }
         });
   }
 
-  /** Starts a client. If it ends early, it has met an unexpected answer, which is a finding. */
+  /**
+   * Starts a client thread. An uncaught exception indicates an unexpected response and is recorded
+   * as an anomaly.
+   */
   private void start(Runnable client) {
     threads.add(
         Thread.ofVirtual()
@@ -114,35 +121,36 @@ public final class Workload {
                   try {
                     client.run();
                   } catch (RuntimeException | Error e) {
-                    site.history().findings().add(Anomaly.UNEXPECTED_ANSWER, e.toString());
+                    context.history().findings().add(Anomaly.UNEXPECTED_RESPONSE, e.toString());
                   }
                 }));
   }
 
-  /** Checks that every commit that was acked is there. */
-  public void lookAtCommits() throws IOException, InterruptedException {
+  /** Verifies that no acknowledged offset commit was lost. */
+  public void verifyCommits() throws IOException, InterruptedException {
     for (var entry : ledgers.entrySet()) {
-      GroupMember.look(site.api(), entry.getKey(), entry.getValue(), site.history().findings());
+      GroupMember.verifyCommits(
+          context.api(), entry.getKey(), entry.getValue(), context.history().findings());
     }
   }
 
-  /** Ends every client, after its last request was answered or given up. */
+  /** Stops all clients and waits for their last requests to complete or time out. */
   public void stop() throws InterruptedException {
-    site.end();
+    context.stop();
     for (Thread thread : threads) {
       thread.join();
     }
     threads.clear();
   }
 
-  /** Reads everything on the running server and judges the whole history. */
-  public void readAllAndJudge() throws IOException, InterruptedException {
-    FinalReader reader = new FinalReader(site.api(), site.history(), PATIENCE);
-    for (Place place : site.places()) {
-      reader.read(place);
+  /** Reads all data from the running server and verifies the complete history. */
+  public void readAllAndVerify() throws IOException, InterruptedException {
+    FinalReader reader = new FinalReader(context.api(), context.history(), FINAL_READ_TIMEOUT);
+    for (PartitionRef partition : context.allPartitions()) {
+      reader.read(partition);
     }
-    lookAtCommits();
-    site.history().judge();
+    verifyCommits();
+    context.history().verify();
   }
 
   /** Returns the number of commits that were acked. */
@@ -150,11 +158,11 @@ public final class Workload {
     return ledgers.values().stream().mapToLong(GroupLedger::commitCount).sum();
   }
 
-  /** Prints how much the clients have done. */
+  /** Prints the event, read and commit counts. */
   public void report() {
-    History history = site.history();
-    Run.say(
-        "events: %,d acked, %,d refused, %,d unknown; %,d reads; %,d commits",
+    History history = context.history();
+    Run.print(
+        "events: %,d acked, %,d failed, %,d unknown; %,d reads; %,d commits",
         history.ackedCount(),
         history.failedCount(),
         history.unknownCount(),

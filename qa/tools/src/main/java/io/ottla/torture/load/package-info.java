@@ -1,6 +1,6 @@
 /**
- * The clients that work on a server while it is attacked, and the reader that reads everything at
- * the end. Each client has one request in flight and a virtual thread of its own.
+ * The client workload that runs during fault injection, and the reader that verifies all data at
+ * the end. Each client has its own virtual thread and one request in flight.
  */
 @NullMarked
 package io.ottla.torture.load;

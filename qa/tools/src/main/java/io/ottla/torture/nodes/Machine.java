@@ -7,13 +7,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Where a node runs. Immutable.
+ * The machine on which a node runs. Immutable.
  *
- * @param launcher the program that runs another one on the machine; empty for this machine
+ * @param launcher command prefix that runs a program on the machine; empty for the local machine
  * @param host the address on which the node listens for clients
- * @param peer the address on which it listens for other nodes, as {@code host:port}
+ * @param peerAddress the address on which it listens for other nodes, as {@code host:port}
  */
-public record Machine(List<String> launcher, String host, int port, String peer) {
+public record Machine(List<String> launcher, String host, int port, String peerAddress) {
   private static final int PORT = 8080;
   private static final int PEER_PORT = 9091;
 
@@ -27,8 +27,8 @@ public record Machine(List<String> launcher, String host, int port, String peer)
     return machines;
   }
 
-  /** Returns this machine so many times, each time with other ports. */
-  public static List<Machine> here(int count) throws IOException {
+  /** Returns {@code count} machines on the loopback interface, each with its own ports. */
+  public static List<Machine> onLoopback(int count) throws IOException {
     String host = "127.0.0.1";
     List<Integer> ports = FreePorts.find(2 * count);
     List<String> peers = new ArrayList<>();

@@ -14,44 +14,44 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 import tools.jackson.databind.JsonNode;
 
-/** What can happen to the nodes of a deployment, each time by chance. One owner, the attacker. */
+/** Injects random faults into the nodes of a deployment. Confined to the fault injection thread. */
 public final class NodeFaults {
-  private static final Duration REPLACE_WITHIN = Duration.ofSeconds(60);
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+  private static final Duration REPLACE_TIMEOUT = Duration.ofSeconds(60);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final Duration YEAR = Duration.ofDays(365);
   private static final long POLL_NANOS = 200_000_000;
 
   private final Run run;
   private final MachineNetwork network;
-  private final List<AttackedNode> nodes;
-  private final Map<String, Integer> done = new TreeMap<>();
+  private final List<NodeUnderTest> nodes;
+  private final Map<String, Integer> faultCounts = new TreeMap<>();
   private long droppedPackets;
   private long faultNanos;
   private final Set<Integer> drained = new TreeSet<>();
 
-  public NodeFaults(Run run, MachineNetwork network, List<AttackedNode> nodes) {
+  public NodeFaults(Run run, MachineNetwork network, List<NodeUnderTest> nodes) {
     this.run = run;
     this.network = network;
     this.nodes = nodes;
   }
 
   /**
-   * Makes one fault, and mends it.
+   * Injects one random fault and then reverts it. A clock shift stays in effect until the next one.
    *
-   * @return whether the others had to go on without this node
+   * @return whether the other nodes had to fail over from the victim
    */
-  public boolean next(AttackedNode victim) throws IOException, InterruptedException {
-    AttackedNode other = nodes.get(victim.id() % nodes.size());
+  public boolean injectRandom(NodeUnderTest victim) throws IOException, InterruptedException {
+    NodeUnderTest other = nodes.get(victim.id() % nodes.size());
     faultNanos = System.nanoTime();
     boolean isLost =
         switch (run.random().nextInt(14)) {
           case 0, 1, 2 -> kill(victim);
           case 3 -> stop(victim);
           case 4, 5 -> pause(victim);
-          case 6, 7 -> cutOff(victim);
-          case 8 -> cut(victim, other);
-          case 9 -> losePackets(victim);
-          case 10 -> slow(victim);
+          case 6, 7 -> isolate(victim);
+          case 8 -> partitionPair(victim, other);
+          case 9 -> dropPackets(victim);
+          case 10 -> throttleLink(victim);
           case 11 -> killSeveral(victim);
           case 12 -> shiftClock(victim);
           default -> loseDisk(victim, other);
@@ -60,120 +60,121 @@ public final class NodeFaults {
     return isLost;
   }
 
-  /** Returns when the last fault struck, by {@link System#nanoTime}. */
+  /** Returns the {@link System#nanoTime} at which the last fault was injected. */
   public long faultNanos() {
     return faultNanos;
   }
 
   /**
-   * Drains another node than before, so that brokers and votes are moving when the next fault
-   * comes.
+   * Cancels earlier drains and drains a random node, so that brokers and voters are being
+   * reassigned when the next fault is injected.
    */
-  public void drainAnother(AttackedNode asked) throws IOException, InterruptedException {
-    count("a node drained");
-    try (Api api = new Api(asked.url(), Duration.ofSeconds(30))) {
+  public void drainAnother(NodeUnderTest contactNode) throws IOException, InterruptedException {
+    recordFault("node drained");
+    try (Api api = new Api(contactNode.url(), Duration.ofSeconds(30))) {
       for (int node : List.copyOf(drained)) {
         if (api.delete("/node/" + node + "/drain").status() == 200) {
           drained.remove(node);
         }
       }
-      int next = 1 + run.random().nextInt(nodes.size());
-      drained.add(next);
-      var _ = api.post("/node/" + next + "/drain", Api.object());
+      int nodeToDrain = 1 + run.random().nextInt(nodes.size());
+      drained.add(nodeToDrain);
+      var _ = api.post("/node/" + nodeToDrain + "/drain", Api.object());
     }
   }
 
-  private void count(String fault) {
-    done.merge(fault, 1, Integer::sum);
+  private void recordFault(String fault) {
+    faultCounts.merge(fault, 1, Integer::sum);
   }
 
-  private static void sleep(Duration time) {
-    LockSupport.parkNanos(time.toNanos());
+  private static void sleep(Duration duration) {
+    LockSupport.parkNanos(duration.toNanos());
   }
 
-  /** Sets a node's clock a year forward or back, and those of all others right. */
-  private boolean shiftClock(AttackedNode victim) throws IOException {
+  /** Shifts the victim's clock a year forward or back, and resets the clocks of all other nodes. */
+  private boolean shiftClock(NodeUnderTest victim) throws IOException {
     boolean isForward = run.random().nextBoolean();
-    count(isForward ? "a clock a year fast" : "a clock a year slow");
-    for (AttackedNode node : nodes) {
+    recordFault(isForward ? "clock one year ahead" : "clock one year behind");
+    for (NodeUnderTest node : nodes) {
       node.shiftClock(Duration.ZERO);
     }
     victim.shiftClock(isForward ? YEAR : YEAR.negated());
-    sleep(run.time(500, 3_000));
+    sleep(run.randomDuration(500, 3_000));
     return false;
   }
 
-  private boolean kill(AttackedNode victim) throws IOException, InterruptedException {
-    count("kill -9");
+  private boolean kill(NodeUnderTest victim) throws IOException, InterruptedException {
+    recordFault("kill -9");
     victim.kill();
-    sleep(run.time(500, 4_000));
+    sleep(run.randomDuration(500, 4_000));
     victim.launch();
     return true;
   }
 
-  private boolean stop(AttackedNode victim) throws IOException, InterruptedException {
-    count("SIGTERM");
-    if (!victim.stop(STOP_LIMIT)) {
-      run.findings().add(Anomaly.NOT_HEALED, "node " + victim.id() + " did not stop cleanly");
+  private boolean stop(NodeUnderTest victim) throws IOException, InterruptedException {
+    recordFault("SIGTERM");
+    if (!victim.stop(STOP_TIMEOUT)) {
+      run.findings().add(Anomaly.NOT_RECOVERED, "node " + victim.id() + " did not stop cleanly");
     }
     victim.launch();
     return false;
   }
 
-  private boolean pause(AttackedNode victim) throws IOException, InterruptedException {
+  private boolean pause(NodeUnderTest victim) throws IOException, InterruptedException {
     boolean isLong = run.random().nextInt(10) == 0;
-    count(isLong ? "SIGSTOP for a minute" : "SIGSTOP");
+    recordFault(isLong ? "SIGSTOP for a minute" : "SIGSTOP");
     victim.signal("STOP");
-    sleep(isLong ? Duration.ofSeconds(60) : run.time(300, 8_000));
+    sleep(isLong ? Duration.ofSeconds(60) : run.randomDuration(300, 8_000));
     victim.signal("CONT");
     return true;
   }
 
-  private boolean cutOff(AttackedNode victim) throws IOException, InterruptedException {
-    count("one node cut off");
-    for (AttackedNode each : nodes) {
-      if (each != victim) {
-        network.blockInbound(victim.id(), each.id());
-        network.blockInbound(each.id(), victim.id());
+  private boolean isolate(NodeUnderTest victim) throws IOException, InterruptedException {
+    recordFault("node isolated");
+    for (NodeUnderTest node : nodes) {
+      if (node != victim) {
+        network.blockInbound(victim.id(), node.id());
+        network.blockInbound(node.id(), victim.id());
       }
     }
-    sleep(run.time(1_000, 10_000));
+    sleep(run.randomDuration(1_000, 10_000));
     return true;
   }
 
-  private boolean cut(AttackedNode victim, AttackedNode other)
+  private boolean partitionPair(NodeUnderTest victim, NodeUnderTest other)
       throws IOException, InterruptedException {
     boolean bothWays = run.random().nextBoolean();
-    count(bothWays ? "two nodes cut from each other" : "one node deaf to another");
+    recordFault(
+        bothWays ? "two-way partition between two nodes" : "one-way partition between two nodes");
     network.blockInbound(victim.id(), other.id());
     if (bothWays) {
       network.blockInbound(other.id(), victim.id());
     }
-    sleep(run.time(1_000, 10_000));
+    sleep(run.randomDuration(1_000, 10_000));
     return false;
   }
 
-  private boolean losePackets(AttackedNode victim) throws IOException, InterruptedException {
-    count("packets lost");
+  private boolean dropPackets(NodeUnderTest victim) throws IOException, InterruptedException {
+    recordFault("packet loss");
     network.injectPacketLoss(victim.id(), 2 + run.random().nextInt(30));
-    sleep(run.time(1_000, 8_000));
+    sleep(run.randomDuration(1_000, 8_000));
     return false;
   }
 
-  private boolean slow(AttackedNode victim) throws IOException, InterruptedException {
-    count("a slow line");
+  private boolean throttleLink(NodeUnderTest victim) throws IOException, InterruptedException {
+    recordFault("slow link");
     network.limitBandwidth(victim.id(), 500 + run.random().nextInt(4_000));
-    sleep(run.time(1_000, 8_000));
+    sleep(run.randomDuration(1_000, 8_000));
     return false;
   }
 
-  private boolean killSeveral(AttackedNode victim) throws IOException, InterruptedException {
-    count("kill -9 of two or all");
-    int killed = 2 + run.random().nextInt(nodes.size() - 1);
-    for (int i = 0; i < killed; i++) {
+  private boolean killSeveral(NodeUnderTest victim) throws IOException, InterruptedException {
+    recordFault("kill -9 of several nodes");
+    int killCount = 2 + run.random().nextInt(nodes.size() - 1);
+    for (int i = 0; i < killCount; i++) {
       nodes.get((victim.id() - 1 + i) % nodes.size()).kill();
     }
-    for (AttackedNode node : nodes) {
+    for (NodeUnderTest node : nodes) {
       if (!node.isRunning()) {
         node.launch();
       }
@@ -182,40 +183,44 @@ public final class NodeFaults {
   }
 
   /**
-   * Waits until nothing has moved for two seconds, and returns the nodes. A disk that is lost
-   * beside a rebuild would be a second one.
+   * Waits until all brokers have been in sync, with no reassignments, for two seconds. Losing a
+   * disk during a rebuild would amount to a double failure.
+   *
+   * @return the {@code nodes} array of {@code GET /node}
    */
-  public static JsonNode awaitRest(AttackedNode asked) throws IOException, InterruptedException {
-    long deadline = System.nanoTime() + REPLACE_WITHIN.multipliedBy(3).toNanos();
-    try (Api api = new Api(asked.url(), Duration.ofSeconds(20))) {
-      int calm = 0;
+  public static JsonNode awaitStable(NodeUnderTest contactNode)
+      throws IOException, InterruptedException {
+    long deadline = System.nanoTime() + REPLACE_TIMEOUT.multipliedBy(3).toNanos();
+    try (Api api = new Api(contactNode.url(), Duration.ofSeconds(20))) {
+      int stablePolls = 0;
       while (true) {
-        JsonNode all = api.get("/node").expect(200);
-        calm =
-            all.required("moves").isEmpty() && !all.findValuesAsString("in_sync").contains("false")
-                ? calm + 1
+        JsonNode status = api.get("/node").expect(200);
+        stablePolls =
+            status.required("moves").isEmpty()
+                    && !status.findValuesAsString("in_sync").contains("false")
+                ? stablePolls + 1
                 : 0;
-        if (calm > 10) {
-          return all.required("nodes");
+        if (stablePolls > 10) {
+          return status.required("nodes");
         }
         if (System.nanoTime() - deadline > 0) {
-          throw new IOException("brokers do not come to rest: " + all);
+          throw new IOException("brokers did not stabilize: " + status);
         }
         LockSupport.parkNanos(POLL_NANOS);
       }
     }
   }
 
-  private boolean loseDisk(AttackedNode victim, AttackedNode asked)
+  private boolean loseDisk(NodeUnderTest victim, NodeUnderTest contactNode)
       throws IOException, InterruptedException {
-    count("a disk lost, and its node replaced");
-    awaitRest(asked);
+    recordFault("disk lost and node replaced");
+    awaitStable(contactNode);
     faultNanos = System.nanoTime();
     victim.kill();
     victim.wipe();
     victim.launch();
-    long deadline = System.nanoTime() + REPLACE_WITHIN.toNanos();
-    try (Api api = new Api(asked.url(), Duration.ofSeconds(20))) {
+    long deadline = System.nanoTime() + REPLACE_TIMEOUT.toNanos();
+    try (Api api = new Api(contactNode.url(), Duration.ofSeconds(20))) {
       while (System.nanoTime() - deadline < 0) {
         if (api.post("/node/" + victim.id() + "/replace", Api.object()).status() == 200) {
           return true;
@@ -223,13 +228,13 @@ public final class NodeFaults {
         LockSupport.parkNanos(POLL_NANOS);
       }
     }
-    run.findings().add(Anomaly.NOT_HEALED, "node " + victim.id() + " was not replaced in time");
+    run.findings().add(Anomaly.NOT_RECOVERED, "node " + victim.id() + " was not replaced in time");
     return true;
   }
 
-  /** Says what was done. */
+  /** Prints the number of injected faults by kind. */
   public void report() {
-    done.forEach((fault, times) -> Run.say("%5d  %s", times, fault));
-    Run.say("packets dropped: %,d", droppedPackets);
+    faultCounts.forEach((fault, times) -> Run.print("%5d  %s", times, fault));
+    Run.print("packets dropped: %,d", droppedPackets);
   }
 }

@@ -18,43 +18,45 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Publishes an event through each node twenty times a second, and reads the last acked event
- * through it as often. Nothing waits for an earlier answer, unless many are missing. So it is seen
- * when the next event is acked after a fault, and whether a node that was cut off or stood still
- * answers from yesterday. Thread-safe.
+ * Measures failover time, and detects stale reads from a node that was partitioned or paused.
+ * Thread-safe.
+ *
+ * <p>Through each node, it periodically publishes an event and reads the latest acknowledged
+ * events, 20 times per second in a three-node deployment. Up to a limit, requests do not wait for
+ * earlier responses.
  */
 public final class Probes implements AutoCloseable {
-  /** The topic that the events go to. */
+  /** The topic for probe events. */
   public static final String TOPIC = "probe";
 
-  private static final Duration PAUSE = Duration.ofMillis(50);
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration BASE_INTERVAL = Duration.ofMillis(50);
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
   /**
-   * So many requests of each kind may be open at a node. A node that stands still for a minute
-   * finds all connections that were given up meanwhile, and accepts only 900 from one address.
+   * Maximum in-flight requests of each kind per node. A node that resumes after a one-minute pause
+   * must accept all connections abandoned in the meantime, and allows only 900 per address.
    */
-  private static final int MOST_OPEN = 30;
+  private static final int MAX_IN_FLIGHT = 30;
 
   private final Findings findings;
-  private final Duration pause;
+  private final Duration interval;
   private final List<Api> apis = new ArrayList<>();
   private final ConcurrentLinkedQueue<Ack> acks = new ConcurrentLinkedQueue<>();
 
   /** The highest acked offset of each partition. */
-  private final Map<Integer, Long> acked = new ConcurrentHashMap<>();
+  private final Map<Integer, Long> ackedOffsets = new ConcurrentHashMap<>();
 
-  private volatile boolean ended;
+  private volatile boolean closed;
 
   private record Ack(int node, int partition, long sentNanos, long ackedNanos) {}
 
-  /** Begins to publish through these nodes, the first of which has the number 1. */
+  /** Starts probing the given nodes, which are numbered from 1. */
   public Probes(List<URI> nodes, Findings findings) {
     this.findings = findings;
-    // More nodes have more partitions, and all of them share this machine.
-    this.pause = PAUSE.multipliedBy((long) nodes.size() * nodes.size()).dividedBy(9);
+    // Probe larger deployments less often: they have more partitions, all on this machine.
+    this.interval = BASE_INTERVAL.multipliedBy((long) nodes.size() * nodes.size()).dividedBy(9);
     for (URI url : nodes) {
-      Api api = new Api(url, LIMIT);
+      Api api = new Api(url, REQUEST_TIMEOUT);
       apis.add(api);
       int node = apis.size();
       Thread.ofVirtual().name("probe-" + node).start(() -> probe(node, api));
@@ -62,38 +64,38 @@ public final class Probes implements AutoCloseable {
   }
 
   private void probe(int node, Api api) {
-    Semaphore publishing = new Semaphore(MOST_OPEN);
-    Semaphore reading = new Semaphore(MOST_OPEN);
-    while (!ended) {
-      begin(publishing, () -> publish(node, api));
-      begin(reading, () -> read(node, api));
-      LockSupport.parkNanos(pause.toNanos());
+    Semaphore publishPermits = new Semaphore(MAX_IN_FLIGHT);
+    Semaphore readPermits = new Semaphore(MAX_IN_FLIGHT);
+    while (!closed) {
+      tryStart(publishPermits, () -> publish(node, api));
+      tryStart(readPermits, () -> read(node, api));
+      LockSupport.parkNanos(interval.toNanos());
     }
   }
 
-  /** One exchange with a node. */
+  /** One request-response exchange with a node. */
   private interface Exchange {
     void run() throws IOException, InterruptedException;
   }
 
-  private static void begin(Semaphore free, Exchange exchange) {
-    if (free.tryAcquire()) {
+  private static void tryStart(Semaphore permits, Exchange exchange) {
+    if (permits.tryAcquire()) {
       Thread.startVirtualThread(
           () -> {
             try {
-              attempt(exchange);
+              runQuietly(exchange);
             } finally {
-              free.release();
+              permits.release();
             }
           });
     }
   }
 
-  private static void attempt(Exchange exchange) {
+  private static void runQuietly(Exchange exchange) {
     try {
       exchange.run();
     } catch (IOException e) {
-      // The node is gone, or cut off.
+      // The node is down or unreachable.
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -103,19 +105,19 @@ public final class Probes implements AutoCloseable {
     long sentNanos = System.nanoTime();
     Api.Reply reply = api.post("/events", Api.object().put("topic", TOPIC).put("value", 1));
     if (reply.status() == 201) {
-      JsonNode answer = reply.body();
-      acked.merge(
-          answer.required("partition").asInt(), answer.required("offset").asLong(), Math::max);
-      acks.add(new Ack(node, answer.required("partition").asInt(), sentNanos, System.nanoTime()));
+      JsonNode response = reply.body();
+      ackedOffsets.merge(
+          response.required("partition").asInt(), response.required("offset").asLong(), Math::max);
+      acks.add(new Ack(node, response.required("partition").asInt(), sentNanos, System.nanoTime()));
     }
   }
 
   /**
-   * Reads the event that was acked last, by whichever node. An answer without it is stale, unless
-   * it says that no leader has given it.
+   * Reads the latest event acknowledged by any node, for each partition. A response without the
+   * event is a stale read, unless it is marked as not coming from a leader.
    */
   private void read(int node, Api api) throws IOException, InterruptedException {
-    for (Map.Entry<Integer, Long> last : Map.copyOf(acked).entrySet()) {
+    for (Map.Entry<Integer, Long> last : Map.copyOf(ackedOffsets).entrySet()) {
       Api.Reply reply =
           api.get(
               "/events?topic=%s&partition=%d&offset=%d&max_events=1"
@@ -125,35 +127,35 @@ public final class Probes implements AutoCloseable {
           && reply.body().path("events").isEmpty()) {
         findings.add(
             Anomaly.STALE_READ,
-            "%s-%d:%d was acked, then node %d answered %s"
+            "%s-%d:%d was acked, but node %d later returned %s"
                 .formatted(TOPIC, last.getKey(), last.getValue(), node, reply.body()));
       }
     }
   }
 
   /**
-   * Returns the time from a fault until each partition has acked a later event at another node;
-   * empty until then.
+   * Returns the time from a fault until every partition acknowledged a later publish through a node
+   * other than {@code faultyNode}, or empty if that has not happened yet.
    */
-  public OptionalLong nextAckNanos(long faultNanos, int faultyNode) {
-    Map<Integer, Long> first =
+  public OptionalLong failoverNanos(long faultNanos, int faultyNode) {
+    Map<Integer, Long> firstAckDelays =
         acks.stream()
             .filter(ack -> ack.node() != faultyNode && ack.sentNanos() - faultNanos > 0)
             .collect(
                 Collectors.toMap(Ack::partition, ack -> ack.ackedNanos() - faultNanos, Math::min));
-    return first.keySet().containsAll(acked.keySet())
-        ? first.values().stream().mapToLong(Long::longValue).max()
+    return firstAckDelays.keySet().containsAll(ackedOffsets.keySet())
+        ? firstAckDelays.values().stream().mapToLong(Long::longValue).max()
         : OptionalLong.empty();
   }
 
-  /** Forgets all acks so far. */
-  public void forget() {
+  /** Discards the acknowledgement times recorded so far. */
+  public void clearAcks() {
     acks.clear();
   }
 
   @Override
   public void close() {
-    ended = true;
+    closed = true;
     apis.forEach(Api::close);
   }
 }

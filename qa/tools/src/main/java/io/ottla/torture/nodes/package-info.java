@@ -1,6 +1,6 @@
 /**
- * The machines of a deployment that is attacked: networks of their own, the processes in them, and
- * what breaks between them.
+ * Fault injection for multi-node deployments: simulated machines with separate networks, the node
+ * processes on them, and the faults between them.
  */
 @NullMarked
 package io.ottla.torture.nodes;

@@ -9,7 +9,7 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarOutputStream;
 import java.util.jar.Manifest;
 
-/** Writes a Java agent, which runs in the process of a server that is started with it. */
+/** Packages classes as a Java agent for the server process. */
 public final class AgentJar {
   private AgentJar() {}
 
@@ -17,17 +17,17 @@ public final class AgentJar {
    * Writes the agent's jar.
    *
    * @param agent the class that has {@code premain}
-   * @param others the other classes that the agent needs
+   * @param dependencies the other classes that the agent needs
    */
-  public static void write(Path jar, Class<?> agent, Class<?>... others) throws IOException {
+  public static void write(Path jar, Class<?> agent, Class<?>... dependencies) throws IOException {
     Manifest manifest = new Manifest();
     manifest.getMainAttributes().put(Attributes.Name.MANIFEST_VERSION, "1.0");
     manifest.getMainAttributes().putValue("Premain-Class", agent.getName());
     manifest.getMainAttributes().putValue("Can-Redefine-Classes", "true");
     try (JarOutputStream out = new JarOutputStream(Files.newOutputStream(jar), manifest)) {
       add(out, agent);
-      for (Class<?> other : others) {
-        add(out, other);
+      for (Class<?> dependency : dependencies) {
+        add(out, dependency);
       }
     }
   }

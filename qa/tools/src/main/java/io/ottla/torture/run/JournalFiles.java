@@ -8,33 +8,33 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * The files to which the journals of one broker are written at a moment. Immutable.
+ * A snapshot of the active journal files of one broker. Immutable.
  *
- * @param newest the newest file of each journal
+ * @param activeFiles the file currently being written in each journal
  */
-public record JournalFiles(Set<Path> newest) {
+public record JournalFiles(Set<Path> activeFiles) {
   public JournalFiles {
-    newest = Set.copyOf(newest);
+    activeFiles = Set.copyOf(activeFiles);
   }
 
-  /** Looks at the files of a broker that may be running. */
-  public static JournalFiles of(Path broker) throws IOException {
-    Set<Path> newest = new HashSet<>();
-    try (DirectoryStream<Path> groups = Files.newDirectoryStream(broker.resolve("raft"))) {
+  /** Scans a broker directory. The broker may be running. */
+  public static JournalFiles of(Path brokerDirectory) throws IOException {
+    Set<Path> activeFiles = new HashSet<>();
+    try (DirectoryStream<Path> groups = Files.newDirectoryStream(brokerDirectory.resolve("raft"))) {
       for (Path group : groups) {
         try (DirectoryStream<Path> files =
             Files.newDirectoryStream(group.resolve("current"), "log_inprogress_*")) {
-          files.forEach(newest::add);
+          files.forEach(activeFiles::add);
         }
       }
     }
-    return new JournalFiles(newest);
+    return new JournalFiles(activeFiles);
   }
 
-  /** Returns how many journals have begun another file since an earlier look. */
-  public int begunSince(JournalFiles earlier) {
-    Set<Path> begun = new HashSet<>(newest);
-    begun.removeAll(earlier.newest);
-    return begun.size();
+  /** Returns how many journals have rolled to a new file since the earlier snapshot. */
+  public int rolledSince(JournalFiles earlier) {
+    Set<Path> newFiles = new HashSet<>(activeFiles);
+    newFiles.removeAll(earlier.activeFiles);
+    return newFiles.size();
   }
 }

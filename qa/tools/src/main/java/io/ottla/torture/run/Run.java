@@ -8,12 +8,12 @@ import java.util.Locale;
 import java.util.SplittableRandom;
 
 /**
- * The seed, the findings and the settings that every attack needs. One owner.
+ * The seed, findings and settings of one torture run. Not thread-safe.
  *
- * @param random the source of every choice, made from the seed
- * @param directory the directory below which the run makes its own
- * @param keep whether the run's own directory stays at the end
- * @param brokers the number of brokers of the attacked cluster
+ * @param random the source of all random choices, created from the seed
+ * @param directory the parent of the run's working directory
+ * @param keep whether to keep the working directory after the run
+ * @param brokers the number of brokers in the cluster under test
  */
 public record Run(
     long seed,
@@ -22,32 +22,32 @@ public record Run(
     Path directory,
     boolean keep,
     int brokers) {
-  /** Returns a run whose choices follow from the seed, with three brokers. */
+  /** Creates a run with the given seed and three brokers. */
   public static Run of(long seed, Path directory, boolean keep) {
     return new Run(seed, new SplittableRandom(seed), new Findings(), directory, keep, 3);
   }
 
-  /** Returns the same run with another number of brokers. */
-  public Run with(int number) {
-    return new Run(seed, random, findings, directory, keep, number);
+  /** Returns a copy with a different broker count, and the same random generator and findings. */
+  public Run withBrokers(int brokerCount) {
+    return new Run(seed, random, findings, directory, keep, brokerCount);
   }
 
-  public Workspace workspace() throws IOException {
+  public Workspace createWorkspace() throws IOException {
     return Workspace.create(directory, keep);
   }
 
   /** Prints a line of the report. */
-  @SuppressWarnings("AnnotateFormatMethod") // the annotation would be a dependency of its own
-  public static void say(String format, Object... arguments) {
+  @SuppressWarnings("AnnotateFormatMethod") // the annotation would add a dependency
+  public static void print(String format, Object... arguments) {
     System.out.println(String.format(Locale.ROOT, format, arguments));
   }
 
-  public static double seconds(Duration time) {
-    return time.toMillis() / 1e3;
+  public static double seconds(Duration duration) {
+    return duration.toMillis() / 1e3;
   }
 
-  /** Returns a random time from {@code minMillis} to {@code maxMillis}. */
-  public Duration time(int minMillis, int maxMillis) {
+  /** Returns a random duration from {@code minMillis} to {@code maxMillis}, inclusive. */
+  public Duration randomDuration(int minMillis, int maxMillis) {
     return Duration.ofMillis(random.nextInt(minMillis, maxMillis + 1));
   }
 }

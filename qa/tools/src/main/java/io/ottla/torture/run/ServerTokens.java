@@ -14,14 +14,14 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * The tokens of a server that lets in nobody else. Immutable.
+ * The access tokens for a server that requires authentication. Immutable.
  *
- * @param file the file that the server reads
- * @param user the token of a caller who may do everything
- * @param limited the token of a caller who may do nearly everything, but little of it in a second
+ * @param file the token file that the server reads
+ * @param user a token with all permissions and no rate limits
+ * @param limited a token with the operator role and low rate limits
  */
 public record ServerTokens(Path file, String user, String limited) {
-  private static final RateLimits LITTLE =
+  private static final RateLimits LOW_LIMITS =
       new RateLimits(OptionalLong.of(20), OptionalLong.of(1 << 20), OptionalLong.of(1 << 20));
 
   /** Creates the tokens and their file. */
@@ -30,7 +30,7 @@ public record ServerTokens(Path file, String user, String limited) {
     try {
       Tokens.CreatedToken user = tokens.create("user", Permissions.ALL, Optional.empty());
       Tokens.CreatedToken limited =
-          tokens.create("limited", Permissions.of(Role.OPERATOR), LITTLE, Optional.empty());
+          tokens.create("limited", Permissions.of(Role.OPERATOR), LOW_LIMITS, Optional.empty());
       return new ServerTokens(file, user.secret().reveal(), limited.secret().reveal());
     } catch (TokenChangeRejectedException e) {
       throw new IOException(e);

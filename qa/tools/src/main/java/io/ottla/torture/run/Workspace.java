@@ -6,15 +6,15 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * A directory of a run's own, removed at its end unless it is to be kept. One owner.
+ * The temporary working directory of a run, deleted on close. Not thread-safe.
  *
- * @param keep whether the directory stays at the end
+ * @param keep whether to keep the directory instead of deleting it
  */
 public record Workspace(Path directory, boolean keep) implements AutoCloseable {
-  /** Creates a directory below {@code parent}, which is created if it does not exist. */
+  /** Creates a new directory under {@code parent}, creating the parent if necessary. */
   public static Workspace create(Path parent, boolean keep) throws IOException {
-    Path made = Files.createDirectories(parent.toAbsolutePath().normalize());
-    return new Workspace(Files.createTempDirectory(made, "torture-"), keep);
+    Path absoluteParent = Files.createDirectories(parent.toAbsolutePath().normalize());
+    return new Workspace(Files.createTempDirectory(absoluteParent, "torture-"), keep);
   }
 
   public Path resolve(String name) {
@@ -24,11 +24,11 @@ public record Workspace(Path directory, boolean keep) implements AutoCloseable {
   @Override
   public void close() {
     if (keep) {
-      System.out.println("kept: " + directory);
+      System.out.println("working directory kept: " + directory);
       return;
     }
     try {
-      Trees.delete(directory);
+      DirectoryTrees.delete(directory);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,6 +1,6 @@
 /**
- * The common parts of all attacks: a run with its seed, a directory of its own, and the server as a
- * process. The attacker's thread calls them.
+ * Infrastructure common to all fault scenarios: the run and its seed, its working directory, and
+ * the server process. Called from the fault injection thread.
  */
 @NullMarked
 package io.ottla.torture.run;

@@ -10,7 +10,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class EventScannerTest {
-  private static final String POLL =
+  private static final String POLL_RESPONSE =
       "{\"consumer_id\":7,\"assignment\":[{\"topic\":\"t\",\"partition\":0}],\"events\":["
           + event(0, 0, "12-x")
           + ","
@@ -18,8 +18,8 @@ class EventScannerTest {
           + "],\"cursor\":\"abc\"}";
 
   @Test
-  void findsTheEventsOfEveryFormHoweverTheBytesAreCut() throws IOException {
-    String lines = event(0, 0, "12-x") + "\n{\"cursor\":\"c\"}\n" + event(2, 0, "345-x") + "\n";
+  void findsEventsInEveryFormatForAnyFragmentSize() throws IOException {
+    String ndjson = event(0, 0, "12-x") + "\n{\"cursor\":\"c\"}\n" + event(2, 0, "345-x") + "\n";
     String sse =
         ": hi\n\nid: c1\ndata: "
             + event(0, 0, "12-x")
@@ -27,12 +27,12 @@ class EventScannerTest {
             + event(2, 0, "345-x")
             + "\n\n";
 
-    for (String answer : List.of(POLL, lines, sse)) {
-      byte[] bytes = answer.getBytes(StandardCharsets.US_ASCII);
-      for (int pieceBytes = 1; pieceBytes <= bytes.length; pieceBytes++) {
+    for (String response : List.of(POLL_RESPONSE, ndjson, sse)) {
+      byte[] bytes = response.getBytes(StandardCharsets.US_ASCII);
+      for (int fragmentBytes = 1; fragmentBytes <= bytes.length; fragmentBytes++) {
         List<Long> times = new ArrayList<>();
         EventScanner scanner = EventScanner.withTimes("t", 3, times::add);
-        scan(scanner, bytes, pieceBytes);
+        scan(scanner, bytes, fragmentBytes);
 
         assertThat(scanner.events()).isEqualTo(2);
         assertThat(scanner.nextOffset(2)).isEqualTo(1);
@@ -42,19 +42,20 @@ class EventScannerTest {
   }
 
   @Test
-  void refusesAnOffsetThatIsNotTheNext() {
+  void rejectsSkippedOrRepeatedOffset() {
     byte[] skipped = (event(1, 0, "1-x") + event(1, 2, "1-x")).getBytes(StandardCharsets.US_ASCII);
-    byte[] again = (event(1, 0, "1-x") + event(1, 0, "1-x")).getBytes(StandardCharsets.US_ASCII);
+    byte[] repeated = (event(1, 0, "1-x") + event(1, 0, "1-x")).getBytes(StandardCharsets.US_ASCII);
 
     assertThatThrownBy(() -> scan(EventScanner.of("t", 3), skipped, 100))
         .hasMessage("partition 1: offset 2 where 1 was due");
-    assertThatThrownBy(() -> scan(EventScanner.of("t", 3), again, 100))
+    assertThatThrownBy(() -> scan(EventScanner.of("t", 3), repeated, 100))
         .hasMessage("partition 1: offset 0 where 1 was due");
   }
 
-  private static void scan(EventScanner scanner, byte[] bytes, int pieceBytes) throws IOException {
-    for (int from = 0; from < bytes.length; from += pieceBytes) {
-      scanner.scan(bytes, from, Math.min(bytes.length, from + pieceBytes));
+  private static void scan(EventScanner scanner, byte[] bytes, int fragmentBytes)
+      throws IOException {
+    for (int from = 0; from < bytes.length; from += fragmentBytes) {
+      scanner.scan(bytes, from, Math.min(bytes.length, from + fragmentBytes));
     }
   }
 

@@ -14,25 +14,26 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Against the JDK's own server, which counts what it is sent. */
+/** Tests {@link LoadLoop} against a JDK HTTP server that counts the requests it receives. */
 class LoadLoopTest {
   @Test
-  void countsWhatTheServerTookAndWhatItRefused() throws IOException {
+  void countsAckedEventsAndRejectedRequests() throws IOException {
     AtomicLong created = new AtomicLong();
-    AtomicLong refused = new AtomicLong();
-    HttpServer server = server(created, refused);
+    AtomicLong rejected = new AtomicLong();
+    HttpServer server = createServer(created, rejected);
     server.start();
     try {
-      LoadResult result = load(server.getAddress(), new Scenario("test", 5, 3));
+      LoadResult result = runLoad(server.getAddress(), new Scenario("test", 5, 3));
 
       assertThat(result.ackedEvents()).isEqualTo(created.get() * 3).isPositive();
-      assertThat(result.otherStatuses()).containsOnlyKeys(503).containsEntry(503, refused.get());
+      assertThat(result.errorCounts()).containsOnlyKeys(503).containsEntry(503, rejected.get());
     } finally {
       server.stop(0);
     }
   }
 
-  private static LoadResult load(InetSocketAddress address, Scenario scenario) throws IOException {
+  private static LoadResult runLoad(InetSocketAddress address, Scenario scenario)
+      throws IOException {
     EventSource events = EventSource.random(300, 1, true);
     RequestRing requests =
         RequestRing.of(URI.create("http://localhost"), "t", scenario.eventsPerRequest(), events);
@@ -40,8 +41,11 @@ class LoadLoopTest {
         .run(Duration.ofMillis(50), Duration.ofMillis(500));
   }
 
-  /** Takes well-formed batches of three events and refuses every second of them. */
-  private static HttpServer server(AtomicLong created, AtomicLong refused) throws IOException {
+  /**
+   * Creates a server that expects batches of three events and rejects every second batch with 503.
+   */
+  private static HttpServer createServer(AtomicLong created, AtomicLong rejected)
+      throws IOException {
     JsonMapper mapper = new JsonMapper();
     AtomicLong requests = new AtomicLong();
     HttpServer server =
@@ -53,10 +57,10 @@ class LoadLoopTest {
           var body = mapper.readTree(exchange.getRequestBody().readAllBytes());
           boolean wellFormed = body.path("events").size() == 3;
           boolean accepted = wellFormed && requests.incrementAndGet() % 2 != 0;
-          (accepted ? created : refused).incrementAndGet();
-          byte[] answer = "{}".getBytes(StandardCharsets.UTF_8);
-          exchange.sendResponseHeaders(accepted ? 201 : 503, answer.length);
-          exchange.getResponseBody().write(answer);
+          (accepted ? created : rejected).incrementAndGet();
+          byte[] response = "{}".getBytes(StandardCharsets.UTF_8);
+          exchange.sendResponseHeaders(accepted ? 201 : 503, response.length);
+          exchange.getResponseBody().write(response);
           exchange.close();
         });
     return server;

@@ -10,22 +10,22 @@ class LoadResultTest {
   private static final int CREATED = 201;
 
   @Test
-  void measuresWhatIsAnsweredBetweenWarmUpAndEnd() {
+  void measuresOnlyResponsesBetweenWarmUpAndEnd() {
     var result = new LoadResult(at(100), Duration.ofMillis(500), 3);
 
-    result.answered(CREATED, at(90), at(99)); // warm-up
-    result.answered(CREATED, at(99), at(100));
-    result.answered(503, at(100), at(101));
-    result.answered(CREATED, at(101), at(110));
-    result.answered(CREATED, at(590), at(600)); // too late
+    result.recordResponse(CREATED, at(90), at(99)); // warm-up
+    result.recordResponse(CREATED, at(99), at(100));
+    result.recordResponse(503, at(100), at(101));
+    result.recordResponse(CREATED, at(101), at(110));
+    result.recordResponse(CREATED, at(590), at(600)); // after the measurement window
 
     assertThat(result.ackedEvents()).isEqualTo(12);
     assertThat(result.eventsPerSecond()).isEqualTo(12);
     assertThat(result.latencyMillis(50)).isCloseTo(1, within(0.01));
     assertThat(result.latencyMillis(99)).isCloseTo(9, within(0.01));
-    assertThat(result.otherStatuses()).containsOnlyKeys(503).containsEntry(503, 1L);
-    assertThat(result.isOver(at(599))).isFalse();
-    assertThat(result.isOver(at(600))).isTrue();
+    assertThat(result.errorCounts()).containsOnlyKeys(503).containsEntry(503, 1L);
+    assertThat(result.isFinished(at(599))).isFalse();
+    assertThat(result.isFinished(at(600))).isTrue();
   }
 
   private static long at(long millis) {

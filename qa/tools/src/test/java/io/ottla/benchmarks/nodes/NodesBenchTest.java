@@ -3,7 +3,7 @@ package io.ottla.benchmarks.nodes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.ottla.benchmarks.nodes.NodesScores.NodesFigures;
+import io.ottla.benchmarks.nodes.ScalingResults.Measurement;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -11,43 +11,43 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class NodesBenchTest {
-  private final NodesScores scores = new NodesScores();
+  private final ScalingResults scores = new ScalingResults();
 
   @BeforeEach
-  void measureThreeNodes() {
-    scores.add(new NodesFigures(3, "http", 1, 40, 3_000, 1));
-    scores.add(new NodesFigures(3, "kafka", 1, 7, 7, 1));
+  void addThreeNodeBaseline() {
+    scores.add(new Measurement(3, "http", 1, 40, 3_000, 1));
+    scores.add(new Measurement(3, "kafka", 1, 7, 7, 1));
   }
 
   @Test
-  void theMediansOfOneProtocolAreCompared() {
-    scores.add(new NodesFigures(9, "http", 1, 90, 100, 1));
-    scores.add(new NodesFigures(9, "http", 1, 9, 7_000, 1));
-    scores.add(new NodesFigures(9, "http", 1, 10, 6_750, 1));
+  void comparesMediansOfSameProtocol() {
+    scores.add(new Measurement(9, "http", 1, 90, 100, 1));
+    scores.add(new Measurement(9, "http", 1, 9, 7_000, 1));
+    scores.add(new Measurement(9, "http", 1, 10, 6_750, 1));
 
-    assertThat(scores.workRatio(9, 3, "http")).isEqualTo(0.25);
-    assertThat(scores.ofLinear(9, 3, "http")).isEqualTo(0.75);
+    assertThat(scores.cpuRatio(9, 3, "http")).isEqualTo(0.25);
+    assertThat(scores.scalingEfficiency(9, 3, "http")).isEqualTo(0.75);
   }
 
   @Test
-  void aRoundThatMissedItsRateSaysNothingOfTheWork() {
-    scores.add(new NodesFigures(9, "http", 0.89, 10, 9_000, 1));
+  void roundBelowTargetRateIsExcludedFromCpuRatio() {
+    scores.add(new Measurement(9, "http", 0.89, 10, 9_000, 1));
 
-    assertThat(scores.workRatio(9, 3, "http")).isNaN();
-    assertThat(scores.ofLinear(9, 3, "http")).isEqualTo(1);
+    assertThat(scores.cpuRatio(9, 3, "http")).isNaN();
+    assertThat(scores.scalingEfficiency(9, 3, "http")).isEqualTo(1);
   }
 
   @Test
-  void aRoundThatWasSeldomThrottledSaysNothingOfTheRate() {
-    scores.add(new NodesFigures(9, "http", 1, 10, 9_000, 0.89));
+  void rarelyThrottledRoundIsExcludedFromScalingEfficiency() {
+    scores.add(new Measurement(9, "http", 1, 10, 9_000, 0.89));
 
-    assertThat(scores.workRatio(9, 3, "http")).isEqualTo(0.25);
-    assertThat(scores.ofLinear(9, 3, "http")).isNaN();
+    assertThat(scores.cpuRatio(9, 3, "http")).isEqualTo(0.25);
+    assertThat(scores.scalingEfficiency(9, 3, "http")).isNaN();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"--rounds=0", "--seconds=-1", "--nodes=3,0", "--rate=9999999999"})
-  void aCountOutOfBoundsIsRefused(String option) {
+  void rejectsOutOfRangeCount(String option) {
     assertThatThrownBy(() -> new CommandLine(new NodesBench()).parseArgs(option))
         .hasMessageContainingAll(
             option.substring(0, option.indexOf('=')), "no whole number from 1");

@@ -11,10 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DamageTargetsTest {
-  @TempDir private Path data;
+  @TempDir private Path dataDirectory;
 
   @Test
-  void everyFileIsATargetOfItsKind() throws IOException {
+  void classifiesEveryBrokerFileByKindAndScope() throws IOException {
     for (String name :
         new String[] {
           "broker.json",
@@ -31,20 +31,20 @@ class DamageTargetsTest {
           "topics/orders-0/partition.metadata",
           "topics/__consumer_offsets-0/00000000000000000000.log"
         }) {
-      Path file = data.resolve("c/broker-1").resolve(name);
+      Path file = dataDirectory.resolve("c/broker-1").resolve(name);
       Files.createDirectories(file.getParent());
       Files.writeString(file, "x");
     }
 
-    Map<String, String> kinds = new TreeMap<>();
-    for (DamageTarget target : new DamageTargets(data, "c").ofBroker(1)) {
-      kinds.put(target.kind(), target.scope());
+    Map<String, String> scopeByKind = new TreeMap<>();
+    for (DamageTarget target : new DamageTargets(dataDirectory, "c").ofBroker(1)) {
+      scopeByKind.put(target.kind(), target.scope());
     }
 
-    assertThat(kinds)
-        .containsEntry("broker directory", DamageTarget.BROKER)
-        .containsEntry("broker.json", DamageTarget.BROKER)
-        .containsEntry("catalog.db", DamageTarget.BROKER)
+    assertThat(scopeByKind)
+        .containsEntry("broker directory", DamageTarget.BROKER_SCOPE)
+        .containsEntry("broker.json", DamageTarget.BROKER_SCOPE)
+        .containsEntry("catalog.db", DamageTarget.BROKER_SCOPE)
         .containsEntry("journal directory", "raft/g1")
         .containsEntry("journal closed", "raft/g1")
         .containsEntry("journal open", "raft/g1")
@@ -63,10 +63,10 @@ class DamageTargetsTest {
   }
 
   @Test
-  void whatTheProcessSharesIsATargetIfItIsThere() throws IOException {
-    Files.writeString(data.resolve("deployment.json"), "{}");
+  void includesProcessWideFilesOnlyIfTheyExist() throws IOException {
+    Files.writeString(dataDirectory.resolve("deployment.json"), "{}");
 
-    assertThat(new DamageTargets(data, "c").ofTheProcess())
+    assertThat(new DamageTargets(dataDirectory, "c").ofProcess())
         .extracting(DamageTarget::kind)
         .containsExactly("deployment.json");
   }

@@ -15,50 +15,50 @@ class DamageTest {
   @TempDir private Path directory;
 
   @Test
-  void whatIsSaidToBeDamagedIs() throws IOException {
+  void reportsDamageIfAndOnlyIfFileChanged() throws IOException {
     long seed = Long.getLong("ottla.seed", System.nanoTime());
     SplittableRandom random = new SplittableRandom(seed);
-    Path old = Files.write(directory.resolve("old"), new byte[] {1, 2, 3});
-    List<Damage> all = List.of(Damage.values());
+    Path oldCopy = Files.write(directory.resolve("old"), new byte[] {1, 2, 3});
+    List<Damage> damageKinds = List.of(Damage.values());
     for (int i = 0; i < 500; i++) {
       byte[] bytes = new byte[random.nextInt(5_000)];
       random.nextBytes(bytes);
-      Damage damage = all.get(random.nextInt(all.size()));
+      Damage damage = damageKinds.get(random.nextInt(damageKinds.size()));
       Path file = Files.write(directory.resolve("file"), bytes);
-      Path before = Files.write(directory.resolve("before"), bytes);
+      Path original = Files.write(directory.resolve("before"), bytes);
 
-      Optional<String> done = damage.apply(file, old, random);
+      Optional<String> description = damage.apply(file, oldCopy, random);
 
-      boolean same = Files.exists(file) && Files.mismatch(file, before) < 0;
-      assertThat(done.isPresent()).as("%s, seed %d", damage, seed).isEqualTo(!same);
+      boolean unchanged = Files.exists(file) && Files.mismatch(file, original) < 0;
+      assertThat(description.isPresent()).as("%s, seed %d", damage, seed).isEqualTo(!unchanged);
     }
   }
 
   @Test
-  void anEmptyFileCanOnlyBeDeletedOrReplaced() throws IOException {
+  void onlyDeletionAppliesToEmptyFileWithoutOldCopy() throws IOException {
     for (Damage damage : Damage.values()) {
       Path file = directory.resolve("empty");
       Files.deleteIfExists(file);
       Files.createFile(file);
 
-      Optional<String> done =
+      Optional<String> description =
           damage.apply(file, directory.resolve("none"), new SplittableRandom(1));
 
-      assertThat(done.isPresent()).as(damage.toString()).isEqualTo(damage == Damage.DELETE);
+      assertThat(description.isPresent()).as(damage.toString()).isEqualTo(damage == Damage.DELETE);
     }
   }
 
   @Test
-  void anOldCopyOfADirectoryTakesItsPlace() throws IOException {
-    Path old = Files.createDirectories(directory.resolve("old/part"));
-    Files.writeString(old.resolve("a"), "old");
-    Path now = Files.createDirectories(directory.resolve("now/part"));
-    Files.writeString(now.resolve("a"), "new");
-    Files.writeString(now.resolve("b"), "new");
+  void oldCopyReplacesEntireDirectory() throws IOException {
+    Path oldCopy = Files.createDirectories(directory.resolve("old/part"));
+    Files.writeString(oldCopy.resolve("a"), "old");
+    Path current = Files.createDirectories(directory.resolve("now/part"));
+    Files.writeString(current.resolve("a"), "new");
+    Files.writeString(current.resolve("b"), "new");
 
-    Damage.OLD_COPY.apply(now.getParent(), old.getParent(), new SplittableRandom(1));
+    Damage.STALE_COPY.apply(current.getParent(), oldCopy.getParent(), new SplittableRandom(1));
 
-    assertThat(now.resolve("a")).hasContent("old");
-    assertThat(now.resolve("b")).doesNotExist();
+    assertThat(current.resolve("a")).hasContent("old");
+    assertThat(current.resolve("b")).doesNotExist();
   }
 }

@@ -11,14 +11,14 @@ class GroupLedgerTest {
   private final GroupLedger ledger = new GroupLedger("g", findings);
 
   @Test
-  void aGroupThatHandsOverAndCommitsPasses() {
-    ledger.owns(1, 1, Set.of(0, 1), 10);
+  void acceptsValidRebalanceAndCommits() {
+    ledger.recordAssignment(1, 1, Set.of(0, 1), 10);
     commit(1, 1, 0, 5, 20, 5);
-    ledger.owns(2, 2, Set.of(1), 30);
-    ledger.owns(1, 2, Set.of(0), 31);
+    ledger.recordAssignment(2, 2, Set.of(1), 30);
+    ledger.recordAssignment(1, 2, Set.of(0), 31);
     commit(2, 2, 1, 7, 40, 7);
 
-    ledger.looked(ledger.floors(), Map.of(0, 5L, 1, 9L));
+    ledger.verifyCommitted(ledger.ackedOffsets(), Map.of(0, 5L, 1, 9L));
 
     assertThat(findings.lines()).isEmpty();
     assertThat(ledger.highestAttempted(1)).isEqualTo(7);
@@ -26,17 +26,17 @@ class GroupLedgerTest {
   }
 
   @Test
-  void twoOwnersInOneGenerationAreFound() {
-    ledger.owns(1, 3, Set.of(0, 1), 10);
-    ledger.owns(2, 3, Set.of(1), 11);
+  void detectsTwoOwnersInOneGeneration() {
+    ledger.recordAssignment(1, 3, Set.of(0, 1), 10);
+    ledger.recordAssignment(2, 3, Set.of(1), 11);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.OVERLAP);
   }
 
   @Test
-  void aCommitByAnEarlierGenerationIsFound() {
-    ledger.owns(1, 1, Set.of(0), 10);
-    ledger.owns(2, 2, Set.of(0), 20);
+  void detectsCommitFromStaleGeneration() {
+    ledger.recordAssignment(1, 1, Set.of(0), 10);
+    ledger.recordAssignment(2, 2, Set.of(0), 20);
 
     commit(1, 1, 0, 5, 30, 5);
 
@@ -44,9 +44,9 @@ class GroupLedgerTest {
   }
 
   @Test
-  void aCommitThatWasSentBeforeAnybodyKnewIsFine() {
-    ledger.owns(1, 1, Set.of(0), 10);
-    ledger.owns(2, 2, Set.of(0), 40);
+  void acceptsCommitSentBeforeNewOwnerWasObserved() {
+    ledger.recordAssignment(1, 1, Set.of(0), 10);
+    ledger.recordAssignment(2, 2, Set.of(0), 40);
 
     commit(1, 1, 0, 5, 30, 5);
 
@@ -54,28 +54,28 @@ class GroupLedgerTest {
   }
 
   @Test
-  void aCommitThatIsNotShownAnyMoreIsFound() {
+  void detectsRegressedOrMissingCommittedOffset() {
     commit(1, 1, 0, 5, 10, 5);
-    Map<Integer, Long> floors = ledger.floors();
+    Map<Integer, Long> lowerBounds = ledger.ackedOffsets();
 
-    ledger.looked(floors, Map.of(0, 4L));
-    ledger.looked(floors, Map.of());
+    ledger.verifyCommitted(lowerBounds, Map.of(0, 4L));
+    ledger.verifyCommitted(lowerBounds, Map.of());
 
-    assertThat(findings.counts()).containsEntry(Anomaly.COMMIT_LOST_OR_BACK, 2);
+    assertThat(findings.counts()).containsEntry(Anomaly.COMMIT_LOST_OR_REWOUND, 2);
   }
 
   @Test
-  void aCommitWhoseOwnAnswerShowsLessIsFound() {
+  void detectsCommitResponseWithLowerOffset() {
     commit(1, 1, 0, 5, 10, 4);
 
-    assertThat(findings.counts()).containsOnlyKeys(Anomaly.COMMIT_LOST_OR_BACK);
+    assertThat(findings.counts()).containsOnlyKeys(Anomaly.COMMIT_LOST_OR_REWOUND);
   }
 
   private void commit(
-      long consumer, int generation, int partition, long offset, long sentAt, long shown) {
-    Map<Integer, Long> given = Map.of(partition, offset);
-    var commit = new GroupLedger.Commit(consumer, generation, given, given, sentAt);
-    ledger.attempted(commit);
-    ledger.acked(commit, Map.of(partition, shown));
+      long consumer, int generation, int partition, long offset, long sentAt, long returnedOffset) {
+    Map<Integer, Long> offsets = Map.of(partition, offset);
+    var commit = new GroupLedger.Commit(consumer, generation, offsets, offsets, sentAt);
+    ledger.recordAttempt(commit);
+    ledger.recordAck(commit, Map.of(partition, returnedOffset));
   }
 }

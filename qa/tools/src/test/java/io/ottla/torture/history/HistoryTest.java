@@ -8,22 +8,22 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.node.ObjectNode;
 
 class HistoryTest {
-  private static final Place PLACE = new Place("orders", 0);
-  private static final Place OTHER = new Place("orders", 1);
+  private static final PartitionRef PARTITION = new PartitionRef("orders", 0);
+  private static final PartitionRef OTHER_PARTITION = new PartitionRef("orders", 1);
 
   private final Findings findings = new Findings();
   private final History history = new History(7, findings);
   private final int process = history.newProcess();
-  private final List<Long> sent = List.of(event(), event(), event());
+  private final List<Long> sent = List.of(newEvent(), newEvent(), newEvent());
 
   @Test
-  void aHistoryThatIsAsItShouldBePasses() {
-    long refused = event();
-    acked(0, 1, 2);
-    history.failed(refused);
-    event();
+  void acceptsValidHistory() {
+    long rejected = newEvent();
+    ack(0, 1, 2);
+    history.recordFailure(rejected);
+    newEvent();
 
-    readAll(0, 1, 2);
+    readAllAndVerify(0, 1, 2);
 
     assertThat(findings.lines()).isEmpty();
     assertThat(history.ackedCount()).isEqualTo(3);
@@ -32,194 +32,197 @@ class HistoryTest {
   }
 
   @Test
-  void everyKindOfContentSurvivesTheWay() {
+  void acceptsEveryKindOfGeneratedContent() {
     for (int i = 0; i < 2_000; i++) {
-      read(PLACE, i, event(), true);
+      read(PARTITION, i, newEvent(), true);
     }
 
     assertThat(findings.lines()).isEmpty();
   }
 
   @Test
-  void whatNobodyKnewMayBeThere() {
-    acked(0);
+  void acceptsStoredEventWithUnknownOutcome() {
+    ack(0);
 
-    readAll(0, 1);
+    readAllAndVerify(0, 1);
 
     assertThat(findings.lines()).isEmpty();
   }
 
   @Test
-  void anOffsetThatShowsAnotherEventIsFound() {
-    acked(0, 1);
+  void detectsDifferentEventAtAckedOffset() {
+    ack(0, 1);
 
-    read(PLACE, 1, sent.get(2), false);
+    read(PARTITION, 1, sent.get(2), false);
 
     assertThat(findings.counts()).containsKey(Anomaly.INCONSISTENT_OFFSET);
   }
 
   @Test
-  void anEventThatIsNotWhereItsAnswerSaidIsFound() {
-    acked(0);
+  void detectsEventOutsideItsAckedPartition() {
+    ack(0);
 
-    read(OTHER, 0, sent.getFirst(), false);
-
-    assertThat(findings.counts()).containsOnlyKeys(Anomaly.INCONSISTENT_OFFSET);
-  }
-
-  @Test
-  void twoAcknowledgementsOfOneOffsetAreFound() {
-    history.acked(sent.get(0), PLACE, 5);
-    history.acked(sent.get(1), PLACE, 5);
+    read(OTHER_PARTITION, 0, sent.getFirst(), false);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.INCONSISTENT_OFFSET);
   }
 
   @Test
-  void anEventThatFailedAndIsThereIsFound() {
-    acked(0);
-    history.failed(sent.get(1));
+  void detectsTwoAcksForOneOffset() {
+    history.recordAck(sent.get(0), PARTITION, 5);
+    history.recordAck(sent.get(1), PARTITION, 5);
 
-    readAll(0, 1);
+    assertThat(findings.counts()).containsOnlyKeys(Anomaly.INCONSISTENT_OFFSET);
+  }
+
+  @Test
+  void detectsReadOfFailedEvent() {
+    ack(0);
+    history.recordFailure(sent.get(1));
+
+    readAllAndVerify(0, 1);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.ABORTED_READ);
   }
 
   @Test
-  void anEventThatFailedAndWasSentAgainMayBeThere() {
-    history.failed(sent.getFirst());
-    history.sentAgain(sent.getFirst());
+  void acceptsReadOfFailedEventThatWasRetried() {
+    history.recordFailure(sent.getFirst());
+    history.recordRetry(sent.getFirst());
 
-    readAll(0);
+    readAllAndVerify(0);
 
     assertThat(findings.lines()).isEmpty();
   }
 
   @Test
-  void anAckedEventThatIsMissingBelowTheEndIsFound() {
-    acked(0, 1, 2);
+  void detectsAckedEventMissingBelowEndOffset() {
+    ack(0, 1, 2);
 
-    read(PLACE, 0, sent.get(0), true);
-    read(PLACE, 2, sent.get(2), true);
-    history.readToTheEnd(PLACE, 3);
-    history.judge();
-
-    assertThat(findings.counts()).containsOnlyKeys(Anomaly.LOST_WRITE);
-  }
-
-  @Test
-  void anEventThatWasReadOnceAndIsMissingIsFound() {
-    read(PLACE, 0, sent.get(0), false);
-
-    history.readToTheEnd(PLACE, 1);
-    history.judge();
+    read(PARTITION, 0, sent.get(0), true);
+    read(PARTITION, 2, sent.get(2), true);
+    history.recordFinalEndOffset(PARTITION, 3);
+    history.verify();
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.LOST_WRITE);
   }
 
   @Test
-  void anAckedEventBehindTheEndIsFound() {
-    acked(0, 1, 2);
+  void detectsLossOfPreviouslyReadEvent() {
+    read(PARTITION, 0, sent.get(0), false);
 
-    readAll(0, 1);
+    history.recordFinalEndOffset(PARTITION, 1);
+    history.verify();
+
+    assertThat(findings.counts()).containsOnlyKeys(Anomaly.LOST_WRITE);
+  }
+
+  @Test
+  void detectsAckedEventPastEndOffset() {
+    ack(0, 1, 2);
+
+    readAllAndVerify(0, 1);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.UNSEEN);
   }
 
   @Test
-  void anAckWithoutAnOffsetCountsToo() {
-    history.acked(sent.get(0), PLACE, -1);
+  void detectsMissingEventAckedWithoutOffset() {
+    history.recordAck(sent.get(0), PARTITION, -1);
 
-    history.judge();
+    history.verify();
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.UNSEEN);
   }
 
   @Test
-  void anEventAtTwoOffsetsIsFound() {
-    acked(0);
+  void detectsEventStoredAtTwoOffsets() {
+    ack(0);
 
-    readAll(0, 0);
+    readAllAndVerify(0, 0);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.DUPLICATE);
   }
 
   @Test
-  void anEventThatNobodySentIsFound() {
-    ObjectNode stranger = history.event(EventId.of(process, 99)).put("offset", 0);
+  void detectsEventThatWasNeverSent() {
+    ObjectNode phantom = history.event(EventId.of(process, 99)).put("offset", 0);
 
-    history.read(PLACE, stranger, false);
+    history.recordRead(PARTITION, phantom, false);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.PHANTOM);
   }
 
   @Test
-  void changedContentIsFound() {
-    List<String> changes = List.of("key", "timestamp", "headers", "value");
-    for (int i = 0; i < changes.size(); i++) {
-      ObjectNode event = history.event(event()).put("offset", i);
-      if (changes.get(i).equals("value")) {
+  void detectsChangedContent() {
+    List<String> fields = List.of("key", "timestamp", "headers", "value");
+    for (int i = 0; i < fields.size(); i++) {
+      ObjectNode event = history.event(newEvent()).put("offset", i);
+      if (fields.get(i).equals("value")) {
         ((ObjectNode) event.get("value")).put("filling", "something else");
-      } else if (changes.get(i).equals("headers")) {
+      } else if (fields.get(i).equals("headers")) {
         event.set("headers", Api.object().put("h0", "other"));
-      } else if (changes.get(i).equals("key")) {
+      } else if (fields.get(i).equals("key")) {
         event.put("key", "other");
       } else {
-        event = withTimestamp(i).put("timestamp", 1);
+        event = newEventWithTimestamp(i).put("timestamp", 1);
       }
-      history.read(PLACE, event, false);
+      history.recordRead(PARTITION, event, false);
     }
 
     assertThat(findings.counts()).containsEntry(Anomaly.CORRUPT, 4);
   }
 
-  private ObjectNode withTimestamp(int offset) {
-    ObjectNode event = history.event(event());
+  private ObjectNode newEventWithTimestamp(int offset) {
+    ObjectNode event = history.event(newEvent());
     while (!event.has("timestamp")) {
-      event = history.event(event());
+      event = history.event(newEvent());
     }
     return event.put("offset", offset);
   }
 
   @Test
-  void aValueThatIsNotOursIsFound() {
-    history.read(PLACE, Api.object().put("offset", 0).put("value", "x"), false);
+  void detectsValueNotGeneratedByWorkload() {
+    history.recordRead(PARTITION, Api.object().put("offset", 0).put("value", "x"), false);
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.CORRUPT);
   }
 
   @Test
-  void aStartThatMovesIsFound() {
-    history.started(PLACE, 0);
+  void detectsChangedStartOffset() {
+    history.recordStartOffset(PARTITION, 0);
     assertThat(findings.isEmpty()).isTrue();
 
-    history.started(PLACE, 10);
-    history.started(PLACE, 9);
+    history.recordStartOffset(PARTITION, 10);
+    history.recordStartOffset(PARTITION, 9);
 
     assertThat(findings.counts()).containsEntry(Anomaly.EARLY_RETENTION, 2);
   }
 
-  private long event() {
+  private long newEvent() {
     return history.newEvent(process);
   }
 
-  /** Those events are acked at the offsets of their own number. */
-  private void acked(int... events) {
-    for (int event : events) {
-      history.acked(sent.get(event), PLACE, event);
+  /** Acknowledges the sent events with the given indexes, each at the offset equal to its index. */
+  private void ack(int... indexes) {
+    for (int index : indexes) {
+      history.recordAck(sent.get(index), PARTITION, index);
     }
   }
 
-  /** The last reader finds those events one after the other. */
-  private void readAll(int... events) {
-    for (int i = 0; i < events.length; i++) {
-      read(PLACE, i, sent.get(events[i]), true);
+  /**
+   * Records a final read of the given sent events at consecutive offsets, then verifies the
+   * history.
+   */
+  private void readAllAndVerify(int... indexes) {
+    for (int i = 0; i < indexes.length; i++) {
+      read(PARTITION, i, sent.get(indexes[i]), true);
     }
-    history.readToTheEnd(PLACE, events.length);
-    history.judge();
+    history.recordFinalEndOffset(PARTITION, indexes.length);
+    history.verify();
   }
 
-  private void read(Place place, long offset, long id, boolean atTheEnd) {
+  private void read(PartitionRef partition, long offset, long id, boolean isFinalRead) {
     ObjectNode event = history.event(id).put("offset", offset);
     if (!event.has("headers")) {
       event.set("headers", Api.object());
@@ -227,6 +230,6 @@ class HistoryTest {
     if (!event.has("timestamp")) {
       event.put("timestamp", 1_800_000_000_000L);
     }
-    history.read(place, event, atTheEnd);
+    history.recordRead(partition, event, isFinalRead);
   }
 }

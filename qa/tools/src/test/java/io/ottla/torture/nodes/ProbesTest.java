@@ -12,47 +12,50 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** One node has acked the event at offset 7. The other one is asked for it. */
+/**
+ * Tests stale read detection: one node acknowledges an event at offset 7, and the probes read that
+ * offset from the other node.
+ */
 class ProbesTest {
   private static final String PUBLISH = "POST /events";
   private static final String READ = "GET /events?topic=probe&partition=2&offset=7&max_events=1";
-  private static final int ENOUGH_READS = 5;
+  private static final int MIN_READS = 5;
 
   private final Findings findings = new Findings();
-  @AutoClose private FakeServer leading;
-  @AutoClose private FakeServer deposed;
+  @AutoClose private FakeServer leader;
+  @AutoClose private FakeServer deposedLeader;
 
   @BeforeEach
-  void oneAcks() throws IOException {
-    leading =
+  void startServers() throws IOException {
+    leader =
         FakeServer.start()
             .stub(PUBLISH, 201, "{\"partition\":2,\"offset\":7}")
             .stub(READ, 200, "{\"events\":[{\"offset\":7}]}");
-    deposed = FakeServer.start().stub(PUBLISH, 503, "{}");
+    deposedLeader = FakeServer.start().stub(PUBLISH, 503, "{}");
   }
 
-  private void probe() {
-    try (Probes _ = new Probes(List.of(leading.url(), deposed.url()), findings)) {
+  private void runProbes() {
+    try (Probes _ = new Probes(List.of(leader.url(), deposedLeader.url()), findings)) {
       Awaitility.await()
-          .until(() -> deposed.requests().stream().filter(READ::equals).count() > ENOUGH_READS);
+          .until(() -> deposedLeader.requests().stream().filter(READ::equals).count() > MIN_READS);
     }
   }
 
   @Test
-  void anAnswerWithoutAnEventThatAnotherNodeHasAckedIsStale() {
-    deposed.stub(READ, 200, "{\"events\":[]}");
+  void responseMissingEventAckedByAnotherNodeIsStale() {
+    deposedLeader.stub(READ, 200, "{\"events\":[]}");
 
-    probe();
+    runProbes();
 
     assertThat(findings.counts()).containsOnlyKeys(Anomaly.STALE_READ);
     assertThat(findings.lines()).allMatch(line -> line.contains("node 2 answered"));
   }
 
   @Test
-  void anAnswerThatNoLeaderHasGivenMayLackIt() {
-    deposed.stub(READ, 200, "{\"events\":[],\"leader\":false}");
+  void responseFromNonLeaderMayOmitAckedEvent() {
+    deposedLeader.stub(READ, 200, "{\"events\":[],\"leader\":false}");
 
-    probe();
+    runProbes();
 
     assertThat(findings.isEmpty()).isTrue();
   }

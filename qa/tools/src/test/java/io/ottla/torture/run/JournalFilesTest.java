@@ -9,25 +9,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class JournalFilesTest {
-  @TempDir private Path broker;
+  @TempDir private Path brokerDirectory;
 
   @Test
-  void countsOnlyTheJournalsThatHaveBegunAnotherFile() throws IOException {
-    Path full = journal("first");
-    journal("second");
-    JournalFiles before = JournalFiles.of(broker);
-    assertEquals(0, JournalFiles.of(broker).begunSince(before));
+  void countsOnlyJournalsThatRolledToNewSegment() throws IOException {
+    Path openSegment = createJournal("first");
+    createJournal("second");
+    JournalFiles before = JournalFiles.of(brokerDirectory);
+    assertEquals(0, JournalFiles.of(brokerDirectory).rolledSince(before));
 
-    Files.move(full, full.resolveSibling("log_0-41"));
-    assertEquals(0, JournalFiles.of(broker).begunSince(before));
+    Files.move(openSegment, openSegment.resolveSibling("log_0-41"));
+    assertEquals(0, JournalFiles.of(brokerDirectory).rolledSince(before));
 
-    Files.createFile(full.resolveSibling("log_inprogress_42"));
-    assertEquals(1, JournalFiles.of(broker).begunSince(before));
+    Files.createFile(openSegment.resolveSibling("log_inprogress_42"));
+    assertEquals(1, JournalFiles.of(brokerDirectory).rolledSince(before));
   }
 
-  private Path journal(String group) throws IOException {
+  private Path createJournal(String group) throws IOException {
     Path current =
-        Files.createDirectories(broker.resolve("raft").resolve(group).resolve("current"));
+        Files.createDirectories(brokerDirectory.resolve("raft").resolve(group).resolve("current"));
     return Files.createFile(current.resolve("log_inprogress_0"));
   }
 }

@@ -20,8 +20,8 @@ import net.bytebuddy.asm.Advice;
 import net.bytebuddy.implementation.bytecode.assign.Assigner.Typing;
 
 /**
- * What is put into the product's methods; each class is copied into one method of theirs. None
- * names the class that it changes: that would load it before it is changed.
+ * Byte Buddy advice classes, each of which is inlined into a server method. An advice must not
+ * refer to the class that it modifies, because that would load the class before it is transformed.
  */
 final class Advices {
   private Advices() {}
@@ -30,16 +30,16 @@ final class Advices {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter(
         @Advice.Argument(0) ByteBuffer batch, @Advice.FieldValue("directory") Path directory) {
-      return Mutations.hits(batch, directory, 6);
+      return Mutations.shouldMutateBatch(batch, directory, 6);
     }
 
     @Advice.OnMethodExit
     static void exit(
         @Advice.Enter boolean dropped,
         @Advice.FieldValue("endOffset") long endOffset,
-        @Advice.Return(readOnly = false) long returned) {
+        @Advice.Return(readOnly = false) long result) {
       if (dropped) {
-        returned = endOffset;
+        result = endOffset;
       }
     }
   }
@@ -48,16 +48,17 @@ final class Advices {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter(
         @Advice.Argument(0) ByteBuffer batch, @Advice.FieldValue("directory") Path directory) {
-      return directory.toString().contains("broker-2") && Mutations.hits(batch, directory, 6);
+      return directory.toString().contains("broker-2")
+          && Mutations.shouldMutateBatch(batch, directory, 6);
     }
 
     @Advice.OnMethodExit
     static void exit(
         @Advice.Enter boolean dropped,
         @Advice.FieldValue("endOffset") long endOffset,
-        @Advice.Return(readOnly = false) long returned) {
+        @Advice.Return(readOnly = false) long result) {
       if (dropped) {
-        returned = endOffset;
+        result = endOffset;
       }
     }
   }
@@ -67,9 +68,9 @@ final class Advices {
     static void exit(
         @Advice.Argument(0) ByteBuffer batch,
         @Advice.FieldValue("directory") Path directory,
-        @Advice.Return(readOnly = false) long returned) {
-      if (Mutations.hits(batch, directory, 6)) {
-        returned = returned + 1;
+        @Advice.Return(readOnly = false) long result) {
+      if (Mutations.shouldMutateBatch(batch, directory, 6)) {
+        result = result + 1;
       }
     }
   }
@@ -86,17 +87,17 @@ final class Advices {
     }
   }
 
-  static final class NeverRefuse {
+  static final class NeverReject {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object refusal) {
-      if (refusal != null) {
-        Mutations.fired();
-        refusal = null;
+    static void exit(@Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object error) {
+      if (error != null) {
+        Mutations.markFired();
+        error = null;
       }
     }
   }
 
-  static final class NothingLost {
+  static final class IgnoreDataLoss {
     @Advice.OnMethodExit
     static void exit(@Advice.Return(readOnly = false) Optional<String> loss) {
       if (loss.isPresent()) {
@@ -105,10 +106,10 @@ final class Advices {
     }
   }
 
-  static final class Flip {
+  static final class FlipBit {
     @Advice.OnMethodExit
     static void exit(@Advice.Return ByteBuffer batch) {
-      Mutations.flip(batch);
+      Mutations.flipBit(batch);
     }
   }
 
@@ -119,112 +120,114 @@ final class Advices {
     }
   }
 
-  static final class SkipAndSay {
+  static final class SkipAndMarkFired {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter() {
-      Mutations.fired();
+      Mutations.markFired();
       return true;
     }
   }
 
-  static final class Yes {
+  static final class ReturnTrue {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false) boolean answer) {
-      if (!answer) {
-        Mutations.fired();
-        answer = true;
+    static void exit(@Advice.Return(readOnly = false) boolean result) {
+      if (!result) {
+        Mutations.markFired();
+        result = true;
       }
     }
   }
 
-  static final class No {
+  static final class ReturnFalse {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false) boolean answer) {
-      if (answer) {
-        Mutations.fired();
-        answer = false;
+    static void exit(@Advice.Return(readOnly = false) boolean result) {
+      if (result) {
+        Mutations.markFired();
+        result = false;
       }
     }
   }
 
-  static final class Repeat {
+  static final class RetryOnce {
     @Advice.OnMethodExit(onThrowable = IOException.class, repeatOn = Advice.OnNonDefaultValue.class)
     static boolean exit(@Advice.Thrown Throwable failure) {
-      return failure != null && Mutations.isFirst();
+      return failure != null && Mutations.fireOnce();
     }
   }
 
   static final class UnsafeFlush {
     @Advice.OnMethodExit
     static void exit(@Advice.Return(typing = Typing.DYNAMIC) Object settings) {
-      Mutations.flushUnsafely(settings);
+      Mutations.enableUnsafeFlush(settings);
     }
   }
 
-  static final class WriteUnforced {
+  static final class WriteWithoutFsync {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter(
         @Advice.This(typing = Typing.DYNAMIC) Object disk,
         @Advice.Argument(0) Path path,
         @Advice.Argument(1) byte[] bytes)
         throws IOException {
-      Mutations.writeUnforced(disk, path, bytes);
+      Mutations.writeWithoutFsync(disk, path, bytes);
       return true;
     }
   }
 
-  /** A fault, and no bug: the leader has dealt with a round, and its answer does not arrive. */
-  static final class LoseAnswer {
+  /**
+   * Injects a fault rather than a bug: the leader processes a proposal, but its response is lost.
+   */
+  static final class DropResponse {
     @Advice.OnMethodExit
-    static void exit(@Advice.Argument(1) Enum<?> call) throws IOException {
-      if (call.name().equals("ROUND") && Mutations.losesAnswer()) {
-        throw new SocketException("the answer is lost");
+    static void exit(@Advice.Argument(1) Enum<?> rpc) throws IOException {
+      if (rpc.name().equals("ROUND") && Mutations.shouldDropResponse()) {
+        throw new SocketException("injected response loss");
       }
     }
   }
 
-  static final class NeverSent {
+  static final class ReportUnknownAsNotAppended {
     @Advice.OnMethodExit
     static void exit(@Advice.Return(readOnly = false) ProposalOutcome outcome) {
       if (outcome instanceof ProposalOutcome.Unknown) {
-        Mutations.fired();
+        Mutations.markFired();
         outcome = new ProposalOutcome.NotAppended("never sent");
       }
     }
   }
 
-  static final class Stale {
+  static final class StaleRead {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter(@Advice.FieldValue("log") Object log, @Advice.Argument(0) long offset) {
-      return Mutations.stale(log, offset);
+      return Mutations.shouldReadStale(log, offset);
     }
 
     @Advice.OnMethodExit
     static void exit(
         @Advice.Enter boolean stale,
         @Advice.Argument(0) long offset,
-        @Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object returned) {
+        @Advice.Return(readOnly = false, typing = Typing.DYNAMIC) Object result) {
       if (stale) {
-        returned = new ReadResult.Batches(ByteBuffer.allocate(0), offset);
+        result = new ReadResult.Batches(ByteBuffer.allocate(0), offset);
       }
     }
   }
 
-  static final class NotAppended {
+  static final class ReportNotAppended {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 0, readOnly = false) List<CommandResult> results) {
       results = Mutations.asNotAppended(results);
     }
   }
 
-  static final class Appended {
+  static final class ReportAppended {
     @Advice.OnMethodEnter(skipOn = Advice.OnNonDefaultValue.class)
     static boolean enter(@Advice.This Object pending) {
-      return Mutations.settleAsAppended(pending);
+      return Mutations.completeAsAppended(pending);
     }
   }
 
-  static final class WithoutCommits {
+  static final class DropCommits {
     @Advice.OnMethodEnter
     static void enter(
         @Advice.Argument(value = 0, readOnly = false) List<GroupTable.KeyValue> records) {
@@ -235,11 +238,11 @@ final class Advices {
   static final class LowerCommit {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 1, readOnly = false) long offset) {
-      offset = Mutations.lowered(offset);
+      offset = Mutations.lowerOffset(offset);
     }
   }
 
-  static final class CommitAnyway {
+  static final class CommitWithoutOwnership {
     @Advice.OnMethodExit
     static void exit(
         @Advice.Argument(value = 0, typing = Typing.DYNAMIC) Object draft,
@@ -247,77 +250,77 @@ final class Advices {
         @Advice.Argument(value = 3, typing = Typing.DYNAMIC) Object topics,
         @Advice.Argument(value = 4, typing = Typing.DYNAMIC) Object bounds,
         @Advice.Argument(5) long nowMs,
-        @Advice.Return(readOnly = false) Optional<?> refusal) {
-      refusal = Mutations.commitAnyway(refusal, draft, cursor, topics, bounds, nowMs);
+        @Advice.Return(readOnly = false) Optional<?> error) {
+      error = Mutations.commitWithoutOwnership(error, draft, cursor, topics, bounds, nowMs);
     }
   }
 
-  static final class PartitionZero {
+  static final class AssignPartitionZero {
     @Advice.OnMethodExit
-    static void exit(@Advice.Return(readOnly = false) List<PollResult.NamedPartition> owned) {
-      owned = Mutations.withPartitionZero(owned);
+    static void exit(@Advice.Return(readOnly = false) List<PollResult.NamedPartition> assignment) {
+      assignment = Mutations.withPartitionZero(assignment);
     }
   }
 
-  static final class WithoutOne {
+  static final class DropRecord {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 2, readOnly = false) List<StoredRecord> records) {
-      records = Mutations.withoutOne(records);
+      records = Mutations.dropRecord(records);
     }
   }
 
-  static final class OneTwice {
+  static final class DuplicateRecord {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 2, readOnly = false) List<StoredRecord> records) {
-      records = Mutations.oneTwice(records);
+      records = Mutations.duplicateRecord(records);
     }
   }
 
-  static final class NoHeaders {
+  static final class DropHeaders {
     @Advice.OnMethodExit
     static void exit(
         @Advice.FieldValue("offset") long offset,
         @Advice.Return(readOnly = false) List<Header> headers) {
-      if (Mutations.loses(offset, headers)) {
+      if (Mutations.shouldDropHeaders(offset, headers)) {
         headers = List.of();
       }
     }
   }
 
-  static final class NoKey {
+  static final class DropKey {
     @Advice.OnMethodExit
     static void exit(
         @Advice.FieldValue("offset") long offset, @Advice.Return(readOnly = false) ByteBuffer key) {
-      if (Mutations.losesKey(offset, key)) {
+      if (Mutations.shouldDropKey(offset, key)) {
         key = null;
       }
     }
   }
 
-  static final class OtherTimestamp {
+  static final class ShiftTimestamp {
     @Advice.OnMethodExit
     static void exit(
         @Advice.FieldValue("offset") long offset, @Advice.Return(readOnly = false) long timestamp) {
-      if (Mutations.losesOneIn(offset)) {
+      if (Mutations.shouldMutateRecord(offset)) {
         timestamp = timestamp + 1;
       }
     }
   }
 
-  static final class Older {
+  static final class InflateAge {
     @Advice.OnMethodEnter
     static void enter(@Advice.Argument(value = 2, readOnly = false) LongUnaryOperator ageMs) {
-      ageMs = Mutations.older(ageMs);
+      ageMs = Mutations.inflateAge(ageMs);
     }
   }
 
-  static final class NoFence {
-    private NoFence() {}
+  static final class ClearFences {
+    private ClearFences() {}
 
     @Advice.OnMethodEnter
     static void enter(@Advice.FieldValue("fences") Map<?, ?> fences) {
       fences.clear();
-      Mutations.fired();
+      Mutations.markFired();
     }
   }
 }

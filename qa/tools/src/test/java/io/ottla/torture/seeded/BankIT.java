@@ -8,9 +8,9 @@ import io.ottla.testkit.Api;
 import io.ottla.testkit.DisconnectingProxy;
 import io.ottla.testkit.LoadPause;
 import io.ottla.testkit.MachineNetwork;
-import io.ottla.torture.nodes.AttackedNode;
 import io.ottla.torture.nodes.Machine;
 import io.ottla.torture.nodes.NodeFaults;
+import io.ottla.torture.nodes.NodeUnderTest;
 import io.ottla.torture.run.Run;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -48,52 +48,59 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * Each transfer becomes one debit and one credit, by three kinds of clerks: consumers over HTTP,
- * workers of a queue, and Kafka's clients. Meanwhile the nodes suffer all {@link NodeFaults},
- * answers are cut, a forger is aborted, and the cell splits. {@code -Dottla.bank.seconds} says for
- * how long.
+ * Verifies exactly-once processing with a bank workload. Three kinds of processors (HTTP consumers,
+ * queue workers and Kafka clients) each turn every transfer into one debit and one credit in a
+ * transaction.
+ *
+ * <p>Meanwhile, all {@link NodeFaults} are injected, connections are reset during responses, and
+ * the cell is split. A further producer, the forger, keeps writing debits while its transaction is
+ * being aborted; those must never become visible.
+ *
+ * <p>{@code -Dottla.bank.seconds} sets the duration.
  */
 @Timeout(value = 2, unit = TimeUnit.HOURS)
 @Tag("slow")
 class BankIT {
-  private static final Duration LONG = Duration.ofMinutes(3);
-  private static final List<String> BOOKS = List.of("debits", "credits");
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
+  private static final List<String> LEDGERS = List.of("debits", "credits");
   private static final int PARTITIONS = 6;
-  private static final int FORGERIES = 30;
+  private static final int FORGERY_COUNT = 30;
   private static final int KAFKA_PORT = 9092;
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
-  private final List<AttackedNode> nodes = new ArrayList<>();
+  private final List<NodeUnderTest> nodes = new ArrayList<>();
   private final List<Api> apis = new ArrayList<>();
-  private final List<AutoCloseable> opened = new ArrayList<>();
-  private final Map<String, Integer> happened = new ConcurrentSkipListMap<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
+  private final Map<String, Integer> outcomeCounts = new ConcurrentSkipListMap<>();
 
-  private volatile boolean isFed;
-  private volatile boolean isOver;
+  private volatile boolean stopProducing;
+  private volatile boolean isStopped;
   private Run run;
   private NodeFaults faults;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   private Path directory;
 
-  private interface Asking {
-    Api.Reply of(Api api) throws IOException, InterruptedException;
+  private interface ApiCall {
+    Api.Reply send(Api api) throws IOException, InterruptedException;
   }
 
-  private void open(SeededBug bug) throws Exception {
-    open(List.of("-javaagent:%s=%s,".formatted(SeededBugsIT.agentJar(directory), bug)));
+  private void startCluster(SeededBug bug) throws Exception {
+    startCluster(
+        List.of("-javaagent:%s=%s,".formatted(SeededBugsIT.buildAgentJar(directory), bug)));
   }
 
-  private void open(List<String> jvmOptions) throws Exception {
-    System.out.println("seed " + seed + ", in " + directory);
-    assumeTrue(MachineNetwork.isSupported(), "only root may give each node a network of its own");
+  private void startCluster(List<String> jvmOptions) throws Exception {
+    System.out.println("seed " + seed + ", directory " + directory);
+    assumeTrue(
+        MachineNetwork.isSupported(), "creating a network namespace for each node requires root");
     MachineNetwork network = MachineNetwork.create(3);
-    opened.add(network);
+    resources.add(network);
     for (int id = 1; id <= 3; id++) {
       nodes.add(
-          new AttackedNode(
+          new NodeUnderTest(
               id, Machine.of(network, 3), directory.resolve("node-" + id), jvmOptions));
-      opened.add(nodes.getLast()::kill);
+      resources.add(nodes.getLast()::kill);
       nodes.getLast().launch();
     }
     run = Run.of(seed, directory, false);
@@ -112,7 +119,7 @@ class BankIT {
                   "{\"name\":\"queue\",\"topics\":[\"transfers\"],\"lease_ms\":3000,\"max_deliveries\":100}"))
           .expect(201);
     }
-    for (AttackedNode node : nodes) {
+    for (NodeUnderTest node : nodes) {
       DisconnectingProxy proxy =
           DisconnectingProxy.open(
               node.url(),
@@ -133,96 +140,110 @@ class BankIT {
                 }
               });
       apis.add(new Api(proxy.url(), Duration.ofSeconds(10)));
-      opened.addAll(List.of(proxy, apis.getLast()));
+      resources.addAll(List.of(proxy, apis.getLast()));
     }
   }
 
   @AfterEach
   void close() throws Exception {
-    isOver = true;
-    System.out.println(happened);
-    for (AutoCloseable one : opened.reversed()) {
-      one.close();
+    isStopped = true;
+    System.out.println(outcomeCounts);
+    for (AutoCloseable resource : resources.reversed()) {
+      resource.close();
     }
   }
 
   @Test
-  void eachTransferIsBookedOnceOnBothSides() throws Exception {
-    open(List.of());
-    FutureTask<Integer> fed = begin(this::feed);
-    var clerks =
+  void eachTransferIsDebitedAndCreditedExactlyOnce() throws Exception {
+    startCluster(List.of());
+    FutureTask<Integer> producerTask = startTask(this::produceTransfers);
+    var processors =
         List.of(
-            begin(this::consume),
-            begin(this::consume),
-            begin(this::work),
-            begin(this::work),
-            begin(this::forgeNowAndThen),
-            begin(() -> copy("a")),
-            begin(() -> copy("b")));
-    await().atMost(LONG).until(() -> happened.containsKey("kafka commit"));
+            startTask(this::runHttpConsumer),
+            startTask(this::runHttpConsumer),
+            startTask(this::runQueueWorker),
+            startTask(this::runQueueWorker),
+            startTask(this::runForger),
+            startTask(() -> runKafkaConsumer("a")),
+            startTask(() -> runKafkaConsumer("b")));
+    await().atMost(TIMEOUT).until(() -> outcomeCounts.containsKey("kafka commit"));
     long halfNanos = TimeUnit.SECONDS.toNanos(Integer.getInteger("ottla.bank.seconds", 60)) / 2;
-    attack(halfNanos);
+    injectFaults(halfNanos);
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .until(
             () ->
-                ask(api -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6))).status()
+                sendWithRetries(api -> api.patch("/cluster/c1", Api.object().put("num_brokers", 6)))
+                        .status()
                     == 200);
-    attack(halfNanos);
-    isFed = true;
-    int transfers = fed.get();
+    injectFaults(halfNanos);
+    stopProducing = true;
+    int transfers = producerTask.get();
     await()
-        .atMost(LONG)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofSeconds(1))
         .untilAsserted(
             () -> {
-              for (FutureTask<Integer> clerk : clerks) {
-                if (clerk.isDone()) {
-                  clerk.get();
+              for (FutureTask<Integer> processor : processors) {
+                if (processor.isDone()) {
+                  processor.get();
                 }
               }
               for (String group : List.of("http", "kafka")) {
                 assertThat(
-                        ask(api -> api.get("/offset?topic=transfers&group=" + group))
+                        sendWithRetries(api -> api.get("/offset?topic=transfers&group=" + group))
                             .body()
                             .findValuesAsString("lag"))
                     .as(group)
                     .containsOnly("0");
               }
-              assertThat(ask(api -> api.get("/queue/queue")).body().path("accepted").asInt())
+              assertThat(
+                      sendWithRetries(api -> api.get("/queue/queue"))
+                          .body()
+                          .path("accepted")
+                          .asInt())
                   .isEqualTo(transfers);
-              assertThat(ask(api -> api.get("/transaction")).body().path("transactions")).isEmpty();
+              assertThat(
+                      sendWithRetries(api -> api.get("/transaction")).body().path("transactions"))
+                  .isEmpty();
             });
     System.out.println("transfers: " + transfers);
     faults.report();
     assertThat(run.findings().lines()).isEmpty();
-    for (String book : BOOKS) {
+    for (String ledger : LEDGERS) {
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .untilAsserted(
-              () -> assertThat(imbalance(book, transfers)).as("%s, seed %d", book, seed).isEmpty());
+              () ->
+                  assertThat(imbalance(ledger, transfers))
+                      .as("%s, seed %d", ledger, seed)
+                      .isEmpty());
     }
   }
 
   @Test
-  void theBooksConvictAForgottenPromise() throws Exception {
-    open(SeededBug.PROMISE_FORGOTTEN);
-    var _ = List.of(begin(this::feed), begin(this::consume), begin(this::work));
+  void detectsDuplicatesWhenOutboxDeduplicationIsSkipped() throws Exception {
+    startCluster(SeededBug.OUTBOX_DEDUP_SKIPPED);
+    var _ =
+        List.of(
+            startTask(this::produceTransfers),
+            startTask(this::runHttpConsumer),
+            startTask(this::runQueueWorker));
     for (int kills = 0;
         imbalance("debits", 0).values().stream().allMatch(count -> count == 1);
         kills++) {
-      assertThat(kills).as("kills without a double booking").isLessThan(15);
-      // Right after an answer, the home has not struck what is kept. So its next leader sends it
-      // again.
-      happened.clear();
+      assertThat(kills).as("kills without a duplicate debit").isLessThan(15);
+      // Right after a response, the transaction coordinator has not yet removed the delivered
+      // entries from its outbox, so its next leader resends them.
+      outcomeCounts.clear();
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(2))
-          .until(() -> happened.getOrDefault("queue 201", 0) > 10);
-      for (AttackedNode node : nodes) {
+          .until(() -> outcomeCounts.getOrDefault("queue 201", 0) > 10);
+      for (NodeUnderTest node : nodes) {
         node.kill();
       }
-      for (AttackedNode node : nodes) {
+      for (NodeUnderTest node : nodes) {
         node.launch();
       }
       awaitReady();
@@ -230,13 +251,14 @@ class BankIT {
   }
 
   @Test
-  void theBooksConvictAnIgnoredFence() throws Exception {
-    open(SeededBug.FENCE_IGNORED);
+  void detectsHangingTransactionWhenFenceIsIgnored() throws Exception {
+    startCluster(SeededBug.FENCE_IGNORED);
 
-    assertThat(forgeriesHideABooking()).isTrue();
-    // Readers are not merely slow: a partition holds them back, though no home knows a transaction.
+    assertThat(lateWritesBlockReaders()).isTrue();
+    // Rule out slow readers: a partition's last stable offset is stuck, although no coordinator has
+    // an open transaction.
     StringBuilder metrics = new StringBuilder();
-    for (AttackedNode node : nodes) {
+    for (NodeUnderTest node : nodes) {
       try (Api api = new Api(node.url())) {
         metrics.append(api.text("/metrics"));
       }
@@ -245,42 +267,42 @@ class BankIT {
   }
 
   @Test
-  void theFenceKeepsTheBooksReadable() throws Exception {
-    open(List.of());
+  void fencePreventsHangingTransactions() throws Exception {
+    startCluster(List.of());
 
-    assertThat(forgeriesHideABooking()).isFalse();
-    assertThat(happened).containsEntry("forgery", FORGERIES);
+    assertThat(lateWritesBlockReaders()).isFalse();
+    assertThat(outcomeCounts).containsEntry("forgery", FORGERY_COUNT);
   }
 
   /**
-   * A late write that passes opens a transaction which nobody ends. No reader gets what is booked
-   * behind it.
+   * Returns whether writes that race with an abort block readers. A late write that is accepted
+   * opens a hanging transaction, which hides all later entries of its partition.
    */
-  private boolean forgeriesHideABooking() throws Exception {
-    int booked = 0;
-    for (int forgery = 0; forgery < FORGERIES; forgery++) {
-      forge();
+  private boolean lateWritesBlockReaders() throws Exception {
+    int entryCount = 0;
+    for (int attempt = 0; attempt < FORGERY_COUNT; attempt++) {
+      writeDuringAbort();
       for (int partition = 0; partition < PARTITIONS; partition++) {
-        var booking =
+        var entry =
             Api.object()
                 .put("topic", "debits")
                 .put("partition", partition)
-                .put("id", "" + booked++)
+                .put("id", "" + entryCount++)
                 .put("value", "honest");
-        assertThat(ask(api -> api.post("/events", booking)).status()).isIn(200, 201);
+        assertThat(sendWithRetries(api -> api.post("/events", entry)).status()).isIn(200, 201);
       }
       await()
-          .atMost(LONG)
+          .atMost(TIMEOUT)
           .until(
               () ->
-                  ask(api -> api.get("/transaction"))
+                  sendWithRetries(api -> api.get("/transaction"))
                       .expect(200)
                       .required("transactions")
                       .isEmpty());
       try {
         await()
             .atMost(Duration.ofSeconds(20))
-            .until(() -> imbalance("debits", 0), Map.of("honest", booked)::equals);
+            .until(() -> imbalance("debits", 0), Map.of("honest", entryCount)::equals);
       } catch (ConditionTimeoutException e) {
         return true;
       }
@@ -288,136 +310,160 @@ class BankIT {
     return false;
   }
 
-  /** Returns the bookings that are missing or too many. */
-  private Map<String, Integer> imbalance(String book, int transfers) throws Exception {
-    Map<String, Integer> sums = new TreeMap<>();
+  /** Returns the actual minus the expected count of each ledger entry for which the two differ. */
+  private Map<String, Integer> imbalance(String ledger, int transfers) throws Exception {
+    Map<String, Integer> differences = new TreeMap<>();
     IntStream.range(0, transfers)
-        .forEach(n -> Stream.of("http", "queue", "kafka").forEach(kind -> sums.put(kind + n, -1)));
+        .forEach(
+            n ->
+                Stream.of("http", "queue", "kafka").forEach(kind -> differences.put(kind + n, -1)));
     try (Api api = new Api(nodes.getFirst().url())) {
       for (int partition = 0; partition < PARTITIONS; partition++) {
-        JsonNode read = Api.object();
+        JsonNode response = Api.object();
         do {
-          read =
+          response =
               api.get(
                       "/events?max_events=1000&topic=%s&partition=%d&offset=%d"
-                          .formatted(book, partition, read.path("next_offset").asLong(0)))
+                          .formatted(ledger, partition, response.path("next_offset").asLong(0)))
                   .expect(200);
-          read.findValuesAsString("value").forEach(booking -> sums.merge(booking, 1, Integer::sum));
-        } while (!read.path("events").isEmpty());
+          response
+              .findValuesAsString("value")
+              .forEach(entry -> differences.merge(entry, 1, Integer::sum));
+        } while (!response.path("events").isEmpty());
       }
     }
-    sums.values().removeIf(sum -> sum == 0);
-    return sums;
+    differences.values().removeIf(difference -> difference == 0);
+    return differences;
   }
 
-  private void attack(long nanos) throws Exception {
-    for (long startNanos = System.nanoTime(); System.nanoTime() - startNanos < nanos; ) {
-      faults.next(nodes.get(run.random().nextInt(3)));
+  private void injectFaults(long durationNanos) throws Exception {
+    for (long startNanos = System.nanoTime(); System.nanoTime() - startNanos < durationNanos; ) {
+      faults.injectRandom(nodes.get(run.random().nextInt(3)));
       awaitReady();
-      pause(10_000);
+      pauseRandomly(10_000);
     }
   }
 
   private void awaitReady() {
-    for (AttackedNode node : nodes) {
+    for (NodeUnderTest node : nodes) {
       try (Api api = new Api(node.url())) {
         await()
-            .atMost(LONG)
+            .atMost(TIMEOUT)
             .ignoreExceptions()
             .untilAsserted(() -> api.get("/health/ready").expect(200));
       }
     }
   }
 
-  private static void pause(int longestMs) throws InterruptedException {
-    LoadPause.pause(Duration.ofMillis(ThreadLocalRandom.current().nextInt(longestMs)));
+  private static void pauseRandomly(int maxMs) throws InterruptedException {
+    LoadPause.pause(Duration.ofMillis(ThreadLocalRandom.current().nextInt(maxMs)));
   }
 
-  private int feed() throws Exception {
+  private int produceTransfers() throws Exception {
     int count = 0;
-    for (; !isFed; count++) {
+    for (; !stopProducing; count++) {
       var transfer =
           Api.object().put("topic", "transfers").put("id", "" + count).put("value", count);
-      assertThat(ask(api -> api.post("/events", transfer)).status()).isIn(200, 201);
-      pause(80);
+      assertThat(sendWithRetries(api -> api.post("/events", transfer)).status()).isIn(200, 201);
+      pauseRandomly(80);
     }
     return count;
   }
 
-  /** As the recipe says: after any doubt about its position, a clerk begins as a new consumer. */
-  private int consume() throws Exception {
-    while (!isOver) {
-      long id =
-          ask(api ->
-                  api.post(
-                      "/consumer",
-                      Api.parse(
-                          "{\"group\":\"http\",\"topics\":[\"transfers\"],\"from\":\"earliest\","
-                              + "\"auto_commit\":false,\"session_timeout_ms\":6000}")))
+  /**
+   * Processes transfers as an HTTP consumer. As the documentation recommends, it rejoins as a new
+   * consumer whenever its position is in doubt.
+   */
+  private int runHttpConsumer() throws Exception {
+    while (!isStopped) {
+      long consumerId =
+          sendWithRetries(
+                  api ->
+                      api.post(
+                          "/consumer",
+                          Api.parse(
+                              "{\"group\":\"http\",\"topics\":[\"transfers\"],\"from\":\"earliest\","
+                                  + "\"auto_commit\":false,\"session_timeout_ms\":6000}")))
               .expect(201)
               .required("consumer_id")
               .asLong();
       String cursor = "";
-      for (boolean goesOn = true; goesOn; ) {
-        String path = "/events?max_events=20&wait_ms=500&consumer_id=" + id + cursor;
+      for (boolean isPositionKnown = true; isPositionKnown; ) {
+        String path = "/events?max_events=20&wait_ms=500&consumer_id=" + consumerId + cursor;
         Optional<Api.Reply> reply =
-            cursor.isEmpty() ? once(api -> api.get(path)) : Optional.of(ask(api -> api.get(path)));
-        JsonNode read = reply.map(Api.Reply::body).orElse(Api.object());
-        goesOn =
-            read.has("cursor")
-                && book(
+            cursor.isEmpty()
+                ? trySend(api -> api.get(path))
+                : Optional.of(sendWithRetries(api -> api.get(path)));
+        JsonNode response = reply.map(Api.Reply::body).orElse(Api.object());
+        isPositionKnown =
+            response.has("cursor")
+                && commitEntries(
                     "http",
-                    read,
-                    Api.object().put("consumer_id", id).set("cursor", read.get("cursor")));
-        cursor = "&cursor=" + read.path("cursor").asString("");
+                    response,
+                    Api.object()
+                        .put("consumer_id", consumerId)
+                        .set("cursor", response.get("cursor")));
+        cursor = "&cursor=" + response.path("cursor").asString("");
       }
-      ask(api -> api.delete("/consumer/" + id));
+      sendWithRetries(api -> api.delete("/consumer/" + consumerId));
     }
     return 0;
   }
 
-  private int work() throws Exception {
-    while (!isOver) {
-      JsonNode taken =
-          ask(api ->
-                  api.post(
-                      "/queue/queue/take", Api.object().put("max_events", 20).put("wait_ms", 500)))
+  private int runQueueWorker() throws Exception {
+    while (!isStopped) {
+      JsonNode response =
+          sendWithRetries(
+                  api ->
+                      api.post(
+                          "/queue/queue/take",
+                          Api.object().put("max_events", 20).put("wait_ms", 500)))
               .expect(200);
-      book("queue", taken, Api.object().put("queue", "queue").set("accept", taken.get("lease")));
+      commitEntries(
+          "queue",
+          response,
+          Api.object().put("queue", "queue").set("accept", response.get("lease")));
     }
     return 0;
   }
 
-  private boolean book(String kind, JsonNode read, ObjectNode request) throws Exception {
+  /**
+   * Writes a debit and a credit for each transfer in one transaction.
+   *
+   * @return false if the transaction was rejected because the assignment or the lease was lost
+   */
+  private boolean commitEntries(String kind, JsonNode response, ObjectNode request)
+      throws Exception {
     ArrayNode events = request.putArray("events");
-    read.findValuesAsString("value")
+    response
+        .findValuesAsString("value")
         .forEach(
             n ->
-                BOOKS.forEach(
-                    book -> events.addObject().put("topic", book).put("value", kind + n)));
+                LEDGERS.forEach(
+                    ledger -> events.addObject().put("topic", ledger).put("value", kind + n)));
     if (events.isEmpty()) {
       return true;
     }
-    Api.Reply reply = ask(api -> api.post("/transaction", request));
+    Api.Reply reply = sendWithRetries(api -> api.post("/transaction", request));
     String outcome = reply.body().path("code").asString("" + reply.status());
-    note(kind + " " + outcome);
+    countOutcome(kind + " " + outcome);
     assertThat(outcome).isIn("201", "202", "already_committed", "not_assigned", "lease_lost");
     return reply.status() < 300 || outcome.equals("already_committed");
   }
 
-  private String servers() {
+  private String bootstrapServers() {
     return nodes.stream()
         .map(node -> node.url().getHost() + ":" + (KAFKA_PORT + node.id() - 1))
         .collect(Collectors.joining(","));
   }
 
-  private KafkaProducer<String, String> producer(String id) {
+  private KafkaProducer<String, String> producer(String transactionalId) {
     return new KafkaProducer<>(
         Map.of(
             "bootstrap.servers",
-            servers(),
+            bootstrapServers(),
             "transactional.id",
-            id,
+            transactionalId,
             "transaction.timeout.ms",
             10_000,
             "linger.ms",
@@ -426,52 +472,53 @@ class BankIT {
         new StringSerializer());
   }
 
-  private int forgeNowAndThen() throws Exception {
-    while (!isFed) {
-      forge();
-      pause(20_000);
+  private int runForger() throws Exception {
+    while (!stopProducing) {
+      writeDuringAbort();
+      pauseRandomly(20_000);
     }
     return 0;
   }
 
   /**
-   * Writes debits that are never committed, and goes on while an operator aborts them. So some come
-   * after the end.
+   * Writes debits that are never committed, and keeps writing while the transaction is aborted over
+   * HTTP, so that some writes arrive after the abort.
    */
-  private void forge() throws Exception {
+  private void writeDuringAbort() throws Exception {
     var producer = producer("forger");
     try {
       producer.initTransactions();
       producer.beginTransaction();
-      forge(producer);
+      sendForgedDebits(producer);
       producer.flush();
-      var abort = begin(() -> ask(api -> api.delete("/transaction/forger")).status());
-      note("forgery");
+      var abort =
+          startTask(() -> sendWithRetries(api -> api.delete("/transaction/forger")).status());
+      countOutcome("forgery");
       while (!abort.isDone()) {
-        forge(producer);
-        pause(3);
+        sendForgedDebits(producer);
+        pauseRandomly(3);
       }
     } catch (KafkaException | IllegalStateException e) {
-      note("forger stopped");
+      countOutcome("forger stopped");
     } finally {
       producer.close(Duration.ZERO);
     }
   }
 
-  private static void forge(KafkaProducer<String, String> producer) {
+  private static void sendForgedDebits(KafkaProducer<String, String> producer) {
     for (int partition = 0; partition < PARTITIONS; partition++) {
       var _ = producer.send(new ProducerRecord<>("debits", partition, null, "\"forged\""));
     }
   }
 
-  private int copy(String id) {
-    while (!isOver) {
-      var producer = producer(id);
+  private int runKafkaConsumer(String transactionalId) {
+    while (!isStopped) {
+      var producer = producer(transactionalId);
       try (var consumer =
           new KafkaConsumer<>(
               Map.of(
                   "bootstrap.servers",
-                  servers(),
+                  bootstrapServers(),
                   "group.id",
                   "kafka",
                   "enable.auto.commit",
@@ -486,11 +533,12 @@ class BankIT {
               new StringDeserializer())) {
         producer.initTransactions();
         consumer.subscribe(List.of("transfers"));
-        while (!isOver) {
-          copy(consumer.poll(Duration.ofMillis(500)), consumer.groupMetadata(), producer);
+        while (!isStopped) {
+          processBatch(consumer.poll(Duration.ofMillis(500)), consumer.groupMetadata(), producer);
         }
       } catch (KafkaException e) {
-        note("kafka " + (e.getCause() == null ? e : e.getCause()).getClass().getSimpleName());
+        countOutcome(
+            "kafka " + (e.getCause() == null ? e : e.getCause()).getClass().getSimpleName());
       } finally {
         producer.close(Duration.ZERO);
       }
@@ -498,72 +546,75 @@ class BankIT {
     return 0;
   }
 
-  private void copy(
-      ConsumerRecords<String, String> read,
+  private void processBatch(
+      ConsumerRecords<String, String> records,
       ConsumerGroupMetadata member,
       KafkaProducer<String, String> producer) {
-    for (boolean isDone = read.isEmpty(); !isDone; ) {
+    for (boolean committed = records.isEmpty(); !committed; ) {
       producer.beginTransaction();
-      read.forEach(
-          one ->
-              BOOKS.forEach(
-                  book -> {
+      records.forEach(
+          record ->
+              LEDGERS.forEach(
+                  ledger -> {
                     var _ =
                         producer.send(
                             new ProducerRecord<>(
-                                book, book + one.value(), "\"kafka" + one.value() + "\""));
+                                ledger,
+                                ledger + record.value(),
+                                "\"kafka" + record.value() + "\""));
                   }));
-      producer.sendOffsetsToTransaction(read.nextOffsets(), member);
-      isDone = ThreadLocalRandom.current().nextInt(5) > 0;
-      if (isDone) {
+      producer.sendOffsetsToTransaction(records.nextOffsets(), member);
+      committed = ThreadLocalRandom.current().nextInt(5) > 0;
+      if (committed) {
         producer.commitTransaction();
       } else {
         producer.abortTransaction();
       }
-      note(isDone ? "kafka commit" : "kafka abort");
+      countOutcome(committed ? "kafka commit" : "kafka abort");
     }
   }
 
-  /** Sends the same request to any node, until one answers it. */
-  private Api.Reply ask(Asking asking) throws InterruptedException {
-    while (!isOver) {
-      Optional<Api.Reply> reply = once(asking);
+  /** Retries a request on random nodes until one responds with a status other than 503. */
+  private Api.Reply sendWithRetries(ApiCall call) throws InterruptedException {
+    while (!isStopped) {
+      Optional<Api.Reply> reply = trySend(call);
       if (reply.isPresent()) {
         return reply.get();
       }
-      pause(100);
+      pauseRandomly(100);
     }
-    throw new InterruptedException("the test is over");
+    throw new InterruptedException("the test has finished");
   }
 
-  private Optional<Api.Reply> once(Asking asking) throws InterruptedException {
+  private Optional<Api.Reply> trySend(ApiCall call) throws InterruptedException {
     try {
-      return Optional.of(asking.of(apis.get(ThreadLocalRandom.current().nextInt(3))))
+      return Optional.of(call.send(apis.get(ThreadLocalRandom.current().nextInt(3))))
           .filter(reply -> reply.status() != 503);
     } catch (IOException e) {
-      note("no answer");
+      countOutcome("no response");
       return Optional.empty();
     }
   }
 
-  private void note(String what) {
-    happened.merge(what, 1, Integer::sum);
+  private void countOutcome(String outcome) {
+    outcomeCounts.merge(outcome, 1, Integer::sum);
   }
 
-  private FutureTask<Integer> begin(Callable<Integer> work) {
+  private FutureTask<Integer> startTask(Callable<Integer> action) {
     FutureTask<Integer> task =
         new FutureTask<>(
             () -> {
               try {
-                return work.call();
+                return action.call();
               } catch (Exception | AssertionError e) {
-                note("ended by " + e);
+                countOutcome("task failed: " + e);
                 throw e;
               }
             });
     Thread thread = Thread.ofPlatform().daemon().start(task);
-    // No client may outlive the network, whose addresses then lead elsewhere.
-    opened.add(() -> thread.join(LONG));
+    // Clients must stop before the network is removed, because its addresses are then routed
+    // elsewhere.
+    resources.add(() -> thread.join(TIMEOUT));
     return task;
   }
 }

@@ -19,206 +19,236 @@ import net.bytebuddy.description.method.MethodDescription;
 import net.bytebuddy.dynamic.ClassFileLocator;
 import net.bytebuddy.matcher.ElementMatcher;
 
-/** Puts one bug into the server that it starts with: {@code -javaagent:agent.jar=BUG,DATA}. */
+/**
+ * A Java agent that seeds one bug into the server. Usage: {@code -javaagent:agent.jar=BUG,DATA},
+ * where {@code BUG} names a {@link SeededBug} and {@code DATA} is the data directory.
+ */
 public final class BugAgent {
   /**
-   * The argument for a fault instead of a bug: a node loses some answers to its rounds. A kill
-   * seldom falls between a round's commit and its answer.
+   * Agent argument that injects a fault instead of a bug: the node drops some responses to its
+   * forwarded proposals. Kills are not enough, because they rarely fall between a proposal's commit
+   * and its response.
    */
-  static final String LOSE_ANSWERS = "lose-answers";
+  static final String DROP_RESPONSES = "drop-responses";
 
-  private static final String LEADER_LINE = "io.ottla.cluster.forwarding.LeaderClient";
-  private static final int SHORT_JOURNAL_BYTES = 12_000;
+  private static final String LEADER_CLIENT = "io.ottla.cluster.forwarding.LeaderClient";
+  private static final int MIN_JOURNAL_BYTES = 12_000;
   private static final int SEGMENT_HEADER_BYTES = 8;
-  private static final int CUT_ENTRIES = 2;
+  private static final int TRUNCATED_ENTRIES = 2;
 
   private BugAgent() {}
 
   public static void premain(String arguments, Instrumentation instrumentation) throws IOException {
-    if (arguments.equals(LOSE_ANSWERS)) {
-      put(instrumentation, LEADER_LINE, named("call"), Advices.LoseAnswer.class);
+    if (arguments.equals(DROP_RESPONSES)) {
+      advise(instrumentation, LEADER_CLIENT, named("call"), Advices.DropResponse.class);
       return;
     }
     int comma = arguments.indexOf(',');
     SeededBug bug = SeededBug.valueOf(arguments.substring(0, comma));
-    if (bug == SeededBug.JOURNALS_TAIL_CUT_AT_START) {
-      cutJournals(Path.of(arguments.substring(comma + 1)));
-      believeWhatIsLeft(instrumentation);
+    if (bug == SeededBug.JOURNAL_TRUNCATED_AT_STARTUP) {
+      truncateJournals(Path.of(arguments.substring(comma + 1)));
+      disableLossDetection(instrumentation);
     } else {
       install(bug, instrumentation);
     }
   }
 
-  /** Puts in a bug that needs nothing but other code. */
-  static void install(SeededBug bug, Instrumentation in) {
+  /** Installs a bug that only changes code, not files on disk. */
+  static void install(SeededBug bug, Instrumentation inst) {
     ElementMatcher<MethodDescription> append = named("append").and(takesArguments(3));
     switch (bug) {
       case BATCH_DROPPED ->
-          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatch.class);
+          advise(inst, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatch.class);
       case BATCH_DROPPED_ON_ONE_REPLICA ->
-          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.DropBatchOnOneReplica.class);
-      case WRONG_OFFSET_TOLD ->
-          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.WrongOffset.class);
+          advise(
+              inst,
+              "io.ottla.storage.log.PartitionLog",
+              append,
+              Advices.DropBatchOnOneReplica.class);
+      case WRONG_OFFSET_RETURNED ->
+          advise(inst, "io.ottla.storage.log.PartitionLog", append, Advices.WrongOffset.class);
       case BATCH_APPENDED_TWICE ->
-          put(in, "io.ottla.storage.log.PartitionLog", append, Advices.AppendTwice.class);
+          advise(inst, "io.ottla.storage.log.PartitionLog", append, Advices.AppendTwice.class);
       case SEQUENCE_NOT_CHECKED ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.state.partition.PartitionProducers",
               named("refusal"),
-              Advices.NeverRefuse.class);
+              Advices.NeverReject.class);
       case BYTE_FLIPPED_AND_CHECKSUM_SKIPPED -> {
-        put(in, "io.ottla.storage.record.BatchPatch", named("patched"), Advices.Flip.class);
-        put(in, "io.ottla.storage.record.RecordBatch", named("verifyChecksum"), Advices.Skip.class);
+        advise(inst, "io.ottla.storage.record.BatchPatch", named("patched"), Advices.FlipBit.class);
+        advise(
+            inst,
+            "io.ottla.storage.record.RecordBatch",
+            named("verifyChecksum"),
+            Advices.Skip.class);
       }
       case STALE_READ ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.storage.log.LogReader",
               named("read").and(takesArguments(3)),
-              Advices.Stale.class);
-      case APPENDED_TOLD_AS_NOT_APPENDED ->
-          put(
-              in,
+              Advices.StaleRead.class);
+      case APPEND_REPORTED_AS_FAILED ->
+          advise(
+              inst,
               "io.ottla.cluster.append.PendingAppend",
               named("applied"),
-              Advices.NotAppended.class);
-      case FAILURE_TOLD_AS_APPENDED ->
-          put(
-              in,
+              Advices.ReportNotAppended.class);
+      case FAILURE_REPORTED_AS_APPENDED ->
+          advise(
+              inst,
               "io.ottla.cluster.append.PendingAppend",
               named("unknown").or(named("notAppended")),
-              Advices.Appended.class);
+              Advices.ReportAppended.class);
       case COMMIT_NOT_APPLIED ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.state.group.model.GroupTable",
               named("apply").and(takesArguments(1)),
-              Advices.WithoutCommits.class);
+              Advices.DropCommits.class);
       case COMMIT_LOWERED ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.state.group.model.CommittedOffset",
               named("of"),
               Advices.LowerCommit.class);
-      case COMMIT_OF_AN_OLD_GENERATION ->
-          put(
-              in,
+      case STALE_GENERATION_COMMIT_ACCEPTED ->
+          advise(
+              inst,
               "io.ottla.state.group.OffsetCommits",
               named("cursor"),
-              Advices.CommitAnyway.class);
-      default -> installForReaders(bug, in);
+              Advices.CommitWithoutOwnership.class);
+      default -> installReadPathBug(bug, inst);
     }
   }
 
-  private static void installForReaders(SeededBug bug, Instrumentation in) {
-    String record = "io.ottla.storage.record.StoredRecord";
-    String decoded = "io.ottla.service.fetch.reader.DecodedBatch";
+  private static void installReadPathBug(SeededBug bug, Instrumentation inst) {
+    String storedRecord = "io.ottla.storage.record.StoredRecord";
+    String decodedBatch = "io.ottla.service.fetch.reader.DecodedBatch";
     switch (bug) {
       case TWO_OWNERS ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.service.consumer.poll.PollResponses",
               named("names"),
-              Advices.PartitionZero.class);
-      case EVENT_SKIPPED -> put(in, decoded, isConstructor(), Advices.WithoutOne.class);
-      case EVENT_SHOWN_TWICE -> put(in, decoded, isConstructor(), Advices.OneTwice.class);
-      case HEADERS_LOST -> put(in, record, named("headers"), Advices.NoHeaders.class);
-      case KEY_LOST -> put(in, record, named("key"), Advices.NoKey.class);
-      case TIMESTAMP_CHANGED -> put(in, record, named("timestampMs"), Advices.OtherTimestamp.class);
+              Advices.AssignPartitionZero.class);
+      case EVENT_SKIPPED -> advise(inst, decodedBatch, isConstructor(), Advices.DropRecord.class);
+      case EVENT_DELIVERED_TWICE ->
+          advise(inst, decodedBatch, isConstructor(), Advices.DuplicateRecord.class);
+      case HEADERS_LOST -> advise(inst, storedRecord, named("headers"), Advices.DropHeaders.class);
+      case KEY_LOST -> advise(inst, storedRecord, named("key"), Advices.DropKey.class);
+      case TIMESTAMP_CHANGED ->
+          advise(inst, storedRecord, named("timestampMs"), Advices.ShiftTimestamp.class);
       case RETENTION_TOO_EARLY ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.storage.log.Retention",
               named("newStartOffset").and(takesArgument(2, LongUnaryOperator.class)),
-              Advices.Older.class);
-      default -> installForNodes(bug, in);
+              Advices.InflateAge.class);
+      default -> installMultiNodeBug(bug, inst);
     }
   }
 
-  /** Puts in a bug that needs several nodes, or several brokers on different machines. */
-  private static void installForNodes(SeededBug bug, Instrumentation in) {
-    String relay = "io.ottla.http.proxy.RequestForwarder";
+  /**
+   * Installs a bug that takes effect only with multiple nodes, or with brokers on different
+   * machines.
+   */
+  private static void installMultiNodeBug(SeededBug bug, Instrumentation inst) {
+    String forwarder = "io.ottla.http.proxy.RequestForwarder";
     switch (bug) {
-      case PROOF_SKIPPED ->
-          put(
-              in,
+      case LEADERSHIP_CONFIRMATION_SKIPPED ->
+          advise(
+              inst,
               "io.ottla.replication.replica.LocalReplicationGroup",
               named("stillLeads").or(named("proveLeaders")),
-              Advices.Yes.class);
-      case LOST_ANSWER_TOLD_AS_NOT_APPENDED ->
-          put(in, LEADER_LINE, named("submit"), Advices.NeverSent.class);
-      case PUBLISH_PASSED_ON_TWICE -> put(in, relay, named("isRead"), Advices.Yes.class);
-      default -> installForDuties(bug, in);
+              Advices.ReturnTrue.class);
+      case LOST_RESPONSE_REPORTED_AS_FAILED ->
+          advise(inst, LEADER_CLIENT, named("submit"), Advices.ReportUnknownAsNotAppended.class);
+      case PUBLISH_FORWARDED_TWICE ->
+          advise(inst, forwarder, named("isRead"), Advices.ReturnTrue.class);
+      default -> disableSafeguard(bug, inst);
     }
   }
 
-  /** Takes away a duty that has a test of its own. */
-  private static void installForDuties(SeededBug bug, Instrumentation in) {
+  /** Disables a safeguard that is covered by a dedicated test. */
+  private static void disableSafeguard(SeededBug bug, Instrumentation inst) {
     switch (bug) {
-      case REQUEST_GOES_ROUND ->
-          put(in, "io.ottla.http.wire.body.MeteredConnection", named("isPassed"), Advices.No.class);
-      case CALL_REPEATED ->
-          put(in, "io.ottla.replication.rpc.PeerClient", named("call"), Advices.Repeat.class);
-      case PROMISE_FORGOTTEN ->
-          put(
-              in,
+      case FORWARDING_LOOP ->
+          advise(
+              inst,
+              "io.ottla.http.wire.body.MeteredConnection",
+              named("isPassed"),
+              Advices.ReturnFalse.class);
+      case RPC_RETRIED ->
+          advise(
+              inst, "io.ottla.replication.rpc.PeerClient", named("call"), Advices.RetryOnce.class);
+      case OUTBOX_DEDUP_SKIPPED ->
+          advise(
+              inst,
               "io.ottla.state.transaction.TransactionOutbox",
               named("keeps"),
-              Advices.Yes.class);
+              Advices.ReturnTrue.class);
       case FENCE_IGNORED ->
-          put(
-              in,
+          advise(
+              inst,
               "io.ottla.state.transaction.OpenTransactions",
               named("judge"),
-              Advices.NoFence.class);
-      case GATE_REMOVED ->
-          put(
-              in,
+              Advices.ClearFences.class);
+      case APPEND_GATE_REMOVED ->
+          advise(
+              inst,
               "io.ottla.replication.transport.AppendGate",
               named("enter"),
-              Advices.SkipAndSay.class);
-      case ACKED_BEFORE_FORCED ->
-          put(
-              in,
+              Advices.SkipAndMarkFired.class);
+      case ACKED_BEFORE_FSYNC ->
+          advise(
+              inst,
               "io.ottla.replication.transport.RaftSettings",
               named("properties"),
               Advices.UnsafeFlush.class);
-      case REBUILT_WITH_LESS ->
-          put(
-              in,
+      case REBUILT_FROM_STALE_COPY ->
+          advise(
+              inst,
               "io.ottla.replication.transport.ReplicaSource$Requirement",
               named("isMetBy"),
-              Advices.Yes.class);
-      case REPLACED_NODE_HEARD ->
-          put(in, "io.ottla.replication.rpc.PeerServer", named("end"), Advices.SkipAndSay.class);
-      case REPLACEMENT_NOT_FORCED ->
-          put(
-              in,
+              Advices.ReturnTrue.class);
+      case REPLACED_NODE_NOT_FENCED ->
+          advise(
+              inst,
+              "io.ottla.replication.rpc.PeerServer",
+              named("end"),
+              Advices.SkipAndMarkFired.class);
+      case NODE_REPLACEMENT_NOT_FSYNCED ->
+          advise(
+              inst,
               "io.ottla.platform.disk.Disk",
               named("writeDurably"),
-              Advices.WriteUnforced.class);
+              Advices.WriteWithoutFsync.class);
       default -> throw new IllegalArgumentException(bug.toString());
     }
   }
 
-  /** As if nobody compared what a replica has with what was acked, and no checkpoint saved it. */
-  private static void believeWhatIsLeft(Instrumentation in) {
-    put(
-        in,
+  /**
+   * Disables the checks that compare a replica's journal with what was acknowledged, and the
+   * checkpoints that could preserve the lost entries.
+   */
+  private static void disableLossDetection(Instrumentation inst) {
+    advise(
+        inst,
         "io.ottla.replication.ReplicaValidator",
         named("lossByNotes"),
-        Advices.NothingLost.class);
-    put(
-        in,
+        Advices.IgnoreDataLoss.class);
+    advise(
+        inst,
         "io.ottla.replication.transport.VoteGuard",
         named("refusal"),
-        Advices.NothingLost.class);
-    put(in, "io.ottla.replication.ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
+        Advices.IgnoreDataLoss.class);
+    advise(inst, "io.ottla.replication.ReplicaCheckpoints", named("takeIfDue"), Advices.Skip.class);
   }
 
-  private static void put(
-      Instrumentation in,
+  private static void advise(
+      Instrumentation inst,
       String className,
       ElementMatcher<? super MethodDescription> method,
       Class<?> advice) {
@@ -230,19 +260,22 @@ public final class BugAgent {
         .transform(
             (builder, type, loader, module, domain) ->
                 builder.visit(Advice.to(advice, locator).on(method)))
-        .installOn(in);
+        .installOn(inst);
   }
 
   /**
-   * As if recovery threw the last two entries of every journal away. A group has one round in
-   * flight, so the last entry may not be acked yet, but the one before it is. A short journal is
-   * left alone: it is that of the metadata, and without its topics no server would be looked at.
+   * Simulates a recovery that discards the last two entries of every journal. A group has one
+   * proposal in flight, so the last entry may be unacknowledged, but the one before it has been
+   * acknowledged.
+   *
+   * <p>A short journal is skipped: it belongs to the metadata group, and losing its topics would
+   * leave nothing to verify.
    */
-  private static void cutJournals(Path data) throws IOException {
-    if (!Files.exists(data)) {
+  private static void truncateJournals(Path dataDirectory) throws IOException {
+    if (!Files.exists(dataDirectory)) {
       return;
     }
-    try (var files = Files.walk(data)) {
+    try (var files = Files.walk(dataDirectory)) {
       for (Path file : files.toList()) {
         if (file.getFileName().toString().startsWith("log_inprogress_")) {
           zeroTail(file);
@@ -253,35 +286,36 @@ public final class BugAgent {
 
   private static void zeroTail(Path file) throws IOException {
     byte[] bytes = Files.readAllBytes(file);
-    List<Integer> bounds = entryBounds(bytes);
-    if (bounds.size() <= CUT_ENTRIES || bounds.getLast() < SHORT_JOURNAL_BYTES) {
+    List<Integer> boundaries = entryBoundaries(bytes);
+    if (boundaries.size() <= TRUNCATED_ENTRIES || boundaries.getLast() < MIN_JOURNAL_BYTES) {
       return;
     }
-    int from = bounds.get(bounds.size() - 1 - CUT_ENTRIES);
-    try (RandomAccessFile open = new RandomAccessFile(file.toFile(), "rw")) {
-      open.seek(from);
-      open.write(new byte[bytes.length - from]);
+    int tailPosition = boundaries.get(boundaries.size() - 1 - TRUNCATED_ENTRIES);
+    try (RandomAccessFile segmentFile = new RandomAccessFile(file.toFile(), "rw")) {
+      segmentFile.seek(tailPosition);
+      segmentFile.write(new byte[bytes.length - tailPosition]);
     }
-    Mutations.fired();
+    Mutations.markFired();
   }
 
   /**
-   * Where each entry of a segment of Ratis starts, and where the last one ends. After the header,
-   * each entry has its length as a varint, its bytes and a checksum. Zeros follow the last one.
+   * Returns the start position of each entry in a Ratis log segment, followed by the end of the
+   * last entry. After the segment header, each entry consists of a varint length, the payload and a
+   * checksum. Zeros follow the last entry.
    */
-  private static List<Integer> entryBounds(byte[] segment) {
-    List<Integer> bounds = new ArrayList<>(List.of(SEGMENT_HEADER_BYTES));
-    int at = SEGMENT_HEADER_BYTES;
-    while (at < segment.length && segment[at] != 0) {
+  private static List<Integer> entryBoundaries(byte[] segment) {
+    List<Integer> boundaries = new ArrayList<>(List.of(SEGMENT_HEADER_BYTES));
+    int position = SEGMENT_HEADER_BYTES;
+    while (position < segment.length && segment[position] != 0) {
       int length = 0;
       int shift = 0;
       do {
-        length |= (segment[at] & 0x7f) << shift;
+        length |= (segment[position] & 0x7f) << shift;
         shift += 7;
-      } while (segment[at++] < 0 && at < segment.length);
-      at += length + Integer.BYTES;
-      bounds.add(at);
+      } while (segment[position++] < 0 && position < segment.length);
+      position += length + Integer.BYTES;
+      boundaries.add(position);
     }
-    return bounds;
+    return boundaries;
   }
 }

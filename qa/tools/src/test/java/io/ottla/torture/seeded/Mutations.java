@@ -26,36 +26,38 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongUnaryOperator;
 
 /**
- * What the bugs do; called from the product's classes. What replicas must agree on is no chance.
+ * Implements the seeded bugs. Called from the advice that is inlined into server classes. Mutations
+ * on which replicas must agree are deterministic.
  */
 public final class Mutations {
-  static final String FIRED = "seeded bug fired";
-  static final String ANSWER_LOST = "seeded fault lost an answer";
+  static final String FIRED_MESSAGE = "seeded bug fired";
+  static final String RESPONSE_DROPPED_MESSAGE = "seeded fault dropped a response";
 
   private static final long TEN_YEARS_MS = 315_360_000_000L;
 
   private static final int CRC_POSITION = 17;
-  private static final AtomicBoolean SAID = new AtomicBoolean();
-  private static final ThreadLocal<Boolean> INSIDE = ThreadLocal.withInitial(() -> false);
+  private static final AtomicBoolean HAS_FIRED = new AtomicBoolean();
+  private static final ThreadLocal<Boolean> IN_DUPLICATE_APPEND =
+      ThreadLocal.withInitial(() -> false);
 
   private Mutations() {}
 
-  /** Says once that the bug has done something. */
-  public static void fired() {
-    if (SAID.compareAndSet(false, true)) {
-      System.out.println(FIRED);
+  /** Records that the bug took effect, and prints {@link #FIRED_MESSAGE} the first time. */
+  public static void markFired() {
+    if (HAS_FIRED.compareAndSet(false, true)) {
+      System.out.println(FIRED_MESSAGE);
     }
   }
 
-  /** Says that the bug has done something, and returns whether that is the first time. */
-  public static boolean isFirst() {
-    boolean first = !SAID.get();
-    fired();
+  /** Records that the bug took effect, and returns whether this is the first time. */
+  public static boolean fireOnce() {
+    boolean first = !HAS_FIRED.get();
+    markFired();
     return first;
   }
 
-  /** Lets Ratis count entries as forced before they are. */
-  public static void flushUnsafely(Object settings) {
+  /** Configures Ratis to treat entries as durable before they are fsynced. */
+  public static void enableUnsafeFlush(Object settings) {
     try {
       settings
           .getClass()
@@ -64,133 +66,148 @@ public final class Mutations {
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }
-    fired();
+    markFired();
   }
 
-  /** Replaces a file, and forces neither its bytes nor its name. */
-  public static void writeUnforced(Object changed, Path path, byte[] bytes) throws IOException {
-    Disk disk = (Disk) changed;
-    Path beside = path.resolveSibling(path.getFileName() + ".tmp");
-    disk.delete(beside);
-    try (DiskFile file = disk.open(beside, Disk.OpenMode.CREATE)) {
+  /** Replaces a file without fsyncing the file or its directory. */
+  public static void writeWithoutFsync(Object target, Path path, byte[] bytes) throws IOException {
+    Disk disk = (Disk) target;
+    Path tempFile = path.resolveSibling(path.getFileName() + ".tmp");
+    disk.delete(tempFile);
+    try (DiskFile file = disk.open(tempFile, Disk.OpenMode.CREATE)) {
       file.write(ByteBuffer.wrap(bytes), 0);
     }
-    disk.rename(beside, path);
-    fired();
+    disk.rename(tempFile, path);
+    markFired();
   }
 
-  /** Whether this batch of a user's topic is one of the chosen ones: the same on all replicas. */
-  public static boolean hits(ByteBuffer batch, Path directory, int oneIn) {
-    boolean hit =
+  /**
+   * Selects about one in {@code oneIn} batches of user topics. The choice depends on the batch's
+   * CRC, so it is the same on all replicas.
+   */
+  public static boolean shouldMutateBatch(ByteBuffer batch, Path directory, int oneIn) {
+    boolean selected =
         !directory.toString().contains("__consumer_offsets")
             && Math.floorMod(batch.getInt(batch.position() + CRC_POSITION), oneIn) == 0;
-    if (hit) {
-      fired();
+    if (selected) {
+      markFired();
     }
-    return hit;
+    return selected;
   }
 
-  /** One time of so many. */
+  /** Returns true with probability {@code 1 / oneIn}. */
   public static boolean chance(int oneIn) {
     return ThreadLocalRandom.current().nextInt(oneIn) == 0;
   }
 
-  /** Chooses one answer of fifty, and says so each time. */
-  public static boolean losesAnswer() {
-    boolean loses = chance(50);
-    if (loses) {
-      System.out.println(ANSWER_LOST);
+  /**
+   * Selects one in 50 responses at random, and prints {@link #RESPONSE_DROPPED_MESSAGE} for each.
+   */
+  public static boolean shouldDropResponse() {
+    boolean drop = chance(50);
+    if (drop) {
+      System.out.println(RESPONSE_DROPPED_MESSAGE);
     }
-    return loses;
+    return drop;
   }
 
-  public static void appendAgain(Object changed, ByteBuffer batch, int epoch, long time)
+  /** Appends about one in five batches a second time. */
+  public static void appendAgain(Object target, ByteBuffer batch, int epoch, long time)
       throws IOException {
-    PartitionLog log = (PartitionLog) changed;
-    if (!INSIDE.get() && hits(batch, log.directory(), 5)) {
-      INSIDE.set(true);
+    PartitionLog log = (PartitionLog) target;
+    if (!IN_DUPLICATE_APPEND.get() && shouldMutateBatch(batch, log.directory(), 5)) {
+      IN_DUPLICATE_APPEND.set(true);
       try {
         log.append(batch, epoch, time);
       } finally {
-        INSIDE.set(false);
+        IN_DUPLICATE_APPEND.set(false);
       }
     }
   }
 
-  /** Flips a bit of a letter in a run of equal letters: that is an event's filling. */
-  public static void flip(ByteBuffer batch) {
+  /** Flips one bit in a run of identical letters, which is the padding of a workload event. */
+  public static void flipBit(ByteBuffer batch) {
     for (int i = batch.limit() - 1; i > 70; i--) {
-      byte one = batch.get(i);
-      if (one >= 'a' && one <= 'p' && batch.get(i - 1) == one && batch.get(i - 2) == one) {
-        batch.put(i - 1, (byte) (one ^ 1));
-        fired();
+      byte letter = batch.get(i);
+      if (letter >= 'a'
+          && letter <= 'p'
+          && batch.get(i - 1) == letter
+          && batch.get(i - 2) == letter) {
+        batch.put(i - 1, (byte) (letter ^ 1));
+        markFired();
         return;
       }
     }
   }
 
-  public static boolean stale(Object changed, long offset) {
-    PartitionLog log = (PartitionLog) changed;
+  /** Selects, at random, half of the reads that start just before the end of a user topic's log. */
+  public static boolean shouldReadStale(Object target, long offset) {
+    PartitionLog log = (PartitionLog) target;
     boolean stale =
         !log.directory().toString().contains("__consumer_offsets")
             && offset < log.endOffset()
             && offset > log.endOffset() - 50
             && chance(2);
     if (stale) {
-      fired();
+      markFired();
     }
     return stale;
   }
 
+  /** Replaces the results of about one in four successful appends with errors. */
   public static List<CommandResult> asNotAppended(List<CommandResult> results) {
     if (!chance(4) || !(results.getFirst() instanceof CommandResult.Appended)) {
       return results;
     }
-    fired();
+    markFired();
     return results.stream().<CommandResult>map(_ -> CommandResult.NO_SUCH_PARTITION).toList();
   }
 
-  /** Settles what failed as if it had been appended somewhere. */
-  public static boolean settleAsAppended(Object pending) {
+  /** Completes a failed append as if it had succeeded, with an arbitrary offset. */
+  public static boolean completeAsAppended(Object pending) {
     try {
       Method settle = pending.getClass().getDeclaredMethod("settle", CommandResult.class);
       settle.setAccessible(true);
       settle.invoke(pending, new CommandResult.Appended(3));
-      fired();
+      markFired();
       return true;
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }
   }
 
+  /** Returns the records that are not offset commits. */
   public static List<GroupTable.KeyValue> withoutCommits(List<GroupTable.KeyValue> records) {
-    List<GroupTable.KeyValue> left = new ArrayList<>();
+    List<GroupTable.KeyValue> remaining = new ArrayList<>();
     for (GroupTable.KeyValue record : records) {
-      boolean commit =
+      boolean isCommit =
           record.key() != null
               && StandardCharsets.UTF_8
                   .decode(record.key().duplicate())
                   .toString()
                   .contains("\"offset\"");
-      if (commit) {
-        fired();
+      if (isCommit) {
+        markFired();
       } else {
-        left.add(record);
+        remaining.add(record);
       }
     }
-    return left;
+    return remaining;
   }
 
-  public static long lowered(long offset) {
-    fired();
+  public static long lowerOffset(long offset) {
+    markFired();
     return Math.max(0, offset - 3);
   }
 
-  /** Commits although the partition is another's: as if nobody had looked who owns it. */
-  public static Optional<?> commitAnyway(
-      Optional<?> refusal, Object draft, Cursor cursor, Object topics, Object bounds, long nowMs) {
-    if (refusal.isEmpty() || !refusal.get().getClass().getSimpleName().equals("NotAssigned")) {
-      return refusal;
+  /**
+   * Commits a cursor that was rejected because another member owns the partition, as if the
+   * ownership check were missing.
+   */
+  public static Optional<?> commitWithoutOwnership(
+      Optional<?> error, Object draft, Cursor cursor, Object topics, Object bounds, long nowMs) {
+    if (error.isEmpty() || !error.get().getClass().getSimpleName().equals("NotAssigned")) {
+      return error;
     }
     TreeMap<TopicPartition, GroupRequest.OffsetToCommit> targets = new TreeMap<>();
     try {
@@ -200,9 +217,9 @@ public final class Mutations {
         Optional<?> topic = (Optional<?>) withId.invoke(topics, entry.getKey().topicId());
         Method name = topic.orElseThrow().getClass().getMethod("name");
         name.setAccessible(true);
-        String word = name.invoke(topic.get()).toString();
-        long next = entry.getValue().nextOffset();
-        targets.put(entry.getKey(), new GroupRequest.OffsetToCommit(word, next, ""));
+        String topicName = name.invoke(topic.get()).toString();
+        long nextOffset = entry.getValue().nextOffset();
+        targets.put(entry.getKey(), new GroupRequest.OffsetToCommit(topicName, nextOffset, ""));
       }
       for (Method method :
           Class.forName("io.ottla.state.group.OffsetCommits").getDeclaredMethods()) {
@@ -214,69 +231,72 @@ public final class Mutations {
     } catch (ReflectiveOperationException e) {
       throw new IllegalStateException(e);
     }
-    fired();
+    markFired();
     return Optional.empty();
   }
 
-  /** Everything is ten years older than it is. */
-  public static LongUnaryOperator older(LongUnaryOperator ageMs) {
-    fired();
+  /** Adds ten years to every age that the given function returns. */
+  public static LongUnaryOperator inflateAge(LongUnaryOperator ageMs) {
+    markFired();
     return timeMs -> ageMs.applyAsLong(timeMs) + TEN_YEARS_MS;
   }
 
-  /** Partition 0 is everybody's. */
+  /** Adds partition 0 to every non-empty assignment. */
   public static List<PollResult.NamedPartition> withPartitionZero(
-      List<PollResult.NamedPartition> owned) {
-    if (owned.isEmpty()) {
-      return owned;
+      List<PollResult.NamedPartition> assignment) {
+    if (assignment.isEmpty()) {
+      return assignment;
     }
-    var zero = new PollResult.NamedPartition(owned.getFirst().topic(), 0);
-    if (owned.contains(zero)) {
-      return owned;
+    var partitionZero = new PollResult.NamedPartition(assignment.getFirst().topic(), 0);
+    if (assignment.contains(partitionZero)) {
+      return assignment;
     }
-    List<PollResult.NamedPartition> more = new ArrayList<>(owned);
-    more.addFirst(zero);
-    fired();
-    return more;
+    List<PollResult.NamedPartition> extended = new ArrayList<>(assignment);
+    extended.addFirst(partitionZero);
+    markFired();
+    return extended;
   }
 
-  public static List<StoredRecord> withoutOne(List<StoredRecord> records) {
+  /** Removes the second record from some batches. */
+  public static List<StoredRecord> dropRecord(List<StoredRecord> records) {
     if (records.size() < 3 || records.getFirst().offset() % 3 != 0) {
       return records;
     }
-    fired();
-    List<StoredRecord> left = new ArrayList<>(records);
-    left.remove(1);
-    return left;
+    markFired();
+    List<StoredRecord> remaining = new ArrayList<>(records);
+    remaining.remove(1);
+    return remaining;
   }
 
-  public static List<StoredRecord> oneTwice(List<StoredRecord> records) {
+  /** Repeats the first record of some batches. */
+  public static List<StoredRecord> duplicateRecord(List<StoredRecord> records) {
     if (records.size() < 3 || records.getFirst().offset() % 3 != 0) {
       return records;
     }
-    fired();
-    List<StoredRecord> more = new ArrayList<>(records);
-    more.add(1, records.getFirst());
-    return more;
+    markFired();
+    List<StoredRecord> extended = new ArrayList<>(records);
+    extended.add(1, records.getFirst());
+    return extended;
   }
 
-  public static <T extends Collection<?>> boolean loses(long offset, T what) {
-    return !what.isEmpty() && losesOneIn(offset);
+  public static <T extends Collection<?>> boolean shouldDropHeaders(long offset, T headers) {
+    return !headers.isEmpty() && shouldMutateRecord(offset);
   }
 
-  /** The key of an event of ours. */
-  public static boolean losesKey(long offset, ByteBuffer key) {
+  /** Returns whether to drop a record's key. Only keys generated by the workload are dropped. */
+  public static boolean shouldDropKey(long offset, ByteBuffer key) {
     return key != null
         && key.remaining() > 1
         && key.get(key.position()) == 'k'
-        && losesOneIn(offset);
+        && shouldMutateRecord(offset);
   }
 
-  public static boolean losesOneIn(long offset) {
-    boolean lost = offset % 11 == 0;
-    if (lost) {
-      fired();
+  /** Selects every eleventh offset. */
+  public static boolean shouldMutateRecord(long offset) {
+    boolean selected = offset % 11 == 0;
+    if (selected) {
+      markFired();
     }
-    return lost;
+    return selected;
   }
 }

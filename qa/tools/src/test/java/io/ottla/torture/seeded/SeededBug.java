@@ -4,119 +4,126 @@ import io.ottla.torture.history.Anomaly;
 import java.util.Set;
 
 /**
- * A bug that a process can be given, how it is tried, and the anomalies that may convict it. That a
- * server does not get well in time is none of them: a slow machine or a broken run shows the same.
+ * A bug that can be seeded into a process, with the method used to detect it and the anomalies that
+ * count as detection. Failure to recover in time never counts, because a slow machine or a broken
+ * run has the same symptom.
  */
 enum SeededBug {
   BATCH_DROPPED(Anomaly.INCONSISTENT_OFFSET, Anomaly.LOST_WRITE, Anomaly.STALE_READ),
   BATCH_DROPPED_ON_ONE_REPLICA(Anomaly.DIVERGENCE, Anomaly.INCONSISTENT_OFFSET, Anomaly.STALE_READ),
-  WRONG_OFFSET_TOLD(Anomaly.INCONSISTENT_OFFSET),
+  WRONG_OFFSET_RETURNED(Anomaly.INCONSISTENT_OFFSET),
   BATCH_APPENDED_TWICE(Anomaly.DUPLICATE),
   SEQUENCE_NOT_CHECKED(Anomaly.DUPLICATE, Anomaly.INCONSISTENT_OFFSET),
   BYTE_FLIPPED_AND_CHECKSUM_SKIPPED(Anomaly.CORRUPT),
-  STALE_READ(Anomaly.STALE_READ, Anomaly.POLL_SKIP_OR_BACK),
-  APPENDED_TOLD_AS_NOT_APPENDED(Anomaly.ABORTED_READ, Anomaly.DUPLICATE),
-  FAILURE_TOLD_AS_APPENDED(Anomaly.INCONSISTENT_OFFSET, Anomaly.LOST_WRITE, Anomaly.UNSEEN),
-  COMMIT_NOT_APPLIED(Anomaly.COMMIT_LOST_OR_BACK),
-  COMMIT_LOWERED(Anomaly.COMMIT_LOST_OR_BACK),
-  COMMIT_OF_AN_OLD_GENERATION(Anomaly.ZOMBIE_COMMIT, Anomaly.POLL_SKIP_OR_BACK),
+  STALE_READ(Anomaly.STALE_READ, Anomaly.POLL_SKIP_OR_REWIND),
+  APPEND_REPORTED_AS_FAILED(Anomaly.ABORTED_READ, Anomaly.DUPLICATE),
+  FAILURE_REPORTED_AS_APPENDED(Anomaly.INCONSISTENT_OFFSET, Anomaly.LOST_WRITE, Anomaly.UNSEEN),
+  COMMIT_NOT_APPLIED(Anomaly.COMMIT_LOST_OR_REWOUND),
+  COMMIT_LOWERED(Anomaly.COMMIT_LOST_OR_REWOUND),
+  STALE_GENERATION_COMMIT_ACCEPTED(Anomaly.ZOMBIE_COMMIT, Anomaly.POLL_SKIP_OR_REWIND),
   TWO_OWNERS(Anomaly.OVERLAP),
-  EVENT_SKIPPED(Anomaly.POLL_SKIP_OR_BACK, Anomaly.GAP, Anomaly.LOST_WRITE),
-  EVENT_SHOWN_TWICE(Anomaly.POLL_SKIP_OR_BACK),
+  EVENT_SKIPPED(Anomaly.POLL_SKIP_OR_REWIND, Anomaly.GAP, Anomaly.LOST_WRITE),
+  EVENT_DELIVERED_TWICE(Anomaly.POLL_SKIP_OR_REWIND),
   HEADERS_LOST(Anomaly.CORRUPT),
   KEY_LOST(Anomaly.CORRUPT),
   TIMESTAMP_CHANGED(Anomaly.CORRUPT),
   RETENTION_TOO_EARLY(Anomaly.EARLY_RETENTION),
-  JOURNALS_TAIL_CUT_AT_START(
+  JOURNAL_TRUNCATED_AT_STARTUP(
       Anomaly.LOST_WRITE,
       Anomaly.UNSEEN,
       Anomaly.INCONSISTENT_OFFSET,
       Anomaly.STALE_READ,
-      Anomaly.COMMIT_LOST_OR_BACK),
+      Anomaly.COMMIT_LOST_OR_REWOUND),
 
-  /** A deposed leader answers reads, as if it had proven that it still leads. */
-  PROOF_SKIPPED(
-      new Trial.OfDuty(
+  /** A deposed leader serves reads without confirming its leadership. */
+  LEADERSHIP_CONFIRMATION_SKIPPED(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.http.server.RequestForwardingTest#formerControllerDiscardsItsResponse")),
-  /** A round whose answer was lost counts as not appended. The node sends it again, or says so. */
-  LOST_ANSWER_TOLD_AS_NOT_APPENDED(new Trial.ThreeNodes(), Anomaly.DUPLICATE, Anomaly.ABORTED_READ),
-  /** A publish whose answer was lost between two nodes is sent to the next leader. */
-  PUBLISH_PASSED_ON_TWICE(
-      new Trial.OfDuty(
+  /**
+   * A proposal whose response was lost is treated as not appended, so the node resends it or
+   * reports a definite failure.
+   */
+  LOST_RESPONSE_REPORTED_AS_FAILED(
+      new DetectionMethod.ThreeNodes(), Anomaly.DUPLICATE, Anomaly.ABORTED_READ),
+  /** A forwarded publish request whose response was lost is resent to the next leader. */
+  PUBLISH_FORWARDED_TWICE(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.http.server.RequestForwardingTest"
               + "#publishWithLostResponseReportsUnknownOutcomeAndIsNotRetried")),
-  /** A request that another node has passed on is passed on again. */
-  REQUEST_GOES_ROUND(
-      new Trial.OfDuty("io.ottla.http.server.RequestForwardingTest#requestIsForwardedOnlyOnce")),
-  /** A call to another node is repeated when its answer is lost. */
-  CALL_REPEATED(
-      new Trial.OfDuty(
+  /** A request forwarded by another node is forwarded again. */
+  FORWARDING_LOOP(
+      new DetectionMethod.DedicatedTest(
+          "io.ottla.http.server.RequestForwardingTest#requestIsForwardedOnlyOnce")),
+  /** An RPC to another node is retried when its response is lost. */
+  RPC_RETRIED(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.replication.rpc.PeerServerTest#callWithoutResponseTimesOutAndIsNotRetried")),
-  /** Entries that a leader on another machine sends again do not wait for the first ones. */
-  GATE_REMOVED(
-      new Trial.OfDuty(
+  /** Entries resent by a remote leader do not wait until the original append is fsynced. */
+  APPEND_GATE_REMOVED(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.replication.remote.RemoteLinkTest"
               + "#retransmittedEntriesAreNotAckedBeforeFsync")),
-  /** A replica acks entries that its journal has not forced yet. */
-  ACKED_BEFORE_FORCED(
-      new Trial.OfDuty(
+  /** A replica acknowledges entries before its journal has fsynced them. */
+  ACKED_BEFORE_FSYNC(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.replication.JournalPowerFailureTest"
               + "#entriesReportedAsFsyncedSurvivePowerFailure")),
-  /** A replica is rebuilt from a copy that lacks what it has acked. */
-  REBUILT_WITH_LESS(
-      new Trial.OfDuty(
+  /** A replica is rebuilt from a copy that lacks entries the replica has acknowledged. */
+  REBUILT_FROM_STALE_COPY(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.replication.RebuildTest"
               + "#rebuiltReplicaHasAllAckedEntriesEvenIfLeaderAppliesSlowly")),
-  /** A node goes on to listen to another one whose place was given away. */
-  REPLACED_NODE_HEARD(
-      new Trial.OfDuty(
+  /** A node keeps accepting requests from a peer that has been replaced. */
+  REPLACED_NODE_NOT_FENCED(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.cluster.membership.NodeLinksTest#disconnectsAndRejectsReplacedNode")),
-  /** A node forgets in a power cut that another one was replaced. */
-  REPLACEMENT_NOT_FORCED(
-      new Trial.OfDuty(
+  /** The record that a peer was replaced does not survive a power failure. */
+  NODE_REPLACEMENT_NOT_FSYNCED(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.cluster.directory.identity.NodeFilesTest#nodeReplacementSurvivesPowerFailure")),
 
-  /** A group forgets which promises it has kept. */
-  PROMISE_FORGOTTEN(
-      new Trial.OfDuty(
+  /** A data group does not deduplicate outbox entries that it has already applied. */
+  OUTBOX_DEDUP_SKIPPED(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.state.partition.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords")),
 
-  /** A write passes after the end of its transaction. */
+  /** A write is accepted after its transaction has ended. */
   FENCE_IGNORED(
-      new Trial.OfDuty(
+      new DetectionMethod.DedicatedTest(
           "io.ottla.state.partition.DataGroupTransactionsTest#readersSeeExactlyTheCommittedRecords"));
 
-  @SuppressWarnings("ImmutableEnumChecker") // all trials are records of texts
-  private final Trial trial;
+  @SuppressWarnings("ImmutableEnumChecker") // all implementations are immutable records
+  private final DetectionMethod detectionMethod;
 
-  @SuppressWarnings("ImmutableEnumChecker") // it is: made by Set.of
-  private final Set<Anomaly> convictedBy;
+  @SuppressWarnings("ImmutableEnumChecker") // Set.of returns an immutable set
+  private final Set<Anomaly> expectedAnomalies;
 
-  SeededBug(Anomaly... convictedBy) {
-    this(new Trial.OneServer(), convictedBy);
+  SeededBug(Anomaly... expectedAnomalies) {
+    this(new DetectionMethod.SingleNode(), expectedAnomalies);
   }
 
-  SeededBug(Trial trial, Anomaly... convictedBy) {
-    this.trial = trial;
-    this.convictedBy = Set.of(convictedBy);
+  SeededBug(DetectionMethod detectionMethod, Anomaly... expectedAnomalies) {
+    this.detectionMethod = detectionMethod;
+    this.expectedAnomalies = Set.of(expectedAnomalies);
   }
 
-  Trial trial() {
-    return trial;
+  DetectionMethod detectionMethod() {
+    return detectionMethod;
   }
 
   /**
-   * Returns how many events are acked before a trial's next step. Some bugs do harm only after a
-   * while. A stale read shows only in the few events that producers read back.
+   * Returns the number of acknowledged events to wait for before each step of a run. Some bugs need
+   * more: they take effect only after a while or, like stale reads, are visible only in the few
+   * events that producers read back.
    */
-  long events() {
+  long eventsPerStep() {
     return switch (this) {
-      case COMMIT_OF_AN_OLD_GENERATION, RETENTION_TOO_EARLY, STALE_READ -> 1_000_000;
+      case STALE_GENERATION_COMMIT_ACCEPTED, RETENTION_TOO_EARLY, STALE_READ -> 1_000_000;
       default -> 3_000;
     };
   }
 
-  Set<Anomaly> convictedBy() {
-    return convictedBy;
+  Set<Anomaly> expectedAnomalies() {
+    return expectedAnomalies;
   }
 }

@@ -25,114 +25,130 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A checker that has never gone red proves nothing. {@code -Dottla.bugs=all} tries every bug,
- * {@code -Dottla.bugs=} and their names some of them; else there are five.
+ * Verifies that the checkers detect seeded bugs. By default, five bugs are tested. Set {@code
+ * -Dottla.bugs} to {@code all} or to a comma-separated list of {@link SeededBug} names to test
+ * others.
  */
 @Tag("slow")
 class SeededBugsIT {
   private static final String ALL = "all";
-  private static final String SOME =
-      "BATCH_DROPPED,KEY_LOST,COMMIT_LOWERED,GATE_REMOVED,REQUEST_GOES_ROUND";
+  private static final String DEFAULT_BUGS =
+      "BATCH_DROPPED,KEY_LOST,COMMIT_LOWERED,APPEND_GATE_REMOVED,FORWARDING_LOOP";
 
   private final long seed = Long.getLong("ottla.seed", System.nanoTime());
 
   @TempDir private Path directory;
 
   @Test
-  void everySeededBugIsConvicted() throws IOException, InterruptedException, URISyntaxException {
-    Path agent = agentJar(directory);
-    List<String> free = new ArrayList<>();
-    System.out.printf("seed %d%n%-36s %s%n", seed, "bug", "convicted by");
-    for (SeededBug bug : chosen()) {
+  void everySeededBugIsDetected() throws IOException, InterruptedException, URISyntaxException {
+    Path agent = buildAgentJar(directory);
+    List<String> undetected = new ArrayList<>();
+    System.out.printf("seed %d%n%-36s %s%n", seed, "bug", "detected by");
+    for (SeededBug bug : selectedBugs()) {
       try {
-        Verdict verdict = tried(bug, agent);
+        DetectionResult result = runWithBug(bug, agent);
         System.out.printf(
-            "%-36s %s%s%n", bug, verdict.by(), verdict.hasFired() ? "" : " (did not fire)");
-        if (!verdict.isGuilty() || !verdict.hasFired()) {
-          free.add(bug + ", fired " + verdict.hasFired() + ": " + verdict.details());
+            "%-36s %s%s%n", bug, result.detectedBy(), result.hasFired() ? "" : " (did not fire)");
+        if (!result.isDetected() || !result.hasFired()) {
+          undetected.add(bug + ", fired=" + result.hasFired() + ": " + result.details());
         }
       } catch (IOException e) {
-        System.out.printf("%-36s the run broke%n", bug);
-        free.add(bug + ", the run broke: " + e);
+        System.out.printf("%-36s run failed%n", bug);
+        undetected.add(bug + ", run failed: " + e);
       }
     }
-    assertThat(free).as("bugs that were not convicted, seed %d", seed).isEmpty();
+    assertThat(undetected).as("undetected bugs, seed %d", seed).isEmpty();
   }
 
   /**
-   * What came of a trial.
+   * The result of a run with one seeded bug.
    *
-   * @param by what was found
-   * @param hasFired whether the bug had an effect; otherwise, nothing is shown
+   * @param hasFired whether the bug took effect; if not, the run is inconclusive
+   * @param detectedBy the anomalies that were found, or the name of the dedicated test
    */
-  private record Verdict(boolean isGuilty, boolean hasFired, String by, String details) {
-    static Verdict of(SeededBug bug, SeededRun.Ended ended) {
-      var found = ended.findings().counts().keySet();
-      return new Verdict(
-          found.stream().anyMatch(bug.convictedBy()::contains),
-          ended.log().contains(Mutations.FIRED),
-          found.toString(),
-          ended.findings().lines().toString());
+  private record DetectionResult(
+      boolean isDetected, boolean hasFired, String detectedBy, String details) {
+    static DetectionResult of(SeededBug bug, SeededRun.Result result) {
+      var anomalies = result.findings().counts().keySet();
+      return new DetectionResult(
+          anomalies.stream().anyMatch(bug.expectedAnomalies()::contains),
+          result.log().contains(Mutations.FIRED_MESSAGE),
+          anomalies.toString(),
+          result.findings().lines().toString());
     }
   }
 
-  private Verdict tried(SeededBug bug, Path agent) throws IOException, InterruptedException {
-    String option = option(agent, bug + ",DATA");
-    return switch (bug.trial()) {
-      case Trial.OneServer _ ->
-          Verdict.of(
-              bug, new SeededRun(seed, directory, option, bug.events(), bug.convictedBy()).run());
-      case Trial.ThreeNodes _ -> {
-        List<String> options = List.of(option(agent, BugAgent.LOSE_ANSWERS), option);
-        yield Verdict.of(
-            bug, new SeededNodesRun(seed, directory, options, bug.convictedBy()).run());
+  private DetectionResult runWithBug(SeededBug bug, Path agent)
+      throws IOException, InterruptedException {
+    String option = agentOption(agent, bug + ",DATA");
+    return switch (bug.detectionMethod()) {
+      case DetectionMethod.SingleNode _ ->
+          DetectionResult.of(
+              bug,
+              new SeededRun(seed, directory, option, bug.eventsPerStep(), bug.expectedAnomalies())
+                  .run());
+      case DetectionMethod.ThreeNodes _ -> {
+        List<String> options = List.of(agentOption(agent, BugAgent.DROP_RESPONSES), option);
+        yield DetectionResult.of(
+            bug, new SeededNodesRun(seed, directory, options, bug.expectedAnomalies()).run());
       }
-      case Trial.OfDuty(String test) -> {
-        DutyTest duty = new DutyTest(Path.of("../.."), test);
-        DutyTest.Ended innocent = duty.run(Optional.empty());
-        if (!innocent.hasPassed()) {
-          throw new IOException(test + " fails without the bug: " + innocent.printed());
+      case DetectionMethod.DedicatedTest(String test) -> {
+        ForkedTestRunner runner = new ForkedTestRunner(Path.of("../.."), test);
+        ForkedTestRunner.Result baseline = runner.run(Optional.empty());
+        if (!baseline.passed()) {
+          throw new IOException(test + " fails without the bug: " + baseline.output());
         }
-        DutyTest.Ended ended = duty.run(Optional.of(bug));
-        yield new Verdict(
-            !ended.hasPassed(), ended.printed().contains(Mutations.FIRED), test, ended.printed());
+        ForkedTestRunner.Result result = runner.run(Optional.of(bug));
+        yield new DetectionResult(
+            !result.passed(),
+            result.output().contains(Mutations.FIRED_MESSAGE),
+            test,
+            result.output());
       }
     };
   }
 
-  /** The attack that convicts nodes with a bug. It takes a minute, and more on a busy machine. */
+  /**
+   * Runs the three-node scenario without a bug, to rule out false positives. Takes about a minute,
+   * or longer on a busy machine.
+   */
   @Test
-  void nodesWithoutABugAreAcquitted() throws IOException, InterruptedException, URISyntaxException {
-    assumeThat(names()).as("-Dottla.bugs=all asks for this").isEqualTo(ALL);
-    List<String> options = List.of(option(agentJar(directory), BugAgent.LOSE_ANSWERS));
+  void nodesWithoutSeededBugPassVerification()
+      throws IOException, InterruptedException, URISyntaxException {
+    assumeThat(selectedBugNames()).as("runs only with -Dottla.bugs=all").isEqualTo(ALL);
+    List<String> options = List.of(agentOption(buildAgentJar(directory), BugAgent.DROP_RESPONSES));
 
-    SeededRun.Ended ended = new SeededNodesRun(seed, directory, options, Set.of()).run();
+    SeededRun.Result result = new SeededNodesRun(seed, directory, options, Set.of()).run();
 
-    long lost = ended.log().lines().filter(Mutations.ANSWER_LOST::equals).count();
-    System.out.printf("nodes without a bug lost %d answers%n", lost);
-    assertThat(lost).as("lost answers").isPositive();
-    assertThat(ended.findings().lines())
-        .as("seed %d; that a node is slow convicts no bug either", seed)
-        .allMatch(line -> line.startsWith(Anomaly.NOT_HEALED.title()));
+    long droppedResponses =
+        result.log().lines().filter(Mutations.RESPONSE_DROPPED_MESSAGE::equals).count();
+    System.out.printf("nodes without a seeded bug dropped %d responses%n", droppedResponses);
+    assertThat(droppedResponses).as("dropped responses").isPositive();
+    assertThat(result.findings().lines())
+        .as("seed %d; only slow recovery is tolerated, as it never counts as detecting a bug", seed)
+        .allMatch(line -> line.startsWith(Anomaly.NOT_RECOVERED.title()));
   }
 
-  private static String option(Path agent, String arguments) {
+  private static String agentOption(Path agent, String arguments) {
     return "-javaagent:" + agent + "=" + arguments;
   }
 
-  private static String names() {
-    return System.getProperty("ottla.bugs", SOME);
+  private static String selectedBugNames() {
+    return System.getProperty("ottla.bugs", DEFAULT_BUGS);
   }
 
-  private static List<SeededBug> chosen() {
-    String names = names();
+  private static List<SeededBug> selectedBugs() {
+    String names = selectedBugNames();
     return names.equals(ALL)
         ? List.of(SeededBug.values())
         : List.of(names.split(",", -1)).stream().map(SeededBug::valueOf).toList();
   }
 
-  /** The agent, its advices and where Byte Buddy is. */
-  static Path agentJar(Path directory) throws IOException, URISyntaxException {
+  /**
+   * Builds a JAR with the agent and its advice classes, and with Byte Buddy on its manifest class
+   * path.
+   */
+  static Path buildAgentJar(Path directory) throws IOException, URISyntaxException {
     Manifest manifest = new Manifest();
     Attributes attributes = manifest.getMainAttributes();
     attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");

@@ -1,5 +1,6 @@
 /**
- * The checker on trial: a server into which one bug was put as it started must be convicted. The
- * agent changes the product's classes while they are loaded; nothing of it is in the product.
+ * Mutation tests for the torture checker: a server is started with one seeded bug, which the
+ * checker must detect. A Java agent modifies the server's classes at load time, so production code
+ * contains none of the bugs.
  */
 package io.ottla.torture.seeded;

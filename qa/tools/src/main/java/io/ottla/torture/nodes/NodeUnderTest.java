@@ -1,0 +1,142 @@
+package io.ottla.torture.nodes;
+
+import io.ottla.testkit.PackagedServer;
+import io.ottla.testkit.ServerProcess;
+import io.ottla.torture.clock.ClockShifter;
+import io.ottla.torture.run.DirectoryTrees;
+import io.ottla.torture.run.ServerUnderTest;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One node of the deployment under test, across restarts. Confined to the fault injection thread.
+ */
+public final class NodeUnderTest {
+  private final int id;
+  private final Machine machine;
+  private final Path directory;
+  private final List<String> extraJvmOptions;
+  private final List<String> arguments;
+  private final PackagedServer packaged = ServerUnderTest.packaged();
+  private final ClockShifter clockShifter;
+  private @Nullable Process process;
+
+  /**
+   * Prepares a node without starting it.
+   *
+   * @param id the node id, starting at 1
+   * @param machines the machines of all nodes, in id order
+   * @param directory the node's working directory, for its log and data
+   * @param extraJvmOptions JVM options to append to the defaults
+   */
+  public NodeUnderTest(int id, List<Machine> machines, Path directory, List<String> extraJvmOptions)
+      throws IOException {
+    this.id = id;
+    this.machine = machines.get(id - 1);
+    this.directory = Files.createDirectories(directory);
+    this.extraJvmOptions = List.copyOf(extraJvmOptions);
+    this.clockShifter = ClockShifter.create(packaged, directory);
+    this.arguments =
+        List.of(
+            "--host",
+            machine.host(),
+            "--port",
+            Integer.toString(machine.port()),
+            "--data-dir",
+            dataDirectory().toString(),
+            "--peer",
+            machine.peerAddress(),
+            "--join",
+            machines.stream().map(Machine::peerAddress).collect(Collectors.joining(",")),
+            "--insecure",
+            // Ten seconds' worth of probes can be pending at once, and all clients use one address.
+            "--limits-connections-per-address",
+            "900");
+  }
+
+  public int id() {
+    return id;
+  }
+
+  Path dataDirectory() {
+    return directory.resolve("data");
+  }
+
+  /** Returns the file that captures the node's output. */
+  public Path log() {
+    return directory.resolve("server.log");
+  }
+
+  /** Returns the directory of the given broker on this node. */
+  public Path brokerDirectory(String cluster, int broker) {
+    return dataDirectory().resolve(cluster).resolve("broker-" + broker);
+  }
+
+  public URI url() {
+    return URI.create("http://" + machine.host() + ":" + machine.port());
+  }
+
+  /** Sets the offset of the node's wall clock. It stays in effect across restarts. */
+  public void shiftClock(Duration shift) throws IOException {
+    clockShifter.setShift(shift);
+  }
+
+  /** Starts the node without waiting for readiness, since it may be partitioned from the others. */
+  public void launch() throws IOException {
+    List<String> options = new ArrayList<>(packaged.jvmOptions());
+    options.addAll(extraJvmOptions);
+    options.add(clockShifter.jvmOption());
+    Process launched =
+        new ServerProcess.Command(
+                machine.launcher(), packaged.classPath(), options, arguments, directory, log())
+            .launch();
+    Runtime.getRuntime().addShutdownHook(new Thread(launched::destroyForcibly));
+    process = launched;
+  }
+
+  private Process requireProcess() {
+    return Objects.requireNonNull(process, "the node was never started");
+  }
+
+  public boolean isRunning() {
+    return process != null && process.isAlive();
+  }
+
+  /** Kills the node with SIGKILL and waits for it to exit. */
+  public void kill() throws InterruptedException {
+    if (process != null) {
+      process.destroyForcibly().waitFor();
+    }
+  }
+
+  /**
+   * Stops the node with SIGTERM, followed by SIGKILL after the timeout.
+   *
+   * @return whether it exited with code 0 in time
+   */
+  public boolean stop(Duration timeout) throws InterruptedException {
+    requireProcess().destroy();
+    boolean exited = requireProcess().waitFor(timeout.toMillis(), TimeUnit.MILLISECONDS);
+    kill();
+    return exited && requireProcess().exitValue() == 0;
+  }
+
+  /** Sends a signal, such as STOP or CONT. */
+  public void signal(String name) throws IOException, InterruptedException {
+    new ProcessBuilder("kill", "-" + name, Long.toString(requireProcess().pid())).start().waitFor();
+  }
+
+  /** Deletes all data of a stopped node, to simulate the loss of its disk. */
+  public void wipe() throws IOException {
+    DirectoryTrees.delete(dataDirectory());
+  }
+}

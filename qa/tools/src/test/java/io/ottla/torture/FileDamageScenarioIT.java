@@ -1,0 +1,29 @@
+package io.ottla.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.torture.damage.FileDamageScenario;
+import io.ottla.torture.run.Run;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A short run of {@code ./ottla torture --faults damage}, with about four server starts. */
+@Tag("slow")
+class FileDamageScenarioIT {
+  private static final int FAULT_COUNT = 24;
+
+  @TempDir private Path directory;
+
+  @Test
+  void damagedFilesAreDetectedAndRepaired() throws IOException, InterruptedException {
+    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+
+    new FileDamageScenario(run, FAULT_COUNT, Duration.ofMinutes(30)).execute();
+
+    assertThat(run.findings().lines()).as("seed %d", run.seed()).isEmpty();
+  }
+}

@@ -1,0 +1,28 @@
+package io.ottla.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.torture.run.Run;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A short run of {@code ./ottla torture --faults requests}. */
+@Tag("slow")
+class MalformedRequestsScenarioIT {
+  private static final int REQUESTS = 3_000;
+
+  @TempDir private Path directory;
+
+  @Test
+  void malformedRequestsAreRejectedWithoutAffectingOtherClients()
+      throws IOException, InterruptedException {
+    Run run = Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false);
+
+    new MalformedRequestsScenario(run, REQUESTS).execute();
+
+    assertThat(run.findings().lines()).as("seed %d", run.seed()).isEmpty();
+  }
+}

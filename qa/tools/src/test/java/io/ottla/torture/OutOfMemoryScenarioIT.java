@@ -1,0 +1,30 @@
+package io.ottla.torture;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.ottla.torture.run.Run;
+import java.io.IOException;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A short run of {@code ./ottla torture --faults heap} on a single-broker cluster. */
+@Tag("slow")
+class OutOfMemoryScenarioIT {
+  private static final int FAULT_COUNT = 1;
+  private static final int BROKERS = 1;
+
+  @TempDir private Path directory;
+
+  @Test
+  void heapExhaustionTerminatesProcessWithoutDataLoss() throws IOException, InterruptedException {
+    Run run =
+        Run.of(Long.getLong("ottla.seed", System.nanoTime()), directory, false)
+            .withBrokers(BROKERS);
+
+    new OutOfMemoryScenario(run, FAULT_COUNT).execute();
+
+    assertThat(run.findings().lines()).as("seed %d", run.seed()).isEmpty();
+  }
+}
