@@ -15,8 +15,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * A path in a document is a link, or a word in backticks that begins with a directory of the root
- * or ends like a source file. Fenced blocks are not read: they show what a user types and sees.
+ * Checks that the paths and sections referenced in Markdown files exist. A path is a link target,
+ * or inline code that starts with a top-level directory or has a source file extension. Fenced
+ * blocks are ignored because they contain example commands and output.
  */
 class DocumentedPathsTest {
   private static final Pattern FENCE = Pattern.compile("(?ms)^\\s*```.*?^\\s*```");
@@ -25,12 +26,12 @@ class DocumentedPathsTest {
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#\\s]+)[^)]*\\)");
   private static final Pattern SECTION_LINK = Pattern.compile("\\]\\(([\\w./-]+\\.md)?#([^)]+)\\)");
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.*)$");
-  private static final Pattern WORD = Pattern.compile("`([^`\\s]+)`");
+  private static final Pattern CODE_SPAN = Pattern.compile("`([^`\\s]+)`");
   private static final Pattern PATH = Pattern.compile("(\\./)?[\\w.-]+(/[\\w.-]+)*/?");
   private static final Pattern SOURCE_FILE = Pattern.compile("[\\w./-]+\\.(java|xml|md|ndjson)");
 
   @Test
-  void theDocumentsThatEveryReaderStartsWithExist() throws IOException {
+  void topLevelDocumentsExist() throws IOException {
     SourceTree tree = SourceTree.read();
 
     assertThat(List.of("README.md", "ARCHITECTURE.md", "CONTRIBUTING.md", "CHANGELOG.md"))
@@ -38,7 +39,7 @@ class DocumentedPathsTest {
   }
 
   @Test
-  void everyPathThatADocumentNamesExists() throws IOException {
+  void referencedPathsExist() throws IOException {
     SourceTree tree = SourceTree.read();
     Set<String> fileNames =
         tree.files().stream()
@@ -48,15 +49,15 @@ class DocumentedPathsTest {
     List<String> missing = new ArrayList<>();
     for (Path document : tree.files()) {
       if (document.toString().endsWith(".md")) {
-        missing.addAll(missingIn(tree, document, fileNames));
+        missing.addAll(findMissingPaths(tree, document, fileNames));
       }
     }
 
-    assertThat(missing).as("paths that documents name and that do not exist").isEmpty();
+    assertThat(missing).as("documented paths that do not exist").isEmpty();
   }
 
   @Test
-  void everySectionThatADocumentLinksToExists() throws IOException {
+  void linkedSectionsExist() throws IOException {
     SourceTree tree = SourceTree.read();
 
     List<String> missing = new ArrayList<>();
@@ -71,7 +72,7 @@ class DocumentedPathsTest {
       }
     }
 
-    assertThat(missing).as("sections that documents link to and that do not exist").isEmpty();
+    assertThat(missing).as("linked sections that do not exist").isEmpty();
   }
 
   @Test
@@ -87,7 +88,7 @@ class DocumentedPathsTest {
 
     assertThat(tree.files())
         .filteredOn(
-            file -> USER_PAGE.matcher(SourceTree.slashed(file)).matches() && !file.equals(index))
+            file -> USER_PAGE.matcher(SourceTree.toUnixPath(file)).matches() && !file.equals(index))
         .isNotEmpty()
         .isSubsetOf(linked);
   }
@@ -106,38 +107,39 @@ class DocumentedPathsTest {
     return FENCE.matcher(tree.text(document).orElseThrow()).replaceAll("");
   }
 
-  private static List<String> missingIn(SourceTree tree, Path document, Set<String> fileNames) {
+  private static List<String> findMissingPaths(
+      SourceTree tree, Path document, Set<String> fileNames) {
     String text = prose(tree, document);
     List<String> missing = new ArrayList<>();
     LINK.matcher(text)
         .results()
-        .map(found -> found.group(1))
+        .map(match -> match.group(1))
         .filter(target -> !target.contains("://") && !target.startsWith("mailto:"))
         .filter(target -> !Files.exists(tree.root().resolve(document).resolveSibling(target)))
         .forEach(target -> missing.add(document + ": link to " + target));
-    WORD.matcher(text)
+    CODE_SPAN
+        .matcher(text)
         .results()
-        .map(found -> found.group(1))
-        .filter(word -> isPath(tree, word) && !isThere(tree, word, fileNames))
-        .forEach(word -> missing.add(document + ": " + word));
+        .map(match -> match.group(1))
+        .filter(span -> isPath(tree, span) && !pathExists(tree, span, fileNames))
+        .forEach(span -> missing.add(document + ": " + span));
     return missing;
   }
 
-  private static boolean isPath(SourceTree tree, String word) {
-    if (!PATH.matcher(word).matches()) {
+  private static boolean isPath(SourceTree tree, String span) {
+    if (!PATH.matcher(span).matches()) {
       return false;
     }
-    String path = word.startsWith("./") ? word.substring(2) : word;
+    String path = span.startsWith("./") ? span.substring(2) : span;
     String first = path.split("/", -1)[0];
     // A path that omits the leading "qa/" is reported as missing, not ignored.
-    boolean beginsInTheRoot =
-        path.contains("/") && (tree.exists(first) || tree.exists("qa/" + first));
-    return beginsInTheRoot || word.startsWith("./") || SOURCE_FILE.matcher(word).matches();
+    boolean startsAtRoot = path.contains("/") && (tree.exists(first) || tree.exists("qa/" + first));
+    return startsAtRoot || span.startsWith("./") || SOURCE_FILE.matcher(span).matches();
   }
 
-  private static boolean isThere(SourceTree tree, String word, Set<String> fileNames) {
-    return tree.exists(word)
-        || SourceTree.isLeftByARun(Path.of(word))
-        || (!word.contains("/") && fileNames.contains(word));
+  private static boolean pathExists(SourceTree tree, String span, Set<String> fileNames) {
+    return tree.exists(span)
+        || SourceTree.isIgnored(Path.of(span))
+        || (!span.contains("/") && fileNames.contains(span));
   }
 }

@@ -13,16 +13,18 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * A promise is held by a test only while there is one. In documents a test is a word in backticks:
- * {@code ClassTest}, {@code ClassTest.method}, or the method's beginning with {@code …} behind it.
+ * Checks that the tests cited in the documentation as evidence for a guarantee exist. A reference
+ * is inline code of the form {@code ClassTest} or {@code ClassTest.method}; a method name may be
+ * abbreviated with a trailing {@code …}.
  */
 class DocumentedTestsTest {
-  private static final Pattern NAMED = Pattern.compile("`(\\w+(?:Test|IT))(?:\\.(\\w+)(…?))?`");
+  private static final Pattern TEST_REFERENCE =
+      Pattern.compile("`(\\w+(?:Test|IT))(?:\\.(\\w+)(…?))?`");
 
   @Test
-  void everyTestThatADocumentNamesExists() throws IOException {
+  void referencedTestsExist() throws IOException {
     SourceTree tree = SourceTree.read();
-    Map<String, String> textByClass =
+    Map<String, String> sourceByClass =
         tree.testSources().stream()
             .collect(
                 Collectors.toMap(
@@ -31,25 +33,25 @@ class DocumentedTestsTest {
     List<String> missing = new ArrayList<>();
     for (Path document : tree.files()) {
       if (document.toString().endsWith(".md")) {
-        Matcher named = NAMED.matcher(text(tree, document));
-        while (named.find()) {
-          if (!exists(textByClass, named)) {
-            missing.add(document + ": " + named.group());
+        Matcher reference = TEST_REFERENCE.matcher(text(tree, document));
+        while (reference.find()) {
+          if (!exists(sourceByClass, reference)) {
+            missing.add(document + ": " + reference.group());
           }
         }
       }
     }
 
-    assertThat(missing).as("tests that documents name and that do not exist").isEmpty();
+    assertThat(missing).as("documented tests that do not exist").isEmpty();
   }
 
-  private static boolean exists(Map<String, String> textByClass, Matcher named) {
-    String text = textByClass.get(named.group(1));
-    if (text == null || named.group(2) == null) {
+  private static boolean exists(Map<String, String> sourceByClass, Matcher reference) {
+    String text = sourceByClass.get(reference.group(1));
+    if (text == null || reference.group(2) == null) {
       return text != null;
     }
-    String end = named.group(3).isEmpty() ? "(" : "";
-    return text.contains("void " + named.group(2) + end);
+    String suffix = reference.group(3).isEmpty() ? "(" : "";
+    return text.contains("void " + reference.group(2) + suffix);
   }
 
   private static String className(Path file) {

@@ -9,28 +9,28 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * Kafka's library is used for the form of its messages. Most of the library is no public interface,
- * and changes from one version to the next.
+ * Restricts use of the Kafka client library to its protocol message classes. Much of the library is
+ * not public API and changes between versions.
  */
 class KafkaLibraryTest {
-  private static final Pattern INTERNAL =
+  private static final Pattern RESTRICTED_IMPORT =
       Pattern.compile(
           "^import (?:static"
               + " )?org\\.apache\\.kafka\\.(?!common\\.(?:message|protocol|requests|Uuid|TopicIdPartition)\\b)",
           Pattern.MULTILINE);
 
   /**
-   * The classes that know more of the library. The last two use its producer, for a training run
-   * and a benchmark.
+   * Files that may import other Kafka classes. The last two use the Kafka producer, for a training
+   * run and a benchmark.
    */
-  private static final List<String> KNOW_MORE =
+  private static final List<String> EXEMPT_FILES =
       List.of("Records.java", "KafkaLoad.java", "SpreadLoad.java");
 
   private final SourceTree tree = SourceTree.read();
 
   KafkaLibraryTest() throws IOException {}
 
-  private List<String> with(Pattern pattern, List<Path> files) {
+  private List<String> filesMatching(Pattern pattern, List<Path> files) {
     return files.stream()
         .filter(file -> pattern.matcher(tree.text(file).orElseThrow()).find())
         .map(Path::toString)
@@ -38,12 +38,12 @@ class KafkaLibraryTest {
   }
 
   @Test
-  void fewClassesKnowMoreThanItsMessages() {
-    List<Path> usual =
+  void onlyExemptFilesImportNonProtocolKafkaClasses() {
+    List<Path> checkedFiles =
         tree.mainSources().stream()
-            .filter(file -> !KNOW_MORE.contains(file.getFileName().toString()))
+            .filter(file -> !EXEMPT_FILES.contains(file.getFileName().toString()))
             .toList();
 
-    assertThat(with(INTERNAL, usual)).isEmpty();
+    assertThat(filesMatching(RESTRICTED_IMPORT, checkedFiles)).isEmpty();
   }
 }

@@ -9,44 +9,44 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** What is tracked works on every machine, so it names none. */
+/** Checks that the repository contains no machine-specific paths or settings. */
 class MachineNamesTest {
-  /** Directories that one machine has: somebody's home, a checkout. */
+  /** Matches machine-specific absolute paths, such as a home directory or a checkout. */
   private static final Pattern MACHINE_PATH =
       Pattern.compile("(?<![A-Za-z0-9._$~}/-])/(work|root|home/[a-z]+|Users/[a-z]+|farm)/");
 
-  /** Where a machine gets its packages from is that machine's business. */
+  /** Matches package registry settings, which belong in the local machine's configuration. */
   private static final Pattern REGISTRY =
       Pattern.compile(
           "<(repositories|pluginRepositories|mirrors|distributionManagement)>"
               + "|index-url|registry\\s*=\\s*http");
 
   @Test
-  void noFileNamesADirectoryOfOneMachine() throws IOException {
+  void noFileContainsMachineSpecificPath() throws IOException {
     SourceTree tree = SourceTree.read();
 
-    assertThat(linesWith(tree, MACHINE_PATH))
-        .as("lines that name a directory of one machine: make it relative, or look it up")
+    assertThat(matchingLines(tree, MACHINE_PATH))
+        .as("lines with a machine-specific path: use a relative path or resolve it at run time")
         .isEmpty();
   }
 
   @Test
-  void noFileNamesAPackageRegistry() throws IOException {
+  void noFileConfiguresPackageRegistry() throws IOException {
     SourceTree tree = SourceTree.read();
 
-    assertThat(linesWith(tree, REGISTRY))
-        .as("lines that name a package registry: that belongs in the machine's own settings")
+    assertThat(matchingLines(tree, REGISTRY))
+        .as("lines that configure a package registry: move them to the machine's local settings")
         .isEmpty();
   }
 
-  private static List<String> linesWith(SourceTree tree, Pattern pattern) {
+  private static List<String> matchingLines(SourceTree tree, Pattern pattern) {
     return tree.files().stream()
         .filter(file -> !file.endsWith("MachineNamesTest.java"))
-        .flatMap(file -> linesWith(tree, file, pattern))
+        .flatMap(file -> matchingLines(tree, file, pattern))
         .toList();
   }
 
-  private static Stream<String> linesWith(SourceTree tree, Path file, Pattern pattern) {
+  private static Stream<String> matchingLines(SourceTree tree, Path file, Pattern pattern) {
     return tree.text(file).stream()
         .flatMap(String::lines)
         .filter(line -> pattern.matcher(line).find())

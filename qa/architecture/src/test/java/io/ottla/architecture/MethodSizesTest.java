@@ -18,72 +18,73 @@ import javax.tools.ToolProvider;
 import org.junit.jupiter.api.Test;
 
 /**
- * Methods and constructors are short and have few parameters. Java's own parser reads them, as
- * Checkstyle's takes half a minute for all modules. The numbers only go down.
+ * Limits the length and parameter count of methods and constructors. Uses the javac parser because
+ * Checkstyle takes about 30 seconds for all modules. The limits must not be raised.
  */
 class MethodSizesTest {
-  private static final int MOST_LINES = 60;
-  private static final int MOST_PARAMETERS = 7;
+  private static final int MAX_LINES = 60;
+  private static final int MAX_PARAMETERS = 7;
 
   @Test
-  void noMethodIsLargerThanItMayBe() throws IOException {
+  void methodsStayWithinSizeLimits() throws IOException {
     SourceTree tree = SourceTree.read();
-    List<String> found = new ArrayList<>();
+    List<String> violations = new ArrayList<>();
     JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
-    try (var files = compiler.getStandardFileManager(null, Locale.ROOT, null)) {
+    try (var fileManager = compiler.getStandardFileManager(null, Locale.ROOT, null)) {
       var paths = tree.sources().stream().map(tree.root()::resolve).toList();
-      var sources = files.getJavaFileObjectsFromPaths(paths);
-      var task = (JavacTask) compiler.getTask(null, files, null, List.of(), null, sources);
+      var sources = fileManager.getJavaFileObjectsFromPaths(paths);
+      var task = (JavacTask) compiler.getTask(null, fileManager, null, List.of(), null, sources);
       SourcePositions positions = Trees.instance(task).getSourcePositions();
       for (CompilationUnitTree unit : task.parse()) {
-        unit.accept(new Methods(unit, positions, found), null);
+        unit.accept(new MethodScanner(unit, positions, violations), null);
       }
     }
 
-    assertThat(found)
-        .as("of more than %d lines, or %d parameters", MOST_LINES, MOST_PARAMETERS)
+    assertThat(violations)
+        .as("methods with more than %d lines or %d parameters", MAX_LINES, MAX_PARAMETERS)
         .isEmpty();
   }
 
-  /** Finds the large methods of one file. */
-  private static final class Methods extends TreeScanner<Void, Void> {
+  /** Collects the methods of one file that exceed a limit. */
+  private static final class MethodScanner extends TreeScanner<Void, Void> {
     private final CompilationUnitTree unit;
     private final SourcePositions positions;
-    private final List<String> found;
+    private final List<String> violations;
 
-    Methods(CompilationUnitTree unit, SourcePositions positions, List<String> found) {
+    MethodScanner(CompilationUnitTree unit, SourcePositions positions, List<String> violations) {
       this.unit = unit;
       this.positions = positions;
-      this.found = found;
+      this.violations = violations;
     }
 
     @Override
-    public Void visitMethod(MethodTree method, Void nothing) {
-      if (parameters(method) > MOST_PARAMETERS || lines(method) > MOST_LINES) {
-        found.add(unit.getSourceFile().getName() + ": " + method.getName());
+    public Void visitMethod(MethodTree method, Void unused) {
+      if (parameterCount(method) > MAX_PARAMETERS || lineCount(method) > MAX_LINES) {
+        violations.add(unit.getSourceFile().getName() + ": " + method.getName());
       }
       return super.visitMethod(method, null);
     }
 
     /**
-     * A compact constructor has none of its own: those that the parser gives it stand before it.
+     * Counts explicit parameters. The implicit parameters of a compact constructor are excluded:
+     * their source positions precede the constructor.
      */
-    private long parameters(MethodTree method) {
+    private long parameterCount(MethodTree method) {
       long start = positions.getStartPosition(unit, method);
       return method.getParameters().stream()
           .filter(parameter -> positions.getStartPosition(unit, parameter) > start)
           .count();
     }
 
-    /** The lines of the body, with those of its braces. */
-    private long lines(MethodTree method) {
+    /** Counts the lines of the method body, including its braces. */
+    private long lineCount(MethodTree method) {
       if (method.getBody() == null) {
         return 0;
       }
-      LineMap lines = unit.getLineMap();
+      LineMap lineMap = unit.getLineMap();
       long end = positions.getEndPosition(unit, method.getBody()) - 1;
       long start = positions.getStartPosition(unit, method.getBody());
-      return lines.getLineNumber(end) - lines.getLineNumber(start) + 1;
+      return lineMap.getLineNumber(end) - lineMap.getLineNumber(start) + 1;
     }
   }
 }

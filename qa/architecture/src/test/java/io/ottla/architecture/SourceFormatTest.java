@@ -8,7 +8,9 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** The same formatter with the same options as {@code build/FormatSources.java}. */
+/**
+ * Checks source formatting with the same formatter and options as {@code build/FormatSources.java}.
+ */
 class SourceFormatTest {
   private static final Formatter FORMATTER = new Formatter();
 
@@ -20,7 +22,7 @@ class SourceFormatTest {
         tree.sources().parallelStream().filter(file -> !isFormatted(tree, file)).toList();
 
     assertThat(unformatted)
-        .as("files to be formatted: run `mvn -q -N -Pformat initialize` in the root directory")
+        .as("unformatted files: run `mvn -q -N -Pformat initialize` in the root directory")
         .isEmpty();
   }
 
@@ -29,7 +31,7 @@ class SourceFormatTest {
     try {
       return FORMATTER.formatSourceAndFixImports(source).equals(source);
     } catch (FormatterException e) {
-      throw new IllegalStateException("cannot be parsed: " + file, e);
+      throw new IllegalStateException("failed to parse " + file, e);
     }
   }
 }

@@ -13,9 +13,9 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 
-/** The files of this project that a person wrote: everything but what a build or a run leaves. */
+/** The files of the repository, excluding build output, runtime data, and Git and IDE metadata. */
 final class SourceTree {
-  private static final Set<String> NOT_OURS =
+  private static final Set<String> IGNORED_NAMES =
       Set.of("target", ".git", "ottla-data", ".idea", ".settings", ".vscode");
 
   private final Path root;
@@ -34,14 +34,14 @@ final class SourceTree {
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult preVisitDirectory(Path directory, BasicFileAttributes attributes) {
-            return NOT_OURS.contains(directory.getFileName().toString())
+            return IGNORED_NAMES.contains(directory.getFileName().toString())
                 ? FileVisitResult.SKIP_SUBTREE
                 : FileVisitResult.CONTINUE;
           }
 
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes) {
-            if (!NOT_OURS.contains(file.getFileName().toString())) {
+            if (!IGNORED_NAMES.contains(file.getFileName().toString())) {
               files.add(root.relativize(file));
             }
             return FileVisitResult.CONTINUE;
@@ -55,27 +55,27 @@ final class SourceTree {
     return root;
   }
 
-  /** Every file, relative to the root, sorted. */
+  /** Returns all files as sorted paths relative to the root. */
   List<Path> files() {
     return files;
   }
 
-  /** The Java sources of all modules. */
+  /** Returns the Java sources of all modules. */
   List<Path> sources() {
     return files.stream()
-        .filter(file -> slashed(file).contains("/src/") && file.toString().endsWith(".java"))
+        .filter(file -> toUnixPath(file).contains("/src/") && file.toString().endsWith(".java"))
         .toList();
   }
 
   List<Path> mainSources() {
-    return sources().stream().filter(file -> slashed(file).contains("/src/main/")).toList();
+    return sources().stream().filter(file -> toUnixPath(file).contains("/src/main/")).toList();
   }
 
   List<Path> testSources() {
-    return sources().stream().filter(file -> slashed(file).contains("/src/test/")).toList();
+    return sources().stream().filter(file -> toUnixPath(file).contains("/src/test/")).toList();
   }
 
-  /** The file's text, or nothing if it is not text. */
+  /** Returns the contents of a file, or empty if it is not valid UTF-8. */
   Optional<String> text(Path file) {
     try {
       return Optional.of(Files.readString(root.resolve(file)));
@@ -90,18 +90,18 @@ final class SourceTree {
     return Files.exists(root.resolve(path));
   }
 
-  /** Whether a path is or lies in a directory that only a build or a run makes. */
-  static boolean isLeftByARun(Path path) {
+  /** Returns whether a path is, or is inside, an ignored directory such as {@code target}. */
+  static boolean isIgnored(Path path) {
     for (Path name : path.normalize()) {
-      if (NOT_OURS.contains(name.toString())) {
+      if (IGNORED_NAMES.contains(name.toString())) {
         return true;
       }
     }
     return false;
   }
 
-  /** A path with slashes, whatever the machine writes. */
-  static String slashed(Path path) {
+  /** Returns a path with forward slashes on every platform. */
+  static String toUnixPath(Path path) {
     return path.toString().replace('\\', '/');
   }
 }

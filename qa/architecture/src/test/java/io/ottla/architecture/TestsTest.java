@@ -10,23 +10,25 @@ class TestsTest {
   private static final Pattern SLEEP =
       Pattern.compile("((Thread|TimeUnit\\.[A-Z]+)\\.sleep|parkNanos)\\(");
 
-  /** A choice that {@code -Dottla.seed} does not repeat. */
-  private static final Pattern UNREPEATABLE =
+  /** Matches sources of randomness that {@code -Dottla.seed} does not control. */
+  private static final Pattern UNSEEDED_RANDOM =
       Pattern.compile(
           "[sS]eed = System\\.nanoTime\\(|new"
               + " Random\\(\\)|getLong\\(\"(?!ottla\\.seed\")[\\w.]*seed\"");
 
   @Test
-  void randomChoicesCanBeRepeated() throws IOException {
+  void randomizedTestsAreReproducible() throws IOException {
     SourceTree tree = SourceTree.read();
 
-    var unrepeatable =
+    var violations =
         tree.testSources().stream()
             .filter(file -> !file.endsWith("TestsTest.java"))
-            .filter(file -> UNREPEATABLE.matcher(tree.text(file).orElseThrow()).find());
+            .filter(file -> UNSEEDED_RANDOM.matcher(tree.text(file).orElseThrow()).find());
 
-    assertThat(unrepeatable)
-        .as("tests with a seed of their own: Long.getLong(\"ottla.seed\", System.nanoTime())")
+    assertThat(violations)
+        .as(
+            "tests with an irreproducible seed: use Long.getLong(\"ottla.seed\","
+                + " System.nanoTime())")
         .isEmpty();
   }
 
@@ -34,14 +36,14 @@ class TestsTest {
   void testsDoNotSleep() throws IOException {
     SourceTree tree = SourceTree.read();
 
-    var sleeping =
+    var violations =
         tree.testSources().stream()
             .filter(file -> SLEEP.matcher(tree.text(file).orElseThrow()).find());
 
-    assertThat(sleeping)
+    assertThat(violations)
         .as(
-            "tests that sleep: move a clock, or await a condition with Awaitility;"
-                + " only a load may pause, by testkit's LoadPause")
+            "tests that sleep: advance a fake clock or wait with Awaitility; only simulated load"
+                + " may pause, using testkit's LoadPause")
         .isEmpty();
   }
 }
